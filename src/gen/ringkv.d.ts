@@ -13344,6 +13344,9 @@ export namespace ringkv {
             /** HeartbeatRequest alarms. */
             alarms: ringkv.v1.ReplicaAlarm.$Properties[];
 
+            /** HeartbeatRequest processors. */
+            processors: number;
+
             /** HeartbeatRequest oldestVersion. */
             oldestVersion: number;
 
@@ -13448,6 +13451,9 @@ export namespace ringkv {
 
                 /** HeartbeatRequest alarms */
                 alarms?: (ringkv.v1.ReplicaAlarm.$Properties[]|null);
+
+                /** HeartbeatRequest processors */
+                processors?: (number|null);
 
                 /** HeartbeatRequest oldestVersion */
                 oldestVersion?: (number|null);

@@ -18523,6 +18523,7 @@ export const ringkv = $root.ringkv = (() => {
                 this.bootCounter = 0;
                 this.protocol = 0;
                 this.alarms = $util.emptyArray;
+                this.processors = 0;
                 this.oldestVersion = 0;
                 this.newestVersion = 0;
                 if (properties)
@@ -18589,6 +18590,8 @@ export const ringkv = $root.ringkv = (() => {
                 if (message.alarms != null && message.alarms.length)
                     for (let i = 0; i < message.alarms.length; ++i)
                         $root.ringkv.v1.ReplicaAlarm.encode(message.alarms[i], writer.uint32(/* id 28, wireType 2 =*/226).fork(), _depth + 1).ldelim();
+                if (message.processors != null && message.processors !== 0)
+                    writer.uint32(/* id 29, wireType 0 =*/232).uint32(message.processors);
                 if (message.resting != null && message.resting !== false)
                     writer.uint32(/* id 30, wireType 0 =*/240).bool(message.resting);
                 if (message.oldestVersion != null && message.oldestVersion !== 0)
@@ -18806,6 +18809,12 @@ export const ringkv = $root.ringkv = (() => {
                             if (!(message.alarms && message.alarms.length))
                                 message.alarms = [];
                             message.alarms.push($root.ringkv.v1.ReplicaAlarm.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 29: {
+                            if (wireType !== 0)
+                                break;
+                            message.processors = reader.uint32();
                             continue;
                         }
                     case 40: {

@@ -228,6 +228,8 @@ export interface NodeHeartbeat {
   readonly diskFreeBytes: number
   readonly diskTotalBytes: number
   readonly memoryBytes: number
+  /** Of the node's machine; 0 = not said. */
+  readonly processors: number
   readonly uptimeSeconds: number
   readonly shards: readonly ShardReport[]
   readonly full: boolean

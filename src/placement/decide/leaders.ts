@@ -28,6 +28,8 @@ const TOLERANCE = 1.1
  * without this, busy shards that are few would go round for ever.
  */
 const CAUTION = 1.5
+/** Share of its capacity that a crowded node has: it gets only what no other node can lead. */
+const CROWDED_SHARE = 1e-6
 /** How many leaderships move at a time: callers notice each for some milliseconds. */
 const MOVES_MAX = 16
 /** The same of shards without requests: nobody notices, but there may be thousands. */
@@ -43,15 +45,21 @@ export interface LeadersInput {
    * and others must not wait behind it.
    */
   readonly asked?: ReadonlySet<ShardId>
+  /** Nodes that should leave their busy shards to others (shared-machines.ts). */
+  readonly crowded?: ReadonlySet<NodeId>
+}
+
+/** The nodes that may lead. */
+export function ableToLead(hosts: Hosts, { nodes }: Observations): Hosts['list'] {
+  return hosts.list.filter(({ id }) => {
+    return hosts.placeOf(id) !== undefined && hosts.isLive(id) && nodes.get(id)?.reluctant !== true
+  })
 }
 
 /** The most useful moves now. Each brings the two nodes nearer to their shares, so they end. */
 export function leaderMoves(input: LeadersInput): readonly LeaderMove[] {
-  const { shards, hosts, observations, asked = new Set() } = input
-  const isReluctant = (node: NodeId): boolean => observations.nodes.get(node)?.reluctant === true
-  const mayLead = (node: NodeId): boolean =>
-    hosts.placeOf(node) !== undefined && hosts.isLive(node) && !isReluctant(node)
-  const leading = new Leading(hosts.list.filter(({ id }) => mayLead(id)))
+  const { shards, hosts, observations, asked = new Set(), crowded = new Set() } = input
+  const leading = new Leading(ableToLead(hosts, observations), crowded)
   const busy = new Set(
     input.operators.filter(({ state }) => state === 'running').map(({ shard }) => shard),
   )
@@ -70,7 +78,7 @@ export function leaderMoves(input: LeadersInput): readonly LeaderMove[] {
   const move = (shard: ShardId, from: NodeId, load: number, mustLeave: boolean): boolean => {
     const descriptor = busy.has(shard) ? undefined : shards.byShard(shard)
     if (descriptor === undefined || isJointMembership(descriptor)) return false
-    const to = successorOf(descriptor, from, observations.broken.get(shard) ?? [], leading)
+    const to = successorOf(descriptor, from, load, observations.broken.get(shard) ?? [], leading)
     if (to === undefined || !(mustLeave || leading.helps(load, from, to.node))) return false
     leading.move(load, from, to.node)
     left[kindOf(load)]--
@@ -93,17 +101,18 @@ export function leaderMoves(input: LeadersInput): readonly LeaderMove[] {
   }
   for (const node of leading.overloaded()) {
     for (const { shard, load } of leading.largestFirst(node)) {
-      if (!leading.isOverloaded(node)) break
+      if (!leading.isOverloaded(node) || (crowded.has(node) && kindOf(load) === 'idle')) break
       if (left[kindOf(load)] > 0 && !asked.has(shard)) move(shard, node, load, false)
     }
   }
   return moves
 }
 
-/** The voter with the least to do of those that may lead. */
+/** The voter with the least to do, this shard included, of those that may lead. */
 function successorOf(
   { replicas }: Descriptor,
   from: NodeId,
+  load: number,
   broken: readonly ReplicaId[],
   leading: Leading,
 ): Descriptor['replicas'][number] | undefined {
@@ -111,7 +120,9 @@ function successorOf(
     .filter(({ role, node, replica }) => {
       return role === 'voter' && node !== from && leading.has(node) && !broken.includes(replica)
     })
-    .sort((a, b) => leading.pressure(a.node) - leading.pressure(b.node) || a.node - b.node)[0]
+    .sort(
+      (a, b) => leading.pressure(a.node, load) - leading.pressure(b.node, load) || a.node - b.node,
+    )[0]
 }
 
 interface Led {
@@ -128,9 +139,11 @@ class Leading {
   private readonly led = new Map<NodeId, Led[]>()
   private total = 0
 
-  constructor(nodes: Hosts['list']) {
-    this.capacities = new Map(nodes.map(({ id, capacity }) => [id, capacity]))
-    this.capacity = nodes.reduce((sum, { capacity }) => sum + capacity, 0)
+  constructor(nodes: Hosts['list'], crowded: ReadonlySet<NodeId>) {
+    this.capacities = new Map(
+      nodes.map(({ id, capacity }) => [id, crowded.has(id) ? capacity * CROWDED_SHARE : capacity]),
+    )
+    this.capacity = [...this.capacities.values()].reduce((sum, capacity) => sum + capacity, 0)
   }
 
   has(node: NodeId): boolean {

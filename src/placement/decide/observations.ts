@@ -25,6 +25,8 @@ export interface NodeReport {
   readonly disk: 'good' | 'full' | 'dead'
   /** It should not lead: its disk is full, it is about to stop, or a person wants it to rest. */
   readonly reluctant: boolean
+  /** Of its machine, which other nodes may use as well; 0 = not known. */
+  readonly processors: number
 }
 
 /** Nodes that people work on for a while: what is lost there is expected back. */

@@ -107,7 +107,10 @@ function observationsOf(reports: ClusterReports, view: ClusterView): Observation
     ),
     nodes: new Map(
       reports.nodes.map(({ node, standing }) => {
-        return [node, { disk: standing.diskFull ? 'full' : 'good', reluctant: false }]
+        return [
+          node,
+          { disk: standing.diskFull ? 'full' : 'good', reluctant: false, processors: 0 },
+        ]
       }),
     ),
   }

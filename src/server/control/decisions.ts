@@ -109,7 +109,7 @@ export class Decisions {
 
   /** Another text when there may be something to decide. */
   private newsOf({ appliedIndex }: PlacementReplica, { nodes, broken }: Observations): string {
-    const told = [...nodes].map(([node, { disk, reluctant }]) => `${node} ${disk} ${reluctant}`)
+    const told = [...nodes].map(([node, report]) => `${node} ${Object.values(report).join(' ')}`)
     return [appliedIndex, this.versionOfShards, ...told, 'broken', ...broken].join()
   }
 
@@ -160,9 +160,9 @@ export class Decisions {
     const { reports } = this.options
     const maintenance = machine.maintenance(this.options.clock.peek())
     const nodes = new Map<NodeId, NodeReport>()
-    for (const [node, { standing }] of reports.nodes) {
+    for (const [node, { standing, processors }] of reports.nodes) {
       const disk = standing.diskFull ? 'full' : 'good'
-      nodes.set(node, { disk, reluctant: !isWell(standing) })
+      nodes.set(node, { disk, reluctant: !isWell(standing), processors })
     }
     const alarms = [...reports.nodes].map(([node, told]) => [node, told.alarms] as const)
     const broken = brokenReplicas(machine.view, alarms)

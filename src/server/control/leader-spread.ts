@@ -6,8 +6,9 @@
 import type { NodeId, ShardId } from '../../base/ids.ts'
 import type { MembersAnswer, MembersRequest } from '../../net/peer/transport.ts'
 import { Hosts } from '../../placement/decide/hosts.ts'
-import { leaderMoves } from '../../placement/decide/leaders.ts'
+import { ableToLead, leaderMoves } from '../../placement/decide/leaders.ts'
 import type { Observations } from '../../placement/decide/observations.ts'
+import { SharedMachines } from '../../placement/decide/shared-machines.ts'
 import type { PlacementMachine } from '../../placement/machine.ts'
 
 /** Load changes all the time, and callers notice each move for some milliseconds. */
@@ -25,6 +26,8 @@ export class LeaderSpread {
   private lastMs: number | undefined
   /** When the leader of each shard was asked last. */
   private readonly asked = new Map<ShardId, number>()
+  private readonly machines = new SharedMachines()
+  private wasCrowded = false
 
   constructor(ask: AskLeader) {
     this.ask = ask
@@ -35,17 +38,21 @@ export class LeaderSpread {
     const { cluster, view } = machine
     this.isEven = false
     this.lastMs ??= nowMs
-    if (cluster === undefined || nowMs - this.lastMs < EVERY_MS) return
-    this.lastMs = nowMs
+    if (cluster === undefined) return
     const hosts = new Hosts(view.nodes(), observations, cluster.replicas)
+    const crowded = this.machines.crowdedOut(ableToLead(hosts, observations), observations, nowMs)
+    const isNews = crowded.size > 0 && !this.wasCrowded
+    this.wasCrowded = crowded.size > 0
+    if (!isNews && nowMs - this.lastMs < EVERY_MS) return
+    this.lastMs = nowMs
     const { shards } = view
     const operators = machine.operators()
     for (const [shard, atMs] of this.asked) {
-      if (atMs + ASKED_MS <= nowMs) this.asked.delete(shard)
+      if (isNews || atMs + ASKED_MS <= nowMs) this.asked.delete(shard)
     }
     const asked = new Set(this.asked.keys())
-    const moves = leaderMoves({ shards, hosts, operators, observations, asked })
-    this.isEven = moves.length === 0
+    const moves = leaderMoves({ shards, hosts, operators, observations, asked, crowded })
+    this.isEven = moves.length === 0 && crowded.size === 0
     for (const { shard, from, replica } of moves) {
       this.asked.set(shard, nowMs)
       const { epoch } = shards.byShard(shard)!

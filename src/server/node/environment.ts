@@ -25,6 +25,8 @@ export interface Resources {
   readonly diskFreeBytes: number
   readonly diskTotalBytes: number
   readonly memoryBytes: number
+  /** Of the machine, which other nodes may use as well; 0 = not known. */
+  readonly processors: number
 }
 
 /** Something that administrators must look after; `kvctl doctor` names it. */

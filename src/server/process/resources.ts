@@ -1,5 +1,6 @@
 /** Measures disk and memory once a second, and tells the memory watch. */
 import { statfs } from 'node:fs/promises'
+import { availableParallelism } from 'node:os'
 import { systemScheduler, type Timer } from '../../base/clock.ts'
 import type { Resources } from '../node/environment.ts'
 import type { MemoryWatch } from './memory-limit.ts'
@@ -7,7 +8,12 @@ import type { MemoryWatch } from './memory-limit.ts'
 const INTERVAL_MS = 1_000
 
 export class MeasuredResources {
-  now: Resources = { diskFreeBytes: 0, diskTotalBytes: 0, memoryBytes: 0 }
+  now: Resources = {
+    diskFreeBytes: 0,
+    diskTotalBytes: 0,
+    memoryBytes: 0,
+    processors: availableParallelism(),
+  }
   private readonly path: string
   private readonly timer: Timer
   private memory: MemoryWatch | undefined

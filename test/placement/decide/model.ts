@@ -34,7 +34,7 @@ export interface Change {
 
 const SIZE = 64 * 1024 * 1024
 
-const WELL: NodeReport = { disk: 'good', reluctant: false }
+const WELL: NodeReport = { disk: 'good', reluctant: false, processors: 0 }
 
 export class Model {
   readonly machine
