@@ -40,6 +40,8 @@ const OPEN_FILES_MAX = 512
  * only to be dropped because of `maxBytes`.
  */
 const ROWS_PER_TRIP = 32
+/** A trip with so many keys takes no more: several threads keep a disk busier than one. */
+const KEYS_PER_TRIP = 64
 
 interface RocksEngineOptions {
   /** Directory of the database. */
@@ -144,13 +146,51 @@ class CallGate {
   }
 }
 
+/**
+ * Lets gets share a trip to the thread pool, which costs as much as five keys. A trip leaves when
+ * the present callback is over: the requests of one frame have all asked by then.
+ */
+class SharedTrips {
+  private readonly database: RocksDB
+  private open: ReturnType<RocksDB['read']> | undefined
+  private keys = 0
+
+  constructor(database: RocksDB) {
+    this.database = database
+  }
+
+  /** The keys of one call stay together, so they are read from one state. */
+  add(keys: readonly Buffer[]): Promise<Buffer | null>[] {
+    if (keys.length === 0) return []
+    const trip = (this.open ??= this.begin())
+    const values = keys.map((key) => trip.get(key))
+    this.keys += keys.length
+    if (this.keys >= KEYS_PER_TRIP) this.leave()
+    return values
+  }
+
+  private begin(): ReturnType<RocksDB['read']> {
+    queueMicrotask(() => this.leave())
+    return this.database.read({ capacity: KEYS_PER_TRIP, autoDestroy: true })
+  }
+
+  private leave(): void {
+    // A failure also rejects the gets that it concerns.
+    this.open?.flush().catch(() => undefined)
+    this.open = undefined
+    this.keys = 0
+  }
+}
+
 class RocksReader {
   protected readonly database: RocksDB
   protected readonly gate: CallGate
+  private readonly gets: SharedTrips
 
   constructor(database: RocksDB, gate: CallGate) {
     this.database = database
     this.gate = gate
+    this.gets = new SharedTrips(database)
   }
 
   async get(key: Buffer): Promise<Buffer | undefined> {
@@ -160,15 +200,7 @@ class RocksReader {
 
   multiGet(keys: readonly Buffer[]): Promise<(Buffer | undefined)[]> {
     return this.gate.run('get', async () => {
-      if (keys.length === 0) return []
-      const batch = this.database.read({ capacity: keys.length, autoDestroy: true })
-      const values: (Buffer | null)[] = new Array<Buffer | null>(keys.length).fill(null)
-      const reads: Promise<unknown>[] = []
-      for (let i = 0; i < keys.length; i++) {
-        reads.push(batch.get(keys[i]!).then((value) => (values[i] = value)))
-      }
-      reads.push(batch.flush())
-      await Promise.all(reads)
+      const values = await Promise.all(this.gets.add(keys))
       return values.map((value) => value ?? undefined)
     })
   }

@@ -98,6 +98,21 @@ export function describeEngine(name: string, open: () => Promise<Engine>): void 
       assert.deepEqual(await engine.multiGet([]), [])
     })
 
+    it('gives each of many gets of one moment its own row', async () => {
+      const numbers = Array.from({ length: 200 }, (_, i) => String(i))
+      await write(...numbers.map((number) => `k${number}=${number}`))
+      const values = await Promise.all(numbers.map((number) => engine.get(bytes(`k${number}`))))
+      assert.deepEqual(values.map(String), numbers)
+    })
+
+    it('finishes a get of a snapshot that is closed in the same moment', async () => {
+      await write('a=1')
+      const snapshot = engine.snapshot()
+      await write('a=2')
+      const [value] = await Promise.all([snapshot.get(bytes('a')), snapshot.close()])
+      assert.equal(String(value), '1')
+    })
+
     it('applies the operations of a batch in order', async () => {
       await write('b=old', 'c=old')
       await engine.write(
