@@ -54,14 +54,16 @@ export const DEFAULT_KEYSPACE = keyspaceId(1)
 /** End of the token space: exclusive upper bound of the last shard's range. */
 export const TOKEN_END = 2 ** 32
 
+/** Pure ASCII is its own UTF-8, and nearly every key is. */
+const ASCII = /^[\x00-\x7f]*$/
+
 export function keyOfBytes(bytes: Uint8Array): Key {
   return asBuffer(bytes).toString('latin1') as Key
 }
 
 /** The key of a text: its UTF-8 bytes. */
 export function keyOfText(text: string): Key {
-  // Pure ASCII is its own UTF-8, and nearly every key is.
-  return (/^[\x00-\x7f]*$/.test(text) ? text : Buffer.from(text, 'utf8').toString('latin1')) as Key
+  return (ASCII.test(text) ? text : Buffer.from(text, 'utf8').toString('latin1')) as Key
 }
 
 export function keyBytes(key: Key): Buffer {
@@ -101,6 +103,7 @@ export function keyOfName(name: string): Key {
 
 /** For programs: the text of the key, exactly, or its name if the bytes are no UTF-8. */
 export function keyString(key: Key): string {
+  if (ASCII.test(key)) return key
   const bytes = keyBytes(key)
   return isUtf8(bytes) ? bytes.toString('utf8') : keyText(key)
 }

@@ -79,10 +79,10 @@ export function decodeRow(row: WireRow | null | undefined): Entry | undefined {
 
 /** A scan's row; one without a value (keys only) has an empty one. */
 export function decodeKeyedRow(row: WireRow): KeyedEntry {
-  const keyBytes = new Uint8Array(row.key ?? [])
+  const key = row.key ?? new Uint8Array()
   return {
-    key: keyString(keyOfBytes(keyBytes)),
-    keyBytes,
+    key: keyString(keyOfBytes(key)),
+    keyBytes: new Uint8Array(key),
     value: decodeValue(row.value) ?? '',
     context: new Uint8Array(row.context ?? []),
     timestamp: row.timestamp ?? 0,

@@ -42,8 +42,11 @@ const PAGE_BYTES = 1 << 20
 const WINDOW_FIRST = 4
 const WINDOW_MAX = 16
 const RING_END = 2 ** 32
-/** Parts that a client can read at the same time. The last one has the whole rest. */
-const PARTS = 4
+/**
+ * Parts that a page names. The last one has the whole rest, and the client cannot read beyond it
+ * before it has come: so there are more than a client reads at once.
+ */
+const PARTS = 16
 /** Of the ring that made the last page: a part should not need a second page for a few rows. */
 const PART_SHARE = 0.9
 /** Older nodes know no cursors of parts. */
