@@ -139,8 +139,7 @@ function seal(): void {
   sealNumber++
   const batch = new WriteBatch()
   timed('seal', () => {
-    for (const machine of machines)
-      if (machine.unsealedVersions > 0) machine.seal(sealNumber, batch)
+    for (const machine of machines) if (machine.unsealedRows > 0) machine.seal(sealNumber, batch)
   })
   rows += batch.size
   rowBytes += batch.byteSize

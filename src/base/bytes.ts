@@ -67,6 +67,11 @@ export class ByteWriter {
     return this.buffer.subarray(this.start, this.end)
   }
 
+  /** A copy of the bytes written so far, with one character for each. */
+  asLatin1(): string {
+    return this.buffer.toString('latin1', this.start, this.end)
+  }
+
   u8(value: number): this {
     this.reserve(1)
     this.buffer[this.end++] = value
@@ -140,6 +145,7 @@ export class ByteWriter {
 
   /** Length in bytes, then UTF-8. */
   utf8(text: string): this {
+    if (isShortAscii(text)) return this.latin1(text)
     const size = Buffer.byteLength(text, 'utf8')
     this.varint(size)
     this.reserve(size)
@@ -171,7 +177,13 @@ export class ByteWriter {
 }
 
 /** Texts up to this are written faster character by character than by a call out of JavaScript. */
-const SHORT_TEXT_CHARACTERS = 24
+const SHORT_TEXT_CHARACTERS = 40
+
+function isShortAscii(text: string): boolean {
+  if (text.length > SHORT_TEXT_CHARACTERS) return false
+  for (let i = 0; i < text.length; i++) if (text.charCodeAt(i) >= 0x80) return false
+  return true
+}
 
 /**
  * Writes the characters of `text`, each 0 … 255, as bytes from `offset` on, where there is room for
@@ -281,6 +293,16 @@ export class ByteReader {
 
   latin1(): string {
     return this.rawLatin1(this.varint())
+  }
+
+  /** As `latin1`. Returns `likely` itself if that is the text, which saves making and hashing it. */
+  latin1Like(likely: string): string {
+    const size = this.varint()
+    const start = this.take(size)
+    const { buffer } = this
+    let isSame = size === likely.length
+    for (let i = 0; isSame && i < size; i++) isSame = buffer[start + i] === likely.charCodeAt(i)
+    return isSame ? likely : buffer.toString('latin1', start, start + size)
   }
 
   rawLatin1(size: number): string {

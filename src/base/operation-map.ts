@@ -3,10 +3,11 @@
  * every command, and to build the string of `operationKey` costs ten times as much as both
  * look-ups.
  */
+import { BusyMap } from './busy-map.ts'
 import type { OperationId } from './ids.ts'
 
 export class OperationMap<Value> {
-  private readonly clients = new Map<string, Map<number, Value>>()
+  private readonly clients = new BusyMap<string, BusyMap<number, Value>>()
   private count = 0
 
   get size(): number {
@@ -23,7 +24,7 @@ export class OperationMap<Value> {
 
   set(id: OperationId, value: Value): void {
     let values = this.clients.get(id.client)
-    if (values === undefined) this.clients.set(id.client, (values = new Map<number, Value>()))
+    if (values === undefined) this.clients.set(id.client, (values = new BusyMap<number, Value>()))
     const before = values.size
     values.set(id.sequence, value)
     this.count += values.size - before

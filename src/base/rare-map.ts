@@ -5,7 +5,7 @@
  */
 
 export class RareMap<Key, Value> implements Iterable<readonly [Key, Value]> {
-  private map: Map<Key, Value> | undefined
+  protected map: Map<Key, Value> | undefined
 
   get size(): number {
     return this.map === undefined ? 0 : this.map.size

@@ -253,7 +253,7 @@ const shape = {
     initial: 'lease',
   }),
   cacheHeads: derivedSize(
-    'Newest versions kept decoded in memory, on the whole node; unless said, a part of memory.',
+    'Newest versions kept in memory, on the whole node; unless said, a part of memory.',
     [0, 256 * GIB],
   ),
   writeBuffer: derivedSize(

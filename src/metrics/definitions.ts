@@ -60,7 +60,7 @@ const KEYSPACE_HELP: Readonly<
 }
 
 /** Upper bounds, seconds. */
-const LATENESS_BUCKETS = [0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1]
+const LATENESS_BUCKETS = [0.001, 0.002, 0.005, 0.01, 0.015, 0.02, 0.03, 0.05, 0.1, 0.2, 0.5, 1]
 /** Milliseconds: as good as never. */
 const NEVER = 2 ** 31 - 1
 

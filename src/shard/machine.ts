@@ -50,7 +50,7 @@ import type { Descriptor, TokenRange } from './descriptor.ts'
 import { DroppedKeyspaces } from './state/dropped-keyspaces.ts'
 import { EntryContext, type ReleasedLocks } from './evaluation/entry-context.ts'
 import type { Garbage } from './state/garbage.ts'
-import type { HeadEntry } from './state/head-cache.ts'
+import type { HeadEntry } from './state/head-entry.ts'
 import type { HeadCacheBudget } from './state/head-cache-budget.ts'
 import { newestAtOrBelow } from './rows/history-rows.ts'
 import { decodeHeadKey, shardTableBounds, tableBounds, type KeyBounds } from './rows/keys.ts'
@@ -271,9 +271,9 @@ export class ShardMachine {
     for (const [keyspace, usage] of this.state.usage) yield [keyspace, usage.nextPoint]
   }
 
-  /** Versions that the next `seal` will write. */
-  get unsealedVersions(): number {
-    return this.state.heads.unsealedVersions
+  /** About how many rows of versions the next `seal` will write. */
+  get unsealedRows(): number {
+    return this.state.heads.unsealedRows
   }
 
   /** 0 = nothing of the keyspace was ever collected: every time can be read. */

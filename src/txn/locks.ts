@@ -11,6 +11,7 @@
  * yet applied (server/replica/foreseen-locks.ts). The locks in one table never conflict: apply
  * admits a prepare only when no lock blocks it.
  */
+import { BusyMap } from '../base/busy-map.ts'
 import { RareMap } from '../base/rare-map.ts'
 import { assert } from '../base/assert.ts'
 import {
@@ -87,7 +88,7 @@ interface Held {
 const NOBODY: LockHolder[] = []
 
 export class LockTable {
-  private readonly keys = new RareMap<KeyspaceId, Map<Key, KeyLock>>()
+  private readonly keys = new RareMap<KeyspaceId, BusyMap<Key, KeyLock>>()
   private readonly ranges: RangeLock[] = []
   private readonly held = new OperationMap<Held>()
 
@@ -206,7 +207,7 @@ export class LockTable {
 
   private lockOf({ keyspace, key }: LockKey, point: LockPoint | undefined): KeyLock {
     let locks = this.keys.get(keyspace)
-    if (locks === undefined) this.keys.set(keyspace, (locks = new Map<Key, KeyLock>()))
+    if (locks === undefined) this.keys.set(keyspace, (locks = new BusyMap<Key, KeyLock>()))
     let lock = locks.get(key)
     if (lock === undefined) locks.set(key, (lock = { point, exclusive: undefined, shared: NOBODY }))
     return lock

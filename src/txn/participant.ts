@@ -4,7 +4,7 @@
  * until the outcome is known, even if other things expire, because the client may already have
  * heard "committed".
  */
-import { RareSet } from '../base/rare-map.ts'
+import { BusyMap } from '../base/busy-map.ts'
 import { assert } from '../base/assert.ts'
 import { operationKey, type OperationId, type Timestamp } from '../base/ids.ts'
 import { OperationMap } from '../base/operation-map.ts'
@@ -18,7 +18,7 @@ export class PreparedTransactions {
   /**
    * Records that have no row yet. Most are released before a row is written, and never need one.
    */
-  private readonly unwritten = new RareSet<PrepareRecord>()
+  private readonly unwritten = new BusyMap<PrepareRecord, true>()
   /** Ids whose rows must be deleted. */
   private voided: OperationId[] = []
 
@@ -37,7 +37,7 @@ export class PreparedTransactions {
   /** Keeps a new record and takes its locks. */
   hold(record: PrepareRecord): void {
     this.restore(record)
-    this.unwritten.add(record)
+    this.unwritten.set(record, true)
   }
 
   /** Keeps a record that was read back from its row, and takes its locks. */
@@ -64,7 +64,7 @@ export class PreparedTransactions {
    */
   drainChanges(visit: (id: OperationId, record: PrepareRecord | undefined) => void): void {
     for (const id of this.voided) visit(id, undefined)
-    for (const record of this.unwritten) visit(record.id, record)
+    for (const record of this.unwritten.keys()) visit(record.id, record)
     this.voided = []
     this.unwritten.clear()
   }

@@ -38,6 +38,7 @@ import type {
   ConflictReason,
   Context,
   Dot,
+  Predecessor,
   UnknownCause,
   VectorClock,
   Version,
@@ -224,7 +225,7 @@ function follow(input: WriteInput): Evaluation {
  * table, first row). Most writes of a busy store are of this kind.
  */
 export function blindVersion(
-  current: Version | undefined,
+  current: Predecessor | undefined,
   value: Value | undefined,
   expiry: Timestamp,
   stamp: Timestamp,

@@ -2,8 +2,8 @@
  * The bytes of a value, in heads, history, log entries and everywhere else inside RingKV: a tag,
  * and the bytes that the value's type writes (types/index.ts). A value has exactly one encoding.
  *
- * Short byte strings are copied out of the reader's buffer, so that a small cached value does not
- * keep a large frame alive. Longer ones stay views of it, so the buffer must never be overwritten.
+ * Byte strings are views of the reader's buffer, so the buffer must never be overwritten. A value
+ * that stays in memory needs `withOwnBytes`.
  */
 import type { ByteReader, ByteWriter } from '../base/bytes.ts'
 import { readTagged } from './types/encoding.ts'

@@ -34,7 +34,15 @@ const FLAG_AUTHOR = 4
 const FLAG_PLAIN = 8
 const FLAGS_ALL = 15
 
+/** Flags and timestamp take so many bytes. */
+export const TIMESTAMP_END = 9
+
 const NEVER = timestamp(0)
+
+/** Whether a version with this first byte is plain, has a value, and never expires. */
+export function areUsualFlags(flags: number): boolean {
+  return (flags & ~FLAG_AUTHOR) === FLAG_PLAIN
+}
 
 /** Appends `version`, of a shard whose history is `incarnation`. */
 export function writeVersion(writer: ByteWriter, version: Version, incarnation: string): void {
@@ -57,7 +65,7 @@ export function writeVersion(writer: ByteWriter, version: Version, incarnation: 
 }
 
 /**
- * Reads what `writeVersion` wrote. Long byte strings are views of the reader's buffer
+ * Reads what `writeVersion` wrote. Byte strings are views of the reader's buffer
  * (value-codec.ts).
  * @throws MalformedBytes when the bytes are no version
  */

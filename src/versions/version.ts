@@ -141,3 +141,6 @@ export interface ConflictExplanation {
   readonly mine: ConflictSide
   readonly detail?: ConflictDetail
 }
+
+/** All that a blind write takes from the version before it. */
+export type Predecessor = Pick<Version, 'timestamp' | 'clock'>

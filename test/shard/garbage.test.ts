@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'mocha'
-import { keyOfText, timestamp } from '../../src/base/ids.ts'
+import { keyOfText, timestamp, token } from '../../src/base/ids.ts'
+import { HeadEntry } from '../../src/shard/state/head-entry.ts'
 import { decodeGarbageList, dueOfHead, ListWriter } from '../../src/shard/state/garbage-lists.ts'
 import { shardTableBounds } from '../../src/shard/rows/keys.ts'
 import type { Version } from '../../src/versions/version.ts'
@@ -236,13 +237,10 @@ describe('garbage', () => {
     it('gather: many different expiries make few lists', () => {
       const writer = new ListWriter()
       for (let i = 0; i < 1000; i++) {
-        const head = {
-          keyspace: KEYSPACE,
-          token: 7,
-          key: keyOfText(`key-${i}`),
-          version: version(T0 + 60 * SECOND + i * 97_003),
-        }
-        writer.head(head as never)
+        const place = { keyspace: KEYSPACE, token: token(7), key: keyOfText(`key-${i}`) }
+        const head = new HeadEntry(place, 'x')
+        head.packed = version(T0 + 60 * SECOND + i * 97_003)
+        writer.head(head)
       }
       const lists = [...writer.lists()]
       assert(lists.length < 40, `${lists.length} lists`)

@@ -94,7 +94,7 @@ describe('the bytes of a value', () => {
     }
   })
 
-  it('are shared by a long byte string and copied by a short one', () => {
+  it('are shared by a byte string that is read from them', () => {
     const shares = (size: number): boolean => {
       const bytes = encode({ type: 'bytes', value: Buffer.alloc(size, 7) })
       const value = decode(bytes)
@@ -102,7 +102,7 @@ describe('the bytes of a value', () => {
       bytes.fill(0)
       return value.value[0] === 0
     }
-    assert.equal(shares(4096), false)
+    assert.equal(shares(1), true)
     assert.equal(shares(4097), true)
   })
 })

@@ -8,6 +8,13 @@ import {
   writeClock,
   writeVersion,
 } from '../../src/versions/version-codec.ts'
+import {
+  isUsual,
+  packVersion,
+  timestampOf,
+  unpackVersion,
+  writePacked,
+} from '../../src/versions/packed-version.ts'
 import { StoreEvent } from '../../src/versions/store-event.ts'
 import type { Version } from '../../src/versions/version.ts'
 import {
@@ -172,5 +179,32 @@ describe('the bytes of a clock', () => {
       const reader = new ByteReader(writer.finish())
       assert.throws(() => readClock(reader, INCARNATION), MalformedBytes, what)
     }
+  })
+})
+
+describe('a packed version', () => {
+  it('is the same version, with the same bytes and timestamp, whatever its size', () => {
+    const sizes = fc.option(fc.integer({ min: 2030, max: 2060 }))
+    holds(
+      fc.property(arbitraryVersion, sizes, (any, size) => {
+        const version = size === null ? any : { ...any, value: text('v'.repeat(size)) }
+        const packed = packVersion(version, INCARNATION)
+        const writer = new ByteWriter()
+        writePacked(writer, packed, INCARNATION)
+        assert.deepEqual(writer.finish(), encode(version))
+        assertSame(unpackVersion(packed, INCARNATION), version)
+        assert.equal(timestampOf(packed), version.timestamp)
+      }),
+    )
+  })
+
+  it('is usual only if its timestamp tells all that a blind write needs', () => {
+    const isWith = (change: Partial<Version>): boolean =>
+      isUsual(packVersion({ ...plain(7), ...change }, INCARNATION))
+    assert.ok(isWith({}) && isWith({ author: 'ada' }))
+    assert.ok(!isWith({ value: undefined }))
+    assert.ok(!isWith({ expiry: timestamp(9) }))
+    assert.ok(!isWith({ clock: clockOf({ [STORE]: 7, ada: 3 }) }))
+    assert.ok(!isWith({ timestamp: timestamp(6) }))
   })
 })

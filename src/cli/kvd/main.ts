@@ -1,5 +1,4 @@
 /** `kvd`: runs one node until it is told to stop. Exit codes: docs/ERRORS.md. */
-import { setFlagsFromString } from 'node:v8'
 import { pino } from 'pino'
 import { systemScheduler } from '../../base/clock.ts'
 import { FATAL_EXIT_CODES, FatalError } from '../../base/errors.ts'
@@ -16,6 +15,7 @@ import { SETTINGS } from '../../config/names.ts'
 import { settingsOfDirectory } from '../../config/own-certificate.ts'
 import { printedConfig, printedConfigJson } from '../../config/print.ts'
 import { StartCancelled } from '../../server/node/admission.ts'
+import { leaveRoomForGarbage, setUpCollector } from '../../server/process/collector.ts'
 import { FORMATS } from '../../server/process/formats.ts'
 import { startNode, type RunningNode } from '../../server/process/node-process.ts'
 import type { NodeLog } from '../../server/node/environment.ts'
@@ -29,14 +29,13 @@ const NOT_TOLD =
 
 /** Exit code for a bug. Failures of the environment have other codes. */
 const EXIT_BUG = 99
+const HEAP_LOOK_MS = 5_000
 
 // The log's writes must not wait behind the engine's reads: libuv's four threads are too few for
 // both. libuv reads this variable when it starts its first thread, which is later.
 process.env.UV_THREADPOOL_SIZE ??= '8'
 
-// Parallel threads for young garbage collections cost more than they save on few cores
-// (docs/decisions/0024). V8 reads this at every collection.
-setFlagsFromString('--no-parallel-scavenge')
+setUpCollector()
 
 interface Flags {
   readonly config?: string
@@ -115,6 +114,8 @@ async function serve(config: Config): Promise<void> {
   }
   process.on('uncaughtException', fatal)
   process.on('unhandledRejection', fatal)
+  leaveRoomForGarbage(config.memory)
+  systemScheduler.every(HEAP_LOOK_MS, () => leaveRoomForGarbage(config.memory))
   const cancelled = new AbortController()
   const running = startNode(config, log, fatal, cancelled.signal)
   let node: RunningNode | undefined

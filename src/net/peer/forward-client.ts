@@ -8,6 +8,7 @@
  * *command* that may have left this node gets no answer, it is unknown whether it was logged, and
  * the answer says so (docs/design/05-transactions.md "When an answer is final").
  */
+import { BusyMap } from '../../base/busy-map.ts'
 import { Metadata, type ChannelCredentials, type ClientDuplexStream } from '@grpc/grpc-js'
 import type { Clock, Scheduler } from '../../base/clock.ts'
 import { timestamp, type NodeId } from '../../base/ids.ts'
@@ -54,7 +55,7 @@ export class ForwardClient {
   private readonly options: ForwardClientOptions
   private readonly handlers: NodeHandlers
   private readonly redialler: Redialler<Call>
-  private readonly open = new Map<number, OpenRequest>()
+  private readonly open = new BusyMap<number, OpenRequest>()
   private queue: FrameQueue | undefined
   private lastId = 0
   /** Requests up to this id were in frames that may have left. */

@@ -7,6 +7,7 @@
  * node may have received it or not. The session's owner decides what to do then, and when to dial
  * again.
  */
+import { BusyMap } from '../../base/busy-map.ts'
 import { Metadata, status, type ChannelCredentials, type ClientDuplexStream } from '@grpc/grpc-js'
 import type { Client } from '@grpc/grpc-js'
 import type { Scheduler, Timer } from '../../base/clock.ts'
@@ -105,7 +106,7 @@ class GrpcSession implements ClientSession {
   private readonly client: Client
   private readonly call: Call
   private readonly connectTimer: Timer
-  private readonly waiting = new Map<number, SessionReceiver>()
+  private readonly waiting = new BusyMap<number, SessionReceiver>()
   private readonly requests: FrameQueue
   private readonly login: TokenSource | undefined
   private readonly stopRenewing: (() => void) | undefined

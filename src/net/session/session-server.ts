@@ -12,6 +12,7 @@
  * another open request, it is answered with an error, under its own id if that is readable, else
  * under 0. Only a frame without recognizable structure ends the session.
  */
+import { BusyMap } from '../../base/busy-map.ts'
 import { Metadata, status, type ServerDuplexStream } from '@grpc/grpc-js'
 import { answerMarginMs } from '../../base/answer-margin.ts'
 import type { ByteBudget } from '../../base/byte-budget.ts'
@@ -77,6 +78,11 @@ export interface SessionServerOptions {
 
 /** A frame is closed at this size, so that no single one is large. */
 const FRAME_BYTES = 1 << 18
+/**
+ * After so many requests the rest of a frame waits for the next turn. Consensus gets in between,
+ * and the client and other nodes work on one part while this node works on the next.
+ */
+const REQUESTS_PER_TURN = 128
 
 // Field numbers and wire types of kv.proto's frames, which are taken apart and put together here
 // field by field.
@@ -119,10 +125,12 @@ class ServerSession implements SessionRequester, Reader {
   private readonly limits: SessionLimits
   private readonly answers: FrameQueue
   /** Bytes of every open request, by id. */
-  private readonly open = new Map<number, number>()
+  private readonly open = new BusyMap<number, number>()
   private openBytes = 0
   private greeted = false
   private draining = false
+  /** True while the rest of a frame waits for the next turn. */
+  private yields = false
   private leaving = false
   private isCutOff = false
   /** Runs while answers wait. */
@@ -197,8 +205,9 @@ class ServerSession implements SessionRequester, Reader {
     if (!this.connected || this.draining) return
     const reader = wireReader(frame)
     try {
-      while (reader.pos < reader.len) this.field(reader)
+      for (let i = 0; i < REQUESTS_PER_TURN && reader.pos < reader.len; i++) this.field(reader)
       if (!this.greeted) throw noHello()
+      if (reader.pos < reader.len) this.putOff(frame.subarray(reader.pos))
     } catch (error) {
       const reason = textOf(error)
       this.options.log({ kind: 'malformed-frame', peer: this.peer, reason })
@@ -206,6 +215,27 @@ class ServerSession implements SessionRequester, Reader {
         error instanceof RingKvError ? error : invalid(`the frame cannot be decoded: ${reason}`),
       )
     }
+  }
+
+  /** The rest of a frame is a frame. It goes back into the stream, ahead of all later ones. */
+  private putOff(rest: Buffer): void {
+    const { scheduler } = this.options
+    this.yields = true
+    this.call.pause().unshift(rest)
+    scheduler.afterTurn(() => {
+      scheduler.endOfTurn(() => {
+        this.yields = false
+        this.pauseOrResume()
+      })
+    })
+  }
+
+  /** Reads on only while the client takes its answers. */
+  private pauseOrResume(): void {
+    const waits = this.yields || this.answers.unsentBytes >= this.limits.unsentBytes
+    if (!this.connected || waits === this.call.isPaused()) return
+    if (waits) this.call.pause()
+    else this.call.resume()
   }
 
   private field(reader: WireReader): void {
@@ -343,19 +373,13 @@ class ServerSession implements SessionRequester, Reader {
     }
   }
 
-  /**
-   * Reads on only while the client takes its answers. Ends the call when it has taken the last one.
-   */
+  /** Ends the call when the client has taken the last answer. */
   private flushed(): void {
     const { unsentBytes, untakenBytes } = this.answers
     this.options.untaken?.holds(this, untakenBytes)
     if (untakenBytes > 0) this.patience ??= this.waitForReader()
     if (!this.connected) return
-    const stuck = unsentBytes >= this.limits.unsentBytes
-    if (stuck !== this.call.isPaused()) {
-      if (stuck) this.call.pause()
-      else this.call.resume()
-    }
+    this.pauseOrResume()
     if (this.draining && unsentBytes === 0 && this.open.size === 0) {
       this.draining = false
       this.call.end()

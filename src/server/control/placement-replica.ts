@@ -69,7 +69,7 @@ export class PlacementReplica implements Replica, ReplicatedState {
   /** False: the node acts on a new map at once. */
   readonly mayLag = false
   /** All changes go into one row. */
-  readonly unsealedVersions = 1
+  readonly unsealedRows = 1
   private appliedTerm: number
   private readonly options: PlacementReplicaOptions
   private readonly proposals = new Map<number, Proposal>()

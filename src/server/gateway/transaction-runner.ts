@@ -5,6 +5,7 @@
  * A machine's actions happen inside its events and must not re-enter it, but a local leader may
  * answer at once. So answers that come during an event wait until it is over.
  */
+import { BusyMap } from '../../base/busy-map.ts'
 import type { Clock, Scheduler, Timer } from '../../base/clock.ts'
 import { operationKey, type OperationId, type Timestamp, type Token } from '../../base/ids.ts'
 import type { Random } from '../../base/random.ts'
@@ -30,7 +31,8 @@ const STEP_TIMEOUT_MS = 2_000
 const TICK_MS = 20
 /** How long after a stale route the run looks at the map again. */
 const REROUTE_PAUSE_MS = 50
-const FORGET_INTERVAL_MS = 1_000
+/** How long ids gather for one `forget`. Every replica keeps their outcomes until then. */
+const FORGET_AFTER_MS = 100
 const RECOVERY_TIMEOUT_MS = 10_000
 /** Most recoveries of overdue transactions at once. Later sweeps bring the others again. */
 const RECOVERIES_MAX = 64
@@ -86,7 +88,7 @@ export class TransactionRunner {
   readonly options: TransactionRunnerOptions
   /** How many transactions of clients are not over at every participant. */
   committing = 0
-  private readonly running = new Set<Run>()
+  private readonly running = new BusyMap<Run, true>()
   /** Runs whose client waits for an answer by its deadline. Ticks are too coarse for that. */
   private readonly deadlines: Deadlines<Run>
   /** Ids that are being recovered here, so that ten sweeps start one recovery. */
@@ -96,9 +98,10 @@ export class TransactionRunner {
    * locks need not wait behind them.
    */
   private readonly delivering = new Set<string>()
-  /** By participant token: ids that are committed everywhere, which the shards may forget. */
-  private forgets = new Map<Token, OperationId[]>()
-  private readonly forgetTimer: Timer
+  /** Ids that are committed everywhere, which the shards may forget. */
+  private forgets: { readonly id: OperationId; readonly token: Token }[] = []
+  /** Runs while there are such ids. */
+  private forgetTimer: Timer | undefined
   /** Runs while a transaction is under way. */
   private tickTimer: Timer | undefined
 
@@ -106,7 +109,6 @@ export class TransactionRunner {
     this.options = options
     const { clock, scheduler } = options
     this.deadlines = new Deadlines(clock, scheduler)
-    this.forgetTimer = scheduler.every(FORGET_INTERVAL_MS, () => this.sendForgets())
   }
 
   /** Commits over several shards; `done` is called exactly once, by the deadline at the latest. */
@@ -209,7 +211,7 @@ export class TransactionRunner {
   }
 
   close(): void {
-    this.forgetTimer.cancel()
+    this.forgetTimer?.cancel()
     this.tickTimer?.cancel()
     this.running.clear()
     this.deadlines.drop()
@@ -222,16 +224,13 @@ export class TransactionRunner {
 
   /** For runs only. */
   forget(id: OperationId, participants: readonly Participant[]): void {
-    for (const { token } of participants) {
-      const ids = this.forgets.get(token)
-      if (ids === undefined) this.forgets.set(token, [id])
-      else ids.push(id)
-    }
+    for (const { token } of participants) this.forgets.push({ id, token })
+    this.forgetTimer ??= this.options.scheduler.after(FORGET_AFTER_MS, () => this.sendForgets())
   }
 
   private begin(run: Run, machine: Machine, start: () => void): void {
     run.machine = machine
-    this.running.add(run)
+    this.running.set(run, true)
     this.planTick()
     run.event(start)
   }
@@ -246,21 +245,23 @@ export class TransactionRunner {
 
   private tick(): void {
     const now = this.options.clock.monotonicMs()
-    for (const run of this.running) {
-      if (run.machine.wakeAtMs <= now) run.event(() => run.machine.tick(now))
+    for (const run of [...this.running.keys()]) {
+      if (run.machine.wakeAtMs <= now && this.running.has(run))
+        run.event(() => run.machine.tick(now))
     }
   }
 
   private sendForgets(): void {
     const { router, clock } = this.options
     const byShard = new Map<number, { readonly token: Token; readonly ids: OperationId[] }>()
-    for (const [token, ids] of this.forgets) {
+    for (const { token, id } of this.forgets) {
       const slot = router.options.cluster.view.shards.slotOf(token)
       const group = byShard.get(slot)
-      if (group === undefined) byShard.set(slot, { token, ids })
-      else group.ids.push(...ids)
+      if (group === undefined) byShard.set(slot, { token, ids: [id] })
+      else group.ids.push(id)
     }
-    this.forgets = new Map()
+    this.forgets = []
+    this.forgetTimer = undefined
     for (const { token, ids } of byShard.values()) {
       // A lost forget is not repeated. Past the expiry of the id, the leaders of the shards that
       // still know it have the commit delivered again.

@@ -62,7 +62,9 @@ const STRIDE_MS = 50
  * How much of one shard gathers: a follower that is far behind must not get on by one hand-out a
  * stride.
  */
-const GATHERED_BYTES_MAX = 32 * 1024
+const GATHERED_BYTES_MAX = 128 * 1024
+/** So much of all shards is worth a stride when there is time for it. */
+const STRIDE_BYTES = 16 * 1024
 
 function isNormal({ type }: Entry): boolean {
   return type === 'normal'
@@ -76,6 +78,8 @@ export class ApplyPump {
   private runnable: Lane[] = []
   /** Lanes with entries that no caller waits for. */
   private laggards: Lane[] = []
+  /** Bytes of their entries. */
+  private laggingBytes = 0
   /** Runs while there are laggards. */
   private strideTimer: Timer | undefined
   /** In this turn nothing gathers. */
@@ -157,6 +161,16 @@ export class ApplyPump {
     if (this.laggards.length > 0) this.options.wake()
   }
 
+  /**
+   * Acknowledgements leave with this turn. Their leaders are busy with them for a while, so a
+   * stride in the next turn delays no entry.
+   */
+  acknowledged(): void {
+    if (this.laggingBytes < STRIDE_BYTES) return
+    this.laggingBytes = 0
+    this.options.scheduler.afterTurn(() => this.hurry())
+  }
+
   /** The target's state has something for the engine without having applied anything. */
   unsealed(target: ApplyTarget): void {
     const lane = this.lanes.get(target)
@@ -202,6 +216,7 @@ export class ApplyPump {
       this.runnable.push(lane)
     }
     this.laggards = []
+    this.laggingBytes = 0
   }
 
   private runLane(lane: Lane): void {
@@ -266,7 +281,10 @@ export class ApplyPump {
   }
 
   private mayGather(lane: Lane, entries: readonly Entry[]): boolean {
-    for (const { data } of entries) lane.gatheredBytes += data.length
+    for (const { data } of entries) {
+      lane.gatheredBytes += data.length
+      this.laggingBytes += data.length
+    }
     return lane.gatheredBytes < GATHERED_BYTES_MAX && entries.every(isNormal)
   }
 

@@ -87,8 +87,8 @@ interface EngineBatchesOptions extends BatchOptions {
 
 /** Steps of the write delay: in each, what became dirty one delay before is written. */
 const STEPS = 32
-/** A batch with so many versions takes no further shard, and a shard with so many is due. */
-const BATCH_VERSIONS = 2000
+/** A batch with so many rows takes no further shard, and a shard with so many is due. */
+const BATCH_ROWS = 2000
 
 /** Waits for the lanes that had become dirty up to `dirtyOrder`, and for the write in flight. */
 interface Waiter {
@@ -109,7 +109,7 @@ export class EngineBatches {
   private lastDirtyOrder = 0
   /** Some lane is due before its time. */
   private someFull = false
-  /** So many versions should have been written by now, and were not. */
+  /** So many rows should have been written by now, and were not. */
   private owed = 0
   /** Runs while some lane is dirty. */
   private stepTimer: Timer | undefined
@@ -134,7 +134,7 @@ export class EngineBatches {
     this.markDirty(lane)
     lane.unsealedBytes += bytes
     this.unsealedBytes += bytes
-    if (lane.target.state.unsealedVersions >= BATCH_VERSIONS) this.someFull = true
+    if (lane.target.state.unsealedRows >= BATCH_ROWS) this.someFull = true
   }
 
   /** The lane's state has something for the engine. */
@@ -218,7 +218,7 @@ export class EngineBatches {
     // A slow write is not followed by a rush.
     if (this.writing) return
     let unsealed = 0
-    for (const { target } of this.dirtyLanes) unsealed += target.state.unsealedVersions
+    for (const { target } of this.dirtyLanes) unsealed += target.state.unsealedRows
     this.owed = Math.min(unsealed, this.owed + (2 * unsealed) / STEPS)
   }
 
@@ -231,26 +231,26 @@ export class EngineBatches {
   /** Takes as many of the lanes that are due as make a batch. */
   private takeDueLanes(): BatchLane[] {
     const { isUrgent } = this
-    const isOwed = this.owed >= BATCH_VERSIONS
+    const isOwed = this.owed >= BATCH_ROWS
     const dueSince = this.step - STEPS
     const taken: BatchLane[] = []
     const left: BatchLane[] = []
-    let versions = 0
+    let rows = 0
     this.someFull = false
     for (const lane of this.dirtyLanes) {
-      const { unsealedVersions } = lane.target.state
-      const isFull = unsealedVersions >= BATCH_VERSIONS
+      const { unsealedRows } = lane.target.state
+      const isFull = unsealedRows >= BATCH_ROWS
       const isDue = isUrgent || isOwed || isFull || lane.dirtySince <= dueSince
-      if (isDue && versions < BATCH_VERSIONS) {
+      if (isDue && rows < BATCH_ROWS) {
         taken.push(lane)
-        versions += unsealedVersions
+        rows += unsealedRows
       } else {
         left.push(lane)
         if (isFull) this.someFull = true
       }
     }
     this.dirtyLanes = left
-    this.owed = Math.max(0, this.owed - versions)
+    this.owed = Math.max(0, this.owed - rows)
     return taken
   }
 

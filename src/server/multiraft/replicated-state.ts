@@ -24,8 +24,8 @@ export interface ReplicatedState {
   readonly appliedIndex: number
   /** Up to where `seal` has put effects into batches. */
   readonly sealedIndex: number
-  /** Versions that the next `seal` will write, or as much of something else. */
-  readonly unsealedVersions: number
+  /** About how many rows the next `seal` will write. */
+  readonly unsealedRows: number
   /** No caller waits for what is applied: entries may gather for a moment first. */
   readonly mayLag: boolean
   /**

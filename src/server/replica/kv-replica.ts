@@ -2,6 +2,7 @@
  * A replica of a key-value shard: it applies the entries of its Raft core to its state machine.
  * While it leads it has a `ShardLeader`, which serves its callers.
  */
+import { BusyMap } from '../../base/busy-map.ts'
 import { RareMap } from '../../base/rare-map.ts'
 import { isDeepStrictEqual } from 'node:util'
 import { assert } from '../../base/assert.ts'
@@ -76,7 +77,7 @@ export class KvReplica implements Replica, ReplicatedState, LedReplica {
    */
   private readonly unborn: ShardMachine[] = []
   /** Batches of entries in the log that are not applied yet, decoded once. */
-  private readonly foreseen = new RareMap<
+  private readonly foreseen = new BusyMap<
     number,
     { readonly term: number; readonly batch: Batch }
   >()
@@ -113,8 +114,8 @@ export class KvReplica implements Replica, ReplicatedState, LedReplica {
     return this.machine.appliedIndex
   }
 
-  get unsealedVersions(): number {
-    return this.machine.unsealedVersions
+  get unsealedRows(): number {
+    return this.machine.unsealedRows
   }
 
   /** Whether this replica leads, and answers its callers. */

@@ -9,7 +9,7 @@
  * Nothing here refuses a command because of data; that is apply's business, where refusals are
  * logged.
  */
-import { RareMap } from '../../base/rare-map.ts'
+import { BusyMap } from '../../base/busy-map.ts'
 import { timestamp, type KeyspaceId, type Timestamp } from '../../base/ids.ts'
 import { NONE } from '../../raft/index.ts'
 import { evaluationNeededBy, isRecorded } from '../../shard/commands/index.ts'
@@ -71,7 +71,7 @@ export class Proposals {
   private splitProposed = false
   /** The clock is above everything in the log. */
   private hasFollowed = false
-  private readonly proposed = new RareMap<number, Proposal>()
+  private readonly proposed = new BusyMap<number, Proposal>()
 
   /** @param dropped a call was refused without reaching the log */
   constructor(replica: LedReplica, dropped: (call: CommandCall) => void) {

@@ -2,7 +2,7 @@
  * Reads on a shard's leader wait here, each for one reason at a time; replica/read.ts has the
  * rules. All reads of a turn that need a heartbeat round share one.
  */
-import { RareMap } from '../../base/rare-map.ts'
+import { BusyMap } from '../../base/busy-map.ts'
 import type { ReadState } from '../../raft/index.ts'
 import { refused, type ReadCall, type Refused } from '../calls/calls.ts'
 import type { LedReplica } from './led-replica.ts'
@@ -34,7 +34,7 @@ export class LeaderReads implements ReadPlace {
     split: [],
   }
   /** Heartbeat rounds under way. */
-  private readonly rounds = new RareMap<number, readonly ShardRead[]>()
+  private readonly rounds = new BusyMap<number, readonly ShardRead[]>()
   private lastRound = 0
 
   constructor(

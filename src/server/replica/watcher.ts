@@ -20,7 +20,7 @@ import {
   type ChangesFilter,
   type ChangesPosition,
 } from '../../shard/reads/changes.ts'
-import type { HeadEntry } from '../../shard/state/head-cache.ts'
+import type { HeadEntry } from '../../shard/state/head-entry.ts'
 import type { Version } from '../../versions/version.ts'
 import type { ReadCall } from '../calls/calls.ts'
 

@@ -49,11 +49,8 @@ function applyCommit(context: EntryContext, command: Commit): CommandReply {
   for (const intent of held.intents) {
     const entry = state.heads.get(intent.keyspace, intent.key)
     assert(entry !== undefined, () => `head of ${keyText(intent.key)} was not fetched`)
-    const before = entry.version
-    assert(
-      before === undefined || before.timestamp < at,
-      () => `commit at ${at} on a head of ${before?.timestamp ?? 0}`,
-    )
+    const before = entry.timestamp ?? 0
+    assert(before < at, () => `commit at ${at} on a head of ${before}`)
     state.writeHead(entry, restamp(intent.version, at, intent.storeDot, state.incarnation))
   }
   for (const conflict of held.conflicts) context.noteConflict(madeAt(conflict, at))

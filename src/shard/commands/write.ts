@@ -52,7 +52,7 @@ function applyWrite(context: EntryContext, command: Write): CommandReply {
     const block = locks.writeBlocker(write.keyspace, write.key, entry.token)
     if (block !== undefined) return lockedReply(block)
   }
-  const evaluated = evaluateOperation(context, write, command.author, entry, context.head(entry))
+  const evaluated = evaluateOperation(context, write, command.author, entry, undefined)
   switch (evaluated.kind) {
     case 'write': {
       const { version, outcome } = evaluated

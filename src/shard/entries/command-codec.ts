@@ -69,7 +69,7 @@ export function encodeBatch(header: BatchHeader, commands: readonly Uint8Array[]
 }
 
 /**
- * Long byte strings of the commands are views of `bytes`, which must never be overwritten.
+ * Byte strings of the commands are views of `bytes`, which must never be overwritten.
  * @param newest the newest evaluation version that this software knows
  * @throws MalformedBytes when the bytes are not exactly one entry
  * @throws FatalError `format-unsupported` when only newer software can evaluate the entry

@@ -14,7 +14,7 @@ import type { MetConflict, PrepareRecord, Refusal } from '../../txn/types.ts'
 import type { Version } from '../../versions/version.ts'
 import type { Batch, Command, KeyspaceRules, KeyspaceShare } from '../messages/command.ts'
 import { rangeContains, type Descriptor } from '../descriptor.ts'
-import type { HeadEntry } from '../state/head-cache.ts'
+import type { HeadEntry } from '../state/head-entry.ts'
 import type { HistoryVersion } from '../rows/history-rows.ts'
 import { rulesIn, versionInCache } from '../reads/cached-rows.ts'
 import type { RowFetch } from '../reads/row-fetch.ts'
@@ -72,7 +72,7 @@ export class EntryContext {
   }
 
   private fetchedVersion(entry: HeadEntry, at: Timestamp): HistoryVersion | undefined {
-    const { keyspace, key, version: head, changed } = entry
+    const { keyspace, key, packed: head, changed } = entry
     const found = this.fetched === undefined ? 'missing' : this.fetched.found(keyspace, key, at)
     if (found !== 'missing') return found
     // The search for rows skips a key without a head: what lies in its history was collected.

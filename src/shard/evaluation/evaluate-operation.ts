@@ -17,7 +17,7 @@ import type { Context, Version, WriteOutcome } from '../../versions/version.ts'
 import type { WriteInput } from '../../versions/write-input.ts'
 import type { WriteOperation } from '../messages/command.ts'
 import { refusal, type EntryContext } from './entry-context.ts'
-import type { HeadEntry } from '../state/head-cache.ts'
+import type { HeadEntry } from '../state/head-entry.ts'
 
 export type Evaluated =
   | {
@@ -39,15 +39,15 @@ const NEVER = timestamp(0)
 const NO_CONTEXT = new Uint8Array(0)
 
 /**
- * @param current what the operation applies to: the head as of the command's stamp, or what earlier
- *   operations of the same transaction made of it; its timestamp is below the stamp
+ * @param staged what earlier operations of the same transaction made of the key, with a timestamp
+ *   below the stamp; undefined = the operation applies to the head
  */
 export function evaluateOperation(
   context: EntryContext,
   write: WriteOperation,
   author: string,
   entry: HeadEntry,
-  current: Version | undefined,
+  staged: Version | undefined,
 ): Evaluated {
   const { stamp, state, batch } = context
   switch (write.op) {
@@ -60,14 +60,15 @@ export function evaluateOperation(
           'VALUE_TOO_LARGE',
           `a value has at most ${limit} bytes, this one ${size}`,
         )
-      return evaluateCompared(context, write, author, entry, current)
+      return evaluateCompared(context, write, author, entry, staged)
     }
     case 'delete':
-      return evaluateCompared(context, write, author, entry, current)
+      return evaluateCompared(context, write, author, entry, staged)
     case 'increment':
     case 'append':
     case 'prepend':
     case 'remove': {
+      const current = staged ?? context.head(entry)
       const edited = editValue(current?.value, write, batch.limits.valueBytes)
       if (edited.kind === 'refused') return refused(write, edited.code, edited.message)
       return {
@@ -89,7 +90,7 @@ function evaluateCompared(
   write: Compared,
   author: string,
   entry: HeadEntry,
-  current: Version | undefined,
+  staged: Version | undefined,
 ): Evaluated {
   const { state, batch, stamp } = context
   const { keyspace, key, ownDots } = write
@@ -98,7 +99,8 @@ function evaluateCompared(
   const expiry = isPut ? write.expiry : NEVER
   const ifAbsent = isPut && write.ifAbsent
   if (write.context.length === 0 && ownDots.length === 0 && !ifAbsent) {
-    const version = blindVersion(current, value, expiry, stamp, state.incarnation, author)
+    const before = staged ?? state.predecessorAt(entry, stamp)
+    const version = blindVersion(before, value, expiry, stamp, state.incarnation, author)
     return {
       kind: 'write',
       version,
@@ -108,6 +110,7 @@ function evaluateCompared(
       builtOnExpiry: NEVER,
     }
   }
+  const current = staged ?? context.head(entry)
   const incoming = {
     value,
     expiry,

@@ -9,7 +9,7 @@ import type { Refusal } from '../../txn/types.ts'
 import { valueBytes } from '../../versions/value-codec.ts'
 import type { Version } from '../../versions/version.ts'
 import { refusal, type EntryContext } from './entry-context.ts'
-import type { HeadEntry } from '../state/head-cache.ts'
+import type { HeadEntry } from '../state/head-entry.ts'
 
 /** Bytes of a key and its value that count; 0 without a value. */
 function liveBytes(entry: HeadEntry, version: Version | undefined): number {

@@ -25,7 +25,7 @@ import { rangeContains } from '../descriptor.ts'
 import { refusal, unknownKeyspace, type EntryContext } from './entry-context.ts'
 import { conflictRefusal } from './conflict-refusal.ts'
 import { evaluateOperation } from './evaluate-operation.ts'
-import type { HeadEntry } from '../state/head-cache.ts'
+import type { HeadEntry } from '../state/head-entry.ts'
 import { readRowOf } from '../reads/read-rows.ts'
 import type { CommandReply, ReadRow } from '../messages/request.ts'
 import { writesOverQuota } from './quota.ts'
@@ -182,8 +182,7 @@ export class TransactionWork {
       entry.token,
     )
     if (block !== undefined) return { kind: 'locked', block }
-    const current = this.current(entry)
-    const evaluated = evaluateOperation(context, operation, this.author, entry, current)
+    const evaluated = evaluateOperation(context, operation, this.author, entry, this.earlier(entry))
     switch (evaluated.kind) {
       case 'write': {
         const { version, outcome, storeDot } = evaluated
@@ -212,12 +211,12 @@ export class TransactionWork {
   }
 
   /**
-   * What an operation applies to. A version that the transaction itself made counts as older than
+   * The version that the transaction itself has made of the key, if any. It counts as older than
    * the stamp, so that the next one made at the same stamp can take its place.
    */
-  private current(entry: HeadEntry): Version | undefined {
+  private earlier(entry: HeadEntry): Version | undefined {
     const staged = this.staged.get(entry)
-    if (staged === undefined) return this.context.head(entry)
+    if (staged === undefined) return undefined
     return { ...staged.version, timestamp: timestamp(this.context.stamp - 1) }
   }
 

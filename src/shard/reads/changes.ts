@@ -24,6 +24,7 @@ import {
 } from '../../base/ids.ts'
 import { rowBytes, type Row, type ScanRange } from '../../storage/engine.ts'
 import { insideRange } from '../../txn/locks.ts'
+import { timestampOf, unpackVersion, type PackedVersion } from '../../versions/packed-version.ts'
 import { valueBytes } from '../../versions/value-codec.ts'
 import type { Version } from '../../versions/version.ts'
 import type { TokenRange } from '../descriptor.ts'
@@ -77,9 +78,9 @@ const FIRST = 1
 export interface ChangedKey {
   readonly token: number
   readonly key: Key
-  readonly head: Version
+  readonly head: PackedVersion
   /** Superseded versions that the engine may lack, oldest first. */
-  readonly history: readonly Version[]
+  readonly history: readonly PackedVersion[]
 }
 
 /** Everything at or below this is applied; every later version is above it. */
@@ -120,12 +121,12 @@ export function planChanges(
   const gcPoint = state.gcPoint(filter.keyspace)
   if (since < gcPoint) return { kind: 'too-old', gcPoint }
   const frozen: ChangedKey[] = []
-  for (const { keyspace, token, key, version, history } of state.heads.dirty()) {
-    if (keyspace !== filter.keyspace || version === undefined) continue
+  for (const { keyspace, token, key, packed, history } of state.heads.dirty()) {
+    if (keyspace !== filter.keyspace || packed === undefined) continue
     if (!isWatched(filter, token, key)) continue
     if (from !== undefined && isBefore(token, key, from)) continue
-    const past = history?.map((row) => row.version) ?? []
-    frozen.push({ token, key, head: version, history: past })
+    const past = history?.map((row) => row.packed) ?? []
+    frozen.push({ token, key, head: packed, history: past })
   }
   return new ChangesPlan(state, filter, since, from, frozen.sort(byPosition))
 }
@@ -167,7 +168,7 @@ export class ChangesPlan {
     readonly next: ChangesPosition | undefined
   } {
     const { keys, next } = this.merge(rows, isAll(rows, HEADS_LOOK))
-    return { keys: keys.filter(({ head }) => head.timestamp > this.since), next }
+    return { keys: keys.filter(({ head }) => timestampOf(head) > this.since), next }
   }
 
   /**
@@ -199,8 +200,9 @@ export class ChangesPlan {
       }
     }
     if (!isAll(above, VERSIONS_LOOK)) return { versions: [...versions.values()], complete: false }
-    for (const version of [...history, head]) {
-      if (version.timestamp > since) versions.set(version.timestamp, version)
+    for (const packed of [...history, head]) {
+      const at = timestampOf(packed)
+      if (at > since) versions.set(at, unpackVersion(packed, this.incarnation))
     }
     return { versions: [...versions.values()].sort(byTimestamp), complete: true }
   }

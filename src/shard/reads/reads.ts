@@ -11,7 +11,7 @@ import type { RangeCheck, ReadCheck } from '../../txn/types.ts'
 import type { Version } from '../../versions/version.ts'
 import type { KeyspaceRules } from '../messages/command.ts'
 import { rangeContains } from '../descriptor.ts'
-import type { HeadEntry } from '../state/head-cache.ts'
+import type { HeadEntry } from '../state/head-entry.ts'
 import { dirtyInRange } from './cached-rows.ts'
 import { readRowOf } from './read-rows.ts'
 import type { Read, ReadRow } from '../messages/request.ts'
@@ -129,7 +129,7 @@ function cachedAt(
   const head = entry.version
   if (head === undefined) return undefined
   if (head.timestamp <= at) return versionAt(head, at, gcPoint)
-  const dirty = entry.history?.findLast(({ version }) => version.timestamp <= at)
+  const dirty = entry.pastAt(at)
   return dirty === undefined ? 'past' : pastVersionAt(dirty, at)
 }
 

@@ -10,6 +10,7 @@ import { assert } from '../../base/assert.ts'
 import type { Key, Segment, Timestamp } from '../../base/ids.ts'
 import type { Row } from '../../storage/engine.ts'
 import { insideRange } from '../../txn/locks.ts'
+import { timestampOf, unpackVersion, type PackedVersion } from '../../versions/packed-version.ts'
 import { valueBytes } from '../../versions/value-codec.ts'
 import type { Version } from '../../versions/version.ts'
 import type { TokenRange } from '../descriptor.ts'
@@ -39,13 +40,13 @@ interface Position {
   readonly key: Key
 }
 
-/** A head at its position, with the superseded versions that the engine may lack. */
+/** A head at its position. */
 interface ScanHead extends Position {
-  readonly head: Version
-  readonly history: readonly HistoryVersion[]
+  readonly head: PackedVersion
+  /** Where the head is too new: the version of the scan's time, if the engine may lack it. */
+  readonly past: HistoryVersion | undefined
 }
 
-const NO_HISTORY: readonly HistoryVersion[] = []
 /** Estimated bytes of a row in an answer, besides key and value. */
 const ROW_BYTES = 64
 
@@ -61,11 +62,10 @@ export function planScan(state: ShardState, read: ScanRead, at: Timestamp): Scan
   const block = state.prepared.locks.exclusiveInside(read.keyspace, inScan, at)
   if (block !== undefined) return { kind: 'locked', holder: block.holder, key: block.key }
   const frozen: ScanHead[] = []
-  for (const { keyspace, token, key, version, history } of state.heads.dirty()) {
-    if (keyspace !== read.keyspace || version === undefined) continue
-    if (inScan({ token, key })) {
-      frozen.push({ token, key, head: version, history: history?.slice() ?? NO_HISTORY })
-    }
+  for (const entry of state.heads.dirty()) {
+    const { keyspace, token, key, packed: head } = entry
+    if (keyspace !== read.keyspace || head === undefined || !inScan(entry)) continue
+    frozen.push({ token, key, head, past: timestampOf(head) > at ? entry.pastAt(at) : undefined })
   }
   return { kind: 'plan', plan: new ScanPlan(state, read, at, gcPoint, frozen.sort(byPosition)) }
 }
@@ -150,9 +150,10 @@ export class ScanPlan {
     return this.read.keysOnly ? { ...row, value: undefined } : row
   }
 
-  private versionOf({ head, history }: ScanHead): Version | undefined | 'in-engine' {
-    if (head.timestamp <= this.at) return versionAt(head, this.at, this.gcPoint)
-    const past = history.findLast(({ version }) => version.timestamp <= this.at)
+  private versionOf({ head, past }: ScanHead): Version | undefined | 'in-engine' {
+    if (timestampOf(head) <= this.at) {
+      return versionAt(unpackVersion(head, this.incarnation), this.at, this.gcPoint)
+    }
     return past === undefined ? 'in-engine' : pastVersionAt(past, this.at)
   }
 
@@ -176,7 +177,7 @@ export class ScanPlan {
       // Spreading `position` here would cost more than all else that is done for a row.
       const { token, key } = position
       const head = decodeHead(row.value, this.incarnation)
-      heads.push({ token, key, head, history: NO_HISTORY })
+      heads.push({ token, key, head, past: undefined })
     }
     return exhausted ? heads.concat(this.frozen.slice(next)) : this.withLast(heads, rows, next)
   }

@@ -14,7 +14,7 @@ import { lesserExpiry } from '../../txn/participant.ts'
 import type { LockRange } from '../../txn/locks.ts'
 import type { RangeCheck, ReadCheck } from '../../txn/types.ts'
 import type { Version } from '../../versions/version.ts'
-import type { HeadEntry } from '../state/head-cache.ts'
+import type { HeadEntry } from '../state/head-entry.ts'
 import { dirtyInRange } from './cached-rows.ts'
 import type { RowFetch } from './row-fetch.ts'
 import { isExpired, versionAt, type ShardState } from '../state/shard-state.ts'
@@ -41,7 +41,7 @@ export function validateRead(
   }
   if (version.timestamp !== check.timestamp) return changed(keyspace, key)
   // The head as it was written: `version` is a tombstone from its expiry on.
-  if (isExpired(entry.version!, at)) {
+  if (version.value === undefined && isExpired(entry.version!, at)) {
     return entry.version!.expiry <= check.readAt ? VALID : changed(keyspace, key)
   }
   return version.value === undefined || version.expiry === 0

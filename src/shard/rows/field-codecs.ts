@@ -83,8 +83,11 @@ export function writeOperationId(writer: ByteWriter, id: OperationId): void {
   writer.latin1(id.client).varint(id.sequence).varint(id.expiry)
 }
 
+/** Ids that follow each other are mostly of one client. */
+let lastClient = ''
+
 export function readOperationId(reader: ByteReader): OperationId {
-  const client = reader.latin1()
+  const client = (lastClient = reader.latin1Like(lastClient))
   const sequence = reader.varint()
   return { client, sequence, expiry: readTimestamp(reader) }
 }

@@ -11,7 +11,8 @@
  */
 import { ByteReader, ByteWriter } from '../../base/bytes.ts'
 import type { Timestamp } from '../../base/ids.ts'
-import { readVersion, writeVersion } from '../../versions/version-codec.ts'
+import { writePacked, type PackedVersion } from '../../versions/packed-version.ts'
+import { readVersion } from '../../versions/version-codec.ts'
 import type { Version } from '../../versions/version.ts'
 import { readTimestamp } from './field-codecs.ts'
 
@@ -25,13 +26,13 @@ export interface HistoryVersion {
  * A row that has reached this takes no more: rows of 4 KiB would live in blob files, and one
  * version is read by its row.
  */
-const ROW_BYTES = 3072
+export const HISTORY_ROW_BYTES = 3072
 
 const rowWriter = new ByteWriter(4096)
 
 /** The row that begins with `versions[from]`, oldest first, and where the next one begins. */
 export function encodeHistoryRow(
-  versions: readonly HistoryVersion[],
+  versions: readonly { readonly version: PackedVersion; readonly supersededAt: Timestamp }[],
   from: number,
   incarnation: string,
 ): { readonly value: Buffer; readonly next: number } {
@@ -39,9 +40,9 @@ export function encodeHistoryRow(
   let next = from
   do {
     const { version, supersededAt } = versions[next]!
-    writeVersion(writer.varint(supersededAt), version, incarnation)
+    writePacked(writer.varint(supersededAt), version, incarnation)
     next += 1
-  } while (next < versions.length && writer.size < ROW_BYTES)
+  } while (next < versions.length && writer.size < HISTORY_ROW_BYTES)
   return { value: writer.finish(), next }
 }
 

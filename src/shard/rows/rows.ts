@@ -6,6 +6,7 @@
 import { ByteReader, ByteWriter, MalformedBytes } from '../../base/bytes.ts'
 import { token } from '../../base/ids.ts'
 import type { Intent, PrepareRecord, WriteResult } from '../../txn/types.ts'
+import { writePacked, type PackedVersion } from '../../versions/packed-version.ts'
 import { readVersion, writeVersion } from '../../versions/version-codec.ts'
 import type { Version } from '../../versions/version.ts'
 import {
@@ -33,9 +34,9 @@ import { readMetConflict, writeMetConflict } from './conflict-codec.ts'
 
 const rowWriter = new ByteWriter(4096)
 
-export function encodeHead(version: Version, incarnation: string): Buffer {
+export function encodeHead(version: PackedVersion, incarnation: string): Buffer {
   const writer = rowWriter.reset()
-  writeVersion(writer, version, incarnation)
+  writePacked(writer, version, incarnation)
   return writer.finish()
 }
 

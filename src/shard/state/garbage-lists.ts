@@ -26,9 +26,10 @@ import {
   type Timestamp,
   type Token,
 } from '../../base/ids.ts'
+import { isUsual } from '../../versions/packed-version.ts'
 import type { Version } from '../../versions/version.ts'
 import { rangeContains, type TokenRange } from '../descriptor.ts'
-import type { HeadEntry } from './head-cache.ts'
+import type { HeadEntry } from './head-entry.ts'
 import { readKey, readTimestamp } from '../rows/field-codecs.ts'
 
 const LIST_FORMAT = 1
@@ -154,8 +155,10 @@ export class ListWriter {
     if (list.isFull) this.close(list)
   }
 
-  head({ keyspace, token: rowToken, key, version }: HeadEntry): void {
-    if (version === undefined || (version.value !== undefined && version.expiry === 0)) return
+  head(entry: HeadEntry): void {
+    const { keyspace, token: rowToken, key, packed } = entry
+    if (packed === undefined || isUsual(packed)) return
+    const version = entry.version!
     const due = dueOfHead(version, version.timestamp)
     if (due !== undefined) this.look(keyspace, rowToken, key, version.timestamp, due)
   }

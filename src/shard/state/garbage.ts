@@ -25,7 +25,8 @@ import type { Row } from '../../storage/engine.ts'
 import type { WriteBatch } from '../../storage/write-batch.ts'
 import type { Version } from '../../versions/version.ts'
 import { rangeContains, type Descriptor } from '../descriptor.ts'
-import type { HeadCache, HeadEntry } from './head-cache.ts'
+import type { HeadCache } from './head-cache.ts'
+import type { HeadEntry } from './head-entry.ts'
 import { decodeGarbageList, dueOfHead, ListWriter, type ListedRow } from './garbage-lists.ts'
 import {
   decodeGarbageKey,

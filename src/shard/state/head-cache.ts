@@ -1,77 +1,47 @@
 /**
- * The newest version of each key, decoded, in memory (docs/design/03-storage.md "Applying and
+ * The newest version of each key, in memory (docs/design/03-storage.md "Applying and
  * durability"). It is both a cache of the engine and the overlay of what the engine does not have
  * yet. A head that apply changed is *dirty* until the engine has written it. A dirty entry is never
  * evicted. So the engine is right about every key that has no entry. That a key is absent is cached
  * like any other state of it.
- *
- * A value is a view of the request or log entry that brought it, which is fine for the second or
- * two until the engine has it. A value that has not changed by the next batch may stay for hours,
- * so it gets bytes of its own. Else one cold key would keep all of a large request in memory, and
- * the budget would not know.
  *
  * Superseded versions travel the same way: they hang on their key's entry until the engine has
  * their history rows.
  *
  * One `HeadCacheBudget` bounds the caches of all shards of a node, in bytes as estimated. Eviction
  * is second chance (Corbató's clock): a hand walks each cache in the order of insertion and drops
- * what was not used since its last visit. Evaluation must not depend on what is cached, only on
+ * what was not used since its last visits. Evaluation must not depend on what is cached, only on
  * what it says: replicas evict differently.
  */
 import { RareMap } from '../../base/rare-map.ts'
 import { assert } from '../../base/assert.ts'
-import type { Key, KeyspaceId, Timestamp, Token } from '../../base/ids.ts'
-import { withOwnBytes } from '../../versions/value-codec.ts'
+import type { Key, KeyspaceId } from '../../base/ids.ts'
+import { packedBytes, packVersion } from '../../versions/packed-version.ts'
 import { valueBytes } from '../../versions/value-codec.ts'
 import type { Version } from '../../versions/version.ts'
-import type { HistoryVersion } from '../rows/history-rows.ts'
+import { HISTORY_ROW_BYTES } from '../rows/history-rows.ts'
 import type { HeadCacheBudget } from './head-cache-budget.ts'
+import {
+  FROM_ENGINE,
+  HeadEntry,
+  UNSEALED,
+  type DirtyHistory,
+  type HeadPlace,
+} from './head-entry.ts'
 
-/** `sequence` of what no sealed engine batch holds yet: later than every batch. */
-const UNSEALED = Number.POSITIVE_INFINITY
-/** `sequence` of what came from the engine: earlier than every batch. */
-const FROM_ENGINE = 0
+/** Estimated bytes of an entry and its map slot, besides key and versions. */
+const ENTRY_BYTES = 200
+/** The same of a superseded version's place in its entry. */
+const HISTORY_BYTES = 80
 
-/** Estimated bytes of an entry, its map slot and its version's objects, besides key and value. */
-const ENTRY_BYTES = 400
-const ABSENT_BYTES = 160
+/** Each use gives an entry a chance. With two, a key in steady use outlives keys read once. */
+const CHANCES_MAX = 2
 
 const NONE: readonly DirtyHistory[] = []
 
-/** A superseded version that the engine may not have yet. */
-export interface DirtyHistory extends HistoryVersion {
-  /** Estimated, in memory. */
-  readonly bytes: number
-  sequence: number
-}
-
-interface HeadPlace {
-  readonly keyspace: KeyspaceId
-  readonly key: Key
-  readonly token: Token
-}
-
-export interface HeadEntry extends HeadPlace {
-  /** undefined = the key has no head. */
-  version: Version | undefined
-  /** Encoded size of the version's value; 0 = it has none. */
-  valueBytes: number
-  /** Engine batch that holds this state. */
-  sequence: number
-  /** Whether it is among the dirty entries: the engine may lack its version or its history. */
-  dirty: boolean
-  /** Superseded versions that the engine may lack, oldest first. */
-  history: DirtyHistory[] | undefined
-  bytes: number
-  touched: boolean
-  /** Whether a log entry that is not applied yet needs it: it must not be evicted before. */
-  pinned: boolean
-  /** Apply's change counter when this entry last changed. */
-  changed: number
-}
-
 export class HeadCache {
   readonly budget: HeadCacheBudget
+  private readonly incarnation: string
   private closed = false
   private readonly keyspaces = new RareMap<KeyspaceId, Map<Key, HeadEntry>>()
   /** The entries of the keyspace that was last asked for: mostly the next one is of it, too. */
@@ -82,14 +52,10 @@ export class HeadCache {
    * in none.
    */
   private unsealedHeads: HeadEntry[] = []
-  /** Superseded versions that are in no sealed batch. */
+  /** About how many rows the superseded versions make that are in no sealed batch. */
   private unsealedPast = 0
   /** Entries whose state the engine may lack, each once. */
   private dirtyEntries: HeadEntry[] = []
-  /**
-   * Entries that the last clean-up has found in the engine. Most will have changed by the next one.
-   */
-  private settling: HeadEntry[] = []
   private pinnedEntries: HeadEntry[] = []
   private hands: IterableIterator<HeadEntry>[] = []
   private cleaned = FROM_ENGINE
@@ -97,7 +63,8 @@ export class HeadCache {
   private evictedChange = 0
   private bytes = 0
 
-  constructor(budget: HeadCacheBudget) {
+  constructor(budget: HeadCacheBudget, incarnation: string) {
+    this.incarnation = incarnation
     this.budget = budget
     budget.join(this)
   }
@@ -111,14 +78,14 @@ export class HeadCache {
     return this.changes
   }
 
-  /** Versions that `seal` would hand out. */
-  get unsealedVersions(): number {
+  /** About how many rows the next `seal` makes. */
+  get unsealedRows(): number {
     return this.unsealedHeads.length + this.unsealedPast
   }
 
   get(keyspace: KeyspaceId, key: Key): HeadEntry | undefined {
     const entry = this.peek(keyspace, key)
-    if (entry !== undefined) entry.touched = true
+    if (entry !== undefined && entry.chances < CHANCES_MAX) entry.chances++
     return entry
   }
 
@@ -152,8 +119,7 @@ export class HeadCache {
    * unless it is in use.
    */
   drop(entry: HeadEntry): void {
-    const inUse = entry.pinned || entry.history !== undefined || entry.sequence > this.cleaned
-    if (!inUse) this.remove(entry)
+    if (!entry.pinned && !entry.dirty) this.remove(entry)
   }
 
   /**
@@ -161,16 +127,21 @@ export class HeadCache {
    * history.
    */
   write(entry: HeadEntry, version: Version, keepPrevious: boolean): void {
-    const previous = entry.version
-    const previousBytes = memoryBytes(previous, entry.valueBytes)
+    const previous = entry.packed
+    const previousBytes = previous === undefined ? 0 : packedBytes(previous, entry.valueBytes)
     this.changes += 1
     entry.changed = this.changes
+    this.grow(entry, -previousBytes)
+    this.setHead(entry, version)
     if (keepPrevious && previous !== undefined) {
-      this.supersede(entry, previous, version.timestamp, previousBytes)
-    } else this.grow(entry, -previousBytes)
-    entry.version = version
-    entry.valueBytes = bytesOfValue(version)
-    this.grow(entry, memoryBytes(version, entry.valueBytes))
+      const bytes = HISTORY_BYTES + previousBytes
+      this.supersede(entry, {
+        packed: previous,
+        successor: entry.packed!,
+        bytes,
+        sequence: UNSEALED,
+      })
+    }
     if (entry.sequence === UNSEALED) return
     entry.sequence = UNSEALED
     this.unsealedHeads.push(entry)
@@ -179,16 +150,17 @@ export class HeadCache {
     this.dirtyEntries.push(entry)
   }
 
-  private supersede(
-    head: HeadEntry,
-    version: Version,
-    supersededAt: Timestamp,
-    bytes: number,
-  ): void {
-    const row: DirtyHistory = { version, supersededAt, bytes, sequence: UNSEALED }
-    this.unsealedPast += 1
-    if (head.history === undefined) head.history = [row]
-    else head.history.push(row)
+  private setHead(entry: HeadEntry, version: Version): void {
+    entry.packed = packVersion(version, this.incarnation)
+    entry.valueBytes = version.value === undefined ? 0 : valueBytes(version.value)
+    this.grow(entry, packedBytes(entry.packed, entry.valueBytes))
+  }
+
+  private supersede(entry: HeadEntry, past: DirtyHistory): void {
+    this.grow(entry, past.bytes)
+    this.unsealedPast += rowsOf(past, entry.history === undefined || entry.sequence !== UNSEALED)
+    if (entry.history === undefined) entry.history = [past]
+    else entry.history.push(past)
   }
 
   /**
@@ -210,7 +182,7 @@ export class HeadCache {
   fill(place: HeadPlace, version: Version | undefined, beganAt: number, pin: boolean): void {
     // The replica went while the read was under way.
     if (this.closed) return
-    const { keyspace, key, token } = place
+    const { keyspace, key } = place
     const present = this.get(keyspace, key)
     if (present !== undefined) {
       if (pin) this.pin(present)
@@ -221,22 +193,10 @@ export class HeadCache {
     if (this.evictedChange > beganAt) return
     let entries = this.entriesOf(keyspace)
     if (entries === undefined) this.keyspaces.set(keyspace, (entries = new Map<Key, HeadEntry>()))
-    const entry: HeadEntry = {
-      keyspace,
-      key,
-      token,
-      version,
-      valueBytes: bytesOfValue(version),
-      sequence: FROM_ENGINE,
-      dirty: false,
-      history: undefined,
-      bytes: 0,
-      touched: true,
-      pinned: false,
-      changed: 0,
-    }
+    const entry = new HeadEntry(place, this.incarnation)
     entries.set(key, entry)
-    this.grow(entry, key.length + memoryBytes(version, entry.valueBytes))
+    this.grow(entry, ENTRY_BYTES + key.length)
+    if (version !== undefined) this.setHead(entry, version)
     if (pin) this.pin(entry)
   }
 
@@ -258,7 +218,7 @@ export class HeadCache {
    */
   seal(
     sequence: number,
-    visit: (entry: HeadEntry, superseded: readonly HistoryVersion[]) => void,
+    visit: (entry: HeadEntry, superseded: readonly DirtyHistory[]) => void,
   ): void {
     assert(sequence > this.cleaned, `batch ${sequence} is sealed after ${this.cleaned} was written`)
     for (const entry of this.unsealedHeads) {
@@ -274,27 +234,25 @@ export class HeadCache {
   /** The engine has every batch up to `sequence`. */
   cleanUpTo(sequence: number): void {
     this.cleaned = Math.max(this.cleaned, sequence)
-    for (const entry of this.settling) if (!entry.dirty) settle(entry)
-    const settling: HeadEntry[] = []
     const entries = this.dirtyEntries
     let kept = 0
     for (const entry of entries) {
       if (entry.history !== undefined) this.cleanHistory(entry, entry.history)
-      if (entry.sequence > this.cleaned) entries[kept++] = entry
-      else {
-        entry.dirty = false
-        settling.push(entry)
-      }
+      if (this.isWritten(entry.sequence)) entry.dirty = false
+      else entries[kept++] = entry
     }
+    if (kept < entries.length) this.budget.settled()
     entries.length = kept
-    this.settling = settling
-    if (settling.length > 0) this.budget.settled()
+  }
+
+  private isWritten(sequence: number): boolean {
+    return sequence !== UNSEALED && sequence <= this.cleaned
   }
 
   private cleanHistory(entry: HeadEntry, history: DirtyHistory[]): void {
     let clean = 0
     let bytes = 0
-    for (; clean < history.length && history[clean]!.sequence <= this.cleaned; clean++) {
+    for (; clean < history.length && this.isWritten(history[clean]!.sequence); clean++) {
       bytes += history[clean]!.bytes
     }
     if (clean === 0) return
@@ -310,7 +268,7 @@ export class HeadCache {
   /** Drops about `bytes` of what was not touched lately. Dirty and pinned entries stay. */
   evict(bytes: number): void {
     const target = this.bytes - bytes
-    for (let turn = 0; turn < 3 && this.bytes > target; turn++) {
+    for (let turn = 0; turn < CHANCES_MAX + 2 && this.bytes > target; turn++) {
       if (this.hands.length === 0)
         this.hands = [...this.keyspaces.values()].map((map) => map.values())
       while (this.bytes > target && this.hands.length > 0) this.moveHand(this.hands)
@@ -324,8 +282,8 @@ export class HeadCache {
       return
     }
     const entry = next.value
-    if (entry.touched) entry.touched = false
-    else if (!entry.pinned && entry.sequence <= this.cleaned) this.remove(entry)
+    if (entry.chances > 0) entry.chances--
+    else if (!entry.pinned && !entry.dirty) this.remove(entry)
   }
 
   private remove(entry: HeadEntry): void {
@@ -347,7 +305,6 @@ export class HeadCache {
     this.unsealedPast = countUnsealed(this.unsealedHeads)
     this.pinnedEntries = this.pinnedEntries.filter(isOther)
     this.dirtyEntries = this.dirtyEntries.filter(isOther)
-    this.settling = this.settling.filter(isOther)
     this.keyspaces.delete(keyspace)
     this.recent = undefined
     this.hands = []
@@ -359,7 +316,7 @@ export class HeadCache {
    * Both know the same of what the engine has.
    */
   splitOff(from: number): HeadCache {
-    const other = new HeadCache(this.budget)
+    const other = new HeadCache(this.budget, this.incarnation)
     // What is being read must not come back.
     this.changes += 1
     this.evictedChange = this.changes
@@ -383,11 +340,9 @@ export class HeadCache {
     other.unsealedHeads = this.unsealedHeads.filter(leaves)
     this.unsealedHeads = this.unsealedHeads.filter((entry) => !leaves(entry))
     other.unsealedPast = countUnsealed(other.unsealedHeads)
-    this.unsealedPast -= other.unsealedPast
+    this.unsealedPast = countUnsealed(this.unsealedHeads)
     other.dirtyEntries = this.dirtyEntries.filter(leaves)
     this.dirtyEntries = this.dirtyEntries.filter((entry) => !leaves(entry))
-    other.settling = this.settling.filter(leaves)
-    this.settling = this.settling.filter((entry) => !leaves(entry))
     this.hands = []
     return other
   }
@@ -396,7 +351,6 @@ export class HeadCache {
   close(): void {
     this.closed = true
     this.keyspaces.clear()
-    this.settling = []
     this.recent = undefined
     this.account(-this.bytes)
     this.budget.leave(this)
@@ -413,18 +367,6 @@ export class HeadCache {
   }
 }
 
-/**
- * The entry has been as it is for a while: it need not hold more memory than it is counted with.
- */
-function settle(entry: HeadEntry): void {
-  const { version } = entry
-  if (version?.value === undefined) return
-  const value = withOwnBytes(version.value)
-  if (value === version.value) return
-  const { timestamp, clock, dot, author, expiry } = version
-  entry.version = { timestamp, clock, dot, author, expiry, value }
-}
-
 /** The superseded versions of an entry that no sealed batch holds: its last ones. */
 function unsealedOf({ history }: HeadEntry): readonly DirtyHistory[] {
   if (history === undefined) return NONE
@@ -435,14 +377,13 @@ function unsealedOf({ history }: HeadEntry): readonly DirtyHistory[] {
 
 function countUnsealed(entries: readonly HeadEntry[]): number {
   let count = 0
-  for (const entry of entries) count += unsealedOf(entry).length
+  for (const entry of entries) {
+    unsealedOf(entry).forEach((past, i) => (count += rowsOf(past, i === 0)))
+  }
   return count
 }
 
-function bytesOfValue(version: Version | undefined): number {
-  return version?.value === undefined ? 0 : valueBytes(version.value)
-}
-
-function memoryBytes(version: Version | undefined, ofValue: number): number {
-  return version === undefined ? ABSENT_BYTES : ENTRY_BYTES + ofValue
+/** The first superseded version of a key in a batch begins a row; the others fill rows. */
+function rowsOf({ bytes }: DirtyHistory, isFirst: boolean): number {
+  return isFirst ? 1 : Math.min(1, bytes / HISTORY_ROW_BYTES)
 }

@@ -19,7 +19,8 @@
  * The file is long because records, rows and clients change together: each change of a record may
  * end its row, its client, or both.
  */
-import { RareMap, RareSet } from '../../base/rare-map.ts'
+import { BusyMap } from '../../base/busy-map.ts'
+import { RareMap } from '../../base/rare-map.ts'
 import { assert } from '../../base/assert.ts'
 import {
   timestamp,
@@ -28,6 +29,7 @@ import {
   type ShardId,
   type Timestamp,
 } from '../../base/ids.ts'
+import { appended } from '../../base/short-list.ts'
 import type { WriteBatch } from '../../storage/write-batch.ts'
 import type { Row } from '../../storage/engine.ts'
 import { rangeContains, type TokenRange } from '../descriptor.ts'
@@ -67,15 +69,17 @@ interface OutcomeRow {
   live: number
   /** Whether the engine has, or is about to get, a row of this index. */
   stored: boolean
-  /** Waits for `seal`. */
-  changed: boolean
+  /** Its place in `rowBuckets`, while it has records. */
+  bucket: BusyMap<number, OutcomeRow> | undefined
 }
 
 interface ClientState {
   readonly name: string
   mark: number
+  /** Set while the present entry has raised the mark: from where. */
+  markBefore: number | undefined
   greatestExpiry: Timestamp
-  readonly records: Map<number, OutcomeRecord>
+  readonly records: BusyMap<number, OutcomeRecord>
   /** Mark or greatest expiry changed since the last `seal`. */
   changed: boolean
   stored: boolean
@@ -93,13 +97,16 @@ export class OutcomeTable {
   private readonly segment: Segment
   private readonly shard: ShardId
   private readonly clients = new RareMap<string, ClientState>()
-  private changedRows: OutcomeRow[] = []
+  /** Rows that wait for `seal`, by index. */
+  private readonly changedRows = new BusyMap<number, OutcomeRow>()
   private changedClients: ClientState[] = []
   /** By the bucket in which all of a row's records will have expired. */
-  private readonly rowBuckets = new RareMap<number, OutcomeRow[]>()
+  private readonly rowBuckets = new RareMap<number, BusyMap<number, OutcomeRow>>()
   private readonly clientBuckets = new RareMap<number, ClientState[]>()
   /** Cross-shard commits that some participant may not have applied, oldest record first. */
-  private readonly unforgotten = new RareSet<OutcomeRecord>()
+  private readonly unforgotten = new BusyMap<OutcomeRecord, true>()
+  /** Clients whose marks the present entry has raised. */
+  private risen: ClientState[] = []
   private sweptBucket = 0
   private currentRow: OutcomeRow | undefined
   private estimatedBytes = 0
@@ -182,7 +189,7 @@ export class OutcomeTable {
    */
   unforgottenBefore(before: Timestamp, limit: number): UnforgottenCommit[] {
     const found: UnforgottenCommit[] = []
-    for (const { client, sequence, expiry, outcome } of this.unforgotten) {
+    for (const { client, sequence, expiry, outcome } of this.unforgotten.keys()) {
       if (expiry >= before || outcome.kind !== 'committed') continue
       found.push({ id: { client: client.name, sequence, expiry }, outcome })
       if (found.length >= limit) break
@@ -195,6 +202,8 @@ export class OutcomeTable {
    * a bucket.
    */
   sweep(shardTime: Timestamp): void {
+    for (const client of this.risen) this.dropAnswered(client, shardTime)
+    this.risen = []
     if (this.currentRow !== undefined) this.watchRow(this.currentRow)
     this.currentRow = undefined
     const bucket = Math.floor(shardTime / BUCKET_MICROS)
@@ -203,7 +212,7 @@ export class OutcomeTable {
     for (const [due, rows] of this.rowBuckets) {
       if (due >= bucket) continue
       this.rowBuckets.delete(due)
-      for (const row of rows) this.sweepRow(row, shardTime)
+      for (const row of rows.values()) this.sweepRow(row, shardTime)
     }
     for (const [due, clients] of this.clientBuckets) {
       if (due >= bucket) continue
@@ -214,8 +223,7 @@ export class OutcomeTable {
 
   /** Puts rows and marks that changed since the last call into `batch`. */
   seal(batch: WriteBatch): void {
-    for (const row of this.changedRows) {
-      row.changed = false
+    for (const row of this.changedRows.values()) {
       if (row.live > 0) {
         const records = row.records.filter((record) => record !== undefined)
         batch.put(
@@ -242,7 +250,7 @@ export class OutcomeTable {
         client.stored = false
       }
     }
-    this.changedRows = []
+    this.changedRows.clear()
     this.changedClients = []
   }
 
@@ -310,7 +318,7 @@ export class OutcomeTable {
    * participant names").
    */
   forgetStrangers(range: TokenRange, shardTime: Timestamp): void {
-    for (const record of [...this.unforgotten]) {
+    for (const record of [...this.unforgotten.keys()]) {
       const { outcome } = record
       assert(outcome.kind === 'committed', 'only commits are to be forgotten')
       if (outcome.participants.some(({ token }) => rangeContains(range, token))) continue
@@ -361,15 +369,21 @@ export class OutcomeTable {
       this.markClientChanged(client)
     }
     if (!client.watched) this.watch(client)
-    if (lowWater > client.mark) this.raiseMark(client, lowWater, shardTime)
+    if (lowWater > client.mark) this.raiseMark(client, lowWater)
     return client
   }
 
-  private raiseMark(client: ClientState, mark: number, shardTime: Timestamp): void {
-    const { records } = client
-    const from = client.mark
+  private raiseMark(client: ClientState, mark: number): void {
+    if (client.markBefore === undefined) this.risen = appended(this.risen, client)
+    client.markBefore = Math.min(client.mark, client.markBefore ?? client.mark)
     client.mark = mark
     this.markClientChanged(client)
+  }
+
+  /** Once an entry, as nearly each command raises its client's mark. */
+  private dropAnswered(client: ClientState, shardTime: Timestamp): void {
+    const { records, mark, markBefore: from = mark } = client
+    client.markBefore = undefined
     // Look at the sequences that the mark passed, or at all records if those are fewer.
     if (mark - from <= records.size) {
       for (let sequence = from; sequence < mark; sequence++) {
@@ -396,7 +410,7 @@ export class OutcomeTable {
     row.records.push(record)
     row.live += 1
     client.records.set(sequence, record)
-    if (outcome.kind === 'committed' && !forgotten) this.unforgotten.add(record)
+    if (outcome.kind === 'committed' && !forgotten) this.unforgotten.set(record, true)
     this.estimatedBytes += outcomeBytes(outcome)
     return record
   }
@@ -407,7 +421,10 @@ export class OutcomeTable {
     row.live -= 1
     client.records.delete(record.sequence)
     this.estimatedBytes -= outcomeBytes(record.outcome)
-    if (row.live === 0 && row.stored) this.markChanged(row)
+    if (row.live > 0) return
+    row.bucket?.delete(row.index)
+    if (row.stored) this.markChanged(row)
+    else if (row !== this.currentRow) this.changedRows.delete(row.index)
   }
 
   private rowOf(index: number): OutcomeRow {
@@ -419,15 +436,16 @@ export class OutcomeTable {
   }
 
   private newRow(index: number): OutcomeRow {
-    return { index, records: [], live: 0, stored: false, changed: false }
+    return { index, records: [], live: 0, stored: false, bucket: undefined }
   }
 
   private newClient(name: string): ClientState {
     const client: ClientState = {
       name,
       mark: 0,
+      markBefore: undefined,
       greatestExpiry: timestamp(0),
-      records: new Map<number, OutcomeRecord>(),
+      records: new BusyMap<number, OutcomeRecord>(),
       changed: false,
       stored: false,
       watched: false,
@@ -438,9 +456,7 @@ export class OutcomeTable {
   }
 
   private markChanged(row: OutcomeRow): void {
-    if (row.changed) return
-    row.changed = true
-    this.changedRows.push(row)
+    this.changedRows.set(row.index, row)
   }
 
   private markClientChanged(client: ClientState): void {
@@ -454,7 +470,10 @@ export class OutcomeTable {
     for (const record of row.records) {
       if (record !== undefined && record.expiry > latest) latest = record.expiry
     }
-    if (row.live > 0) addToBucket(this.rowBuckets, latest, row)
+    if (row.live === 0) return
+    const due = Math.floor(latest / BUCKET_MICROS)
+    row.bucket = this.rowBuckets.get(due) ?? new BusyMap()
+    this.rowBuckets.set(due, row.bucket.set(row.index, row))
   }
 
   private sweepRow(row: OutcomeRow, shardTime: Timestamp): void {

@@ -5,7 +5,8 @@
 import { assert } from '../../base/assert.ts'
 import { timestamp, type KeyspaceId, type Segment } from '../../base/ids.ts'
 import type { WriteBatch } from '../../storage/write-batch.ts'
-import { encodeHistoryRow, type HistoryVersion } from '../rows/history-rows.ts'
+import { timestampOf } from '../../versions/packed-version.ts'
+import { encodeHistoryRow } from '../rows/history-rows.ts'
 import {
   garbageBounds,
   headKey,
@@ -16,7 +17,7 @@ import {
   versionRangesOf,
 } from '../rows/keys.ts'
 import { encodeHead, encodePrepareRecord } from '../rows/rows.ts'
-import type { HeadEntry } from './head-cache.ts'
+import type { DirtyHistory, HeadEntry } from './head-entry.ts'
 import { encodeMeta } from './meta-row.ts'
 import type { ShardState } from './shard-state.ts'
 
@@ -49,7 +50,7 @@ export function sealRows(state: ShardState, sequence: number, batch: WriteBatch)
 }
 
 function putHead(batch: WriteBatch, segment: Segment, entry: HeadEntry, incarnation: string): void {
-  const { keyspace, token, key, version } = entry
+  const { keyspace, token, key, packed: version } = entry
   assert(version !== undefined, 'a head that was written has a version')
   batch.put(headKey(segment, keyspace, token, key), encodeHead(version, incarnation))
 }
@@ -70,13 +71,16 @@ function putHistory(
   batch: WriteBatch,
   { segment, incarnation, garbage }: ShardState,
   entry: HeadEntry,
-  versions: readonly HistoryVersion[],
+  superseded: readonly DirtyHistory[],
 ): void {
   const { keyspace, token, key } = entry
+  const versions = superseded.map(({ packed, successor }) => {
+    return { version: packed, supersededAt: timestampOf(successor) }
+  })
   let first = 0
   while (first < versions.length) {
     const { value, next } = encodeHistoryRow(versions, first, incarnation)
-    const { timestamp: at } = versions[first]!.version
+    const at = timestampOf(versions[first]!.version)
     batch.put(historyKey(segment, keyspace, token, key, at), value)
     garbage.superseded(entry, at, versions[next - 1]!.supersededAt)
     first = next

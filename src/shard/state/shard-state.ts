@@ -12,13 +12,16 @@ import {
 } from '../../base/ids.ts'
 import type { ConfState } from '../../raft/messages.ts'
 import { PreparedTransactions } from '../../txn/participant.ts'
-import type { Version } from '../../versions/version.ts'
+import { isUsual, timestampOf } from '../../versions/packed-version.ts'
+import { plainClock } from '../../versions/version-codec.ts'
+import type { Predecessor, Version } from '../../versions/version.ts'
 import { ClosedTimestamps } from './closed-timestamps.ts'
 import { ConflictLog } from './conflict-log.ts'
 import type { Descriptor, TokenRange } from '../descriptor.ts'
 import { inKeyspaceRange, type DroppedKeyspaces, type KeyspaceRange } from './dropped-keyspaces.ts'
 import { Garbage } from './garbage.ts'
-import { HeadCache, type HeadEntry } from './head-cache.ts'
+import { HeadCache } from './head-cache.ts'
+import type { HeadEntry } from './head-entry.ts'
 import type { HeadCacheBudget } from './head-cache-budget.ts'
 import type { MetaRow } from './meta-row.ts'
 import { OutcomeTable } from './outcomes.ts'
@@ -86,7 +89,7 @@ export class ShardState {
     this.gcPoints = new Map(meta.gcPoints)
     this.usage = new Map(meta.usage)
     this.dropped = meta.dropped
-    this.heads = parts?.heads ?? new HeadCache(caches)
+    this.heads = parts?.heads ?? new HeadCache(caches, meta.descriptor.incarnation)
     this.outcomes = parts?.outcomes ?? new OutcomeTable(meta.segment, meta.descriptor.shard)
     this.conflicts = parts?.conflicts ?? new ConflictLog(meta.segment, meta.descriptor.shard)
     this.inherits = meta.inherits
@@ -144,16 +147,25 @@ export class ShardState {
     return version === undefined ? undefined : versionAt(version, at, this.gcPoint(entry.keyspace))
   }
 
+  /** What a write that replaces the head needs of `headAt`. It is cheaper. */
+  predecessorAt(entry: HeadEntry, at: Timestamp): Predecessor | undefined {
+    const { packed } = entry
+    if (packed === undefined || !isUsual(packed)) return this.headAt(entry, at)
+    const written = timestampOf(packed)
+    return { timestamp: written, clock: plainClock(written, this.incarnation) }
+  }
+
   /** `version` becomes the key's head; the one before goes to history unless it was collected. */
   writeHead(entry: HeadEntry, version: Version): void {
     const usage = this.usageOf(entry.keyspace)
     const gcPoint = this.gcPoint(entry.keyspace)
-    const before = entry.version
-    const keep = before !== undefined && !isCollected(before, gcPoint)
+    const { packed } = entry
+    const unusual = packed === undefined || isUsual(packed) ? undefined : entry.version
+    const keep = packed !== undefined && !(unusual && isCollected(unusual, gcPoint))
     const keyBytes = entry.key.length
     if (keep) {
       const bytes = keyBytes + entry.valueBytes
-      if (before.value !== undefined) usage.valueGone(bytes, before.expiry)
+      if (entry.valueBytes > 0) usage.valueGone(bytes, unusual?.expiry ?? NEVER)
       usage.superseded(version.timestamp, bytes, gcPoint)
     }
     this.heads.write(entry, version, keep)

@@ -9,9 +9,6 @@ import type { Type } from './type.ts'
 
 const TAG = 3
 
-/** Byte strings up to this size are copied when read, longer ones are views. */
-const COPY_BYTES_MAX = 4096
-
 /** Bytes are copied if the memory that they keep is larger than their own size times this. */
 const HELD_TIMES_MAX = 2
 
@@ -23,8 +20,7 @@ export const BYTES: Type<BytesValue> = {
     writer.u8(TAG).bytes(value)
   },
   read(reader) {
-    const bytes = reader.bytes()
-    return { type: 'bytes', value: bytes.length > COPY_BYTES_MAX ? bytes : Buffer.from(bytes) }
+    return { type: 'bytes', value: reader.bytes() }
   },
   encodedBytes({ value }) {
     return taggedBytes(value.length)

@@ -138,7 +138,7 @@ export const COMMIT: MutantGroup = {
       name: 'promise-without-a-row',
       rule: 'a promise that is open when the engine is written has its row there',
       where: 'src/txn/participant.ts',
-      find: '    this.unwritten.add(record)\n',
+      find: '    this.unwritten.set(record, true)\n',
       put: '',
       caughtBy: { tests: ['test/shard/model.test.ts'] },
     },

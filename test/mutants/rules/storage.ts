@@ -159,7 +159,7 @@ export const STORAGE: MutantGroup = {
       find: `      if (pin) this.pin(present)
       return`,
       put: `      if (pin) this.pin(present)
-      present.version = version
+      if (version !== undefined) this.setHead(present, version)
       return`,
       caughtBy: { tests: ['test/shard/state/head-cache.test.ts'] },
     },

@@ -52,8 +52,8 @@ export const WATCHES_GROUP: MutantGroup = {
       name: 'only-heads-are-caught-up',
       rule: 'catching up brings every version above the token, not only the newest',
       where: 'src/shard/reads/changes.ts',
-      find: 'for (const version of [...history, head]) {',
-      put: 'for (const version of [head]) {',
+      find: 'for (const packed of [...history, head]) {',
+      put: 'for (const packed of [head]) {',
       caughtBy: { tests: [WATCH, CHANGES] },
     },
     {

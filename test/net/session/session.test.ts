@@ -196,6 +196,30 @@ describe('session', () => {
     )
   })
 
+  it('takes a large frame over several turns, in order, and all of it before the end', async () => {
+    const call = rawCall()
+    const ids = Array.from({ length: 1000 }, (_, i) => i + 1)
+    let inFirstTurn = 0
+    let hasEnded = false
+    handler.answer = (from, request) => {
+      if (request.id === 1) setImmediate(() => (inFirstTurn = handler.requests.length))
+      echo(from, request)
+    }
+    call.on('end', () => (hasEnded = true))
+    call.write(helloFrame)
+    for (const some of [ids.slice(0, 500), ids.slice(500)]) {
+      const requests = some.map((id) => ({ id, ...get('a') }))
+      call.write(encodeMessage(wire.ClientFrame, { requests }))
+    }
+    call.end()
+    await until(() => hasEnded)
+    assert.equal(inFirstTurn, 128)
+    assert.deepEqual(
+      call.frames.flatMap(({ responses }) => responses.map(({ id }) => id)),
+      ids,
+    )
+  })
+
   it('answers thousands of requests, each by its own answer, in few frames', async () => {
     const events = new RecordingEvents()
     const session = await open(events)

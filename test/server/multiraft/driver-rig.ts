@@ -77,7 +77,7 @@ export class ScriptedCore {
 class CountingState implements ReplicatedState {
   appliedIndex = 1
   sealedIndex = 1
-  readonly unsealedVersions = 1
+  readonly unsealedRows = 1
   mayLag = false
 
   foresee(): undefined {

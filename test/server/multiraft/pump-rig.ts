@@ -40,7 +40,7 @@ export class RowState implements ReplicatedState {
     this.shard = shard
   }
 
-  get unsealedVersions(): number {
+  get unsealedRows(): number {
     return (this.appliedIndex - this.sealedIndex) * this.versionsPerEntry
   }
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { keyOfText, timestamp, TOKEN_END } from '../../../src/base/ids.ts'
 import { ShardWatcher } from '../../../src/server/replica/watcher.ts'
 import { ByteBudget } from '../../../src/base/byte-budget.ts'
-import type { HeadEntry } from '../../../src/shard/state/head-cache.ts'
+import type { HeadEntry } from '../../../src/shard/state/head-entry.ts'
 import type { Version } from '../../../src/versions/version.ts'
 import { KEYSPACE, text } from '../../shard/replica.ts'
 

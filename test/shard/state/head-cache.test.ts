@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict'
 import { keyOfText, token, type Key } from '../../../src/base/ids.ts'
 import { HeadCacheBudget } from '../../../src/shard/state/head-cache-budget.ts'
-import { HeadCache, type HeadEntry } from '../../../src/shard/state/head-cache.ts'
+import { HeadCache } from '../../../src/shard/state/head-cache.ts'
+import type { HeadEntry } from '../../../src/shard/state/head-entry.ts'
+import { timestampOf } from '../../../src/versions/packed-version.ts'
 import { KEYSPACE, version } from '../replica.ts'
 
 const TOKEN = token(1)
@@ -24,7 +26,7 @@ function sealed(cache: HeadCache, sequence: number): { heads: number[]; history:
   const history: number[] = []
   cache.seal(sequence, (entry, superseded) => {
     heads.push(entry.version!.timestamp)
-    history.push(...superseded.map((row) => row.version.timestamp))
+    history.push(...superseded.map((row) => timestampOf(row.packed)))
   })
   return { heads, history }
 }
@@ -34,38 +36,38 @@ const cached = (cache: HeadCache, count: number): number =>
 
 describe('heads cache', () => {
   it('knows that a key is absent', () => {
-    const cache = new HeadCache(new HeadCacheBudget(1 << 20))
+    const cache = new HeadCache(new HeadCacheBudget(1 << 20), 'x')
     assert.equal(cache.get(KEYSPACE, key('a')), undefined)
     cache.fill({ keyspace: KEYSPACE, key: key('a'), token: TOKEN }, undefined, 0, false)
     assert.equal(cache.get(KEYSPACE, key('a'))!.version, undefined)
   })
 
   it('hands out a head once a batch, and each superseded version', () => {
-    const cache = new HeadCache(new HeadCacheBudget(1 << 20))
+    const cache = new HeadCache(new HeadCacheBudget(1 << 20), 'x')
     const entry = filled(cache, 'a', 1)
     cache.write(entry, version(2), true)
     cache.write(entry, version(3), true)
-    assert.equal(cache.unsealedVersions, 3)
+    assert.equal(Math.round(cache.unsealedRows), 2)
     assert.deepEqual(sealed(cache, 1), { heads: [3], history: [1, 2] })
-    assert.equal(cache.unsealedVersions, 0)
+    assert.equal(cache.unsealedRows, 0)
     assert.deepEqual(sealed(cache, 2), { heads: [], history: [] })
   })
 
   it('keeps no previous version that was collected', () => {
-    const cache = new HeadCache(new HeadCacheBudget(1 << 20))
+    const cache = new HeadCache(new HeadCacheBudget(1 << 20), 'x')
     const entry = filled(cache, 'a', 1)
     cache.write(entry, version(2), false)
     assert.deepEqual(sealed(cache, 1), { heads: [2], history: [] })
   })
 
   it('holds superseded versions until the engine has their batch', () => {
-    const cache = new HeadCache(new HeadCacheBudget(1 << 20))
+    const cache = new HeadCache(new HeadCacheBudget(1 << 20), 'x')
     const entry = filled(cache, 'a', 1)
     cache.write(entry, version(2), true)
     sealed(cache, 1)
     cache.write(entry, version(3), true)
     sealed(cache, 2)
-    const kept = (): number[] | undefined => entry.history?.map((row) => row.version.timestamp)
+    const kept = (): number[] | undefined => entry.history?.map((row) => timestampOf(row.packed))
     assert.deepEqual(kept(), [1, 2])
     cache.cleanUpTo(1)
     assert.deepEqual(kept(), [2])
@@ -77,7 +79,7 @@ describe('heads cache', () => {
 
   it('never evicts what the engine does not have', () => {
     const budget = new HeadCacheBudget(0)
-    const cache = new HeadCache(budget)
+    const cache = new HeadCache(budget, 'x')
     const entry = filled(cache, 'a')
     cache.write(entry, version(2), true)
     budget.enforce()
@@ -93,7 +95,7 @@ describe('heads cache', () => {
 
   it('keeps what is pinned until it has been used', () => {
     const budget = new HeadCacheBudget(0)
-    const cache = new HeadCache(budget)
+    const cache = new HeadCache(budget, 'x')
     filled(cache, 'a', 1, true)
     budget.enforce()
     assert(cache.get(KEYSPACE, key('a')))
@@ -105,7 +107,7 @@ describe('heads cache', () => {
   })
 
   it('discards a fill that apply has overtaken', () => {
-    const cache = new HeadCache(new HeadCacheBudget(1 << 20))
+    const cache = new HeadCache(new HeadCacheBudget(1 << 20), 'x')
     const entry = filled(cache, 'a', 1)
     const began = cache.changeCounter
     cache.write(entry, version(2), true)
@@ -115,7 +117,7 @@ describe('heads cache', () => {
 
   it('discards a fill that apply has overtaken, even if the change was written and evicted since', () => {
     const budget = new HeadCacheBudget(0)
-    const cache = new HeadCache(budget)
+    const cache = new HeadCache(budget, 'x')
     const entry = filled(cache, 'a', 1)
     const began = cache.changeCounter
     cache.write(entry, version(2), true)
@@ -133,31 +135,29 @@ describe('heads cache', () => {
     assert.equal(cache.get(KEYSPACE, key('a'))!.version!.timestamp, 2)
   })
 
-  it('gives bytes of its own to a value that stays, and leaves alone what is on its way', () => {
-    const cache = new HeadCache(new HeadCacheBudget(1 << 20))
-    const request = Buffer.alloc(100_000, 'x')
-    const put = (entry: HeadEntry, at: number): void => {
-      const value = { type: 'bytes', value: request.subarray(at, at + 10) } as const
-      cache.write(entry, { ...version(at), value }, false)
+  it('keeps no request in memory, for a small value or a large one', () => {
+    const cache = new HeadCache(new HeadCacheBudget(1 << 20), 'x')
+    for (const size of [10, 5000]) {
+      const request = Buffer.alloc(100_000, 'x')
+      const entry = filled(cache, size)
+      const value = { type: 'bytes', value: request.subarray(0, size) } as const
+      cache.write(entry, { ...version(2), value }, false)
+      request.fill(0)
+      assert.deepEqual(entry.version!.value!.value, Buffer.alloc(size, 'x'))
     }
-    const heldBy = ({ version: head }: HeadEntry): number => {
-      assert(head?.value?.type === 'bytes')
-      assert.deepEqual(Buffer.from(head.value.value), Buffer.alloc(10, 'x'))
-      return head.value.value.buffer.byteLength
-    }
-    const [cold, hot] = [filled(cache, 'cold'), filled(cache, 'hot')]
-    put(cold, 10)
-    put(hot, 20)
-    sealed(cache, 1)
-    cache.cleanUpTo(1)
-    assert.deepEqual([heldBy(cold), heldBy(hot)], [100_000, 100_000], 'copied too soon')
-    put(hot, 30)
-    sealed(cache, 2)
-    cache.cleanUpTo(2)
-    assert.deepEqual([heldBy(cold), heldBy(hot)], [10, 100_000])
-    assert.equal(cold.version!.timestamp, 10)
-    cache.cleanUpTo(3)
-    assert.equal(heldBy(hot), 10)
+  })
+
+  it('knows when a version was superseded, also where its successor left no history', () => {
+    const cache = new HeadCache(new HeadCacheBudget(1 << 20), 'x')
+    const entry = filled(cache, 'a', 10)
+    cache.write(entry, version(20), true)
+    cache.write(entry, version(30, 5000), false)
+    cache.write(entry, version(40), true)
+    const lives = [9, 10, 29, 30].map((at) => {
+      const past = entry.pastAt(at)
+      return past && `${past.version.timestamp}-${past.supersededAt}`
+    })
+    assert.deepEqual(lives, [undefined, '10-20', '10-20', '30-40'])
   })
 
   it('does not look at all of it again and again while nothing can go', () => {
@@ -189,7 +189,7 @@ describe('heads cache', () => {
 
   it('keeps to its budget over several shards, and gives everything back', () => {
     const budget = new HeadCacheBudget(100_000)
-    const caches = [new HeadCache(budget), new HeadCache(budget)]
+    const caches = [new HeadCache(budget, 'x'), new HeadCache(budget, 'x')]
     for (let i = 0; i < 2000; i++) {
       for (const cache of caches) filled(cache, i)
       budget.enforce()
@@ -203,7 +203,7 @@ describe('heads cache', () => {
 
   it('spares what was touched lately', () => {
     const budget = new HeadCacheBudget(100_000)
-    const cache = new HeadCache(budget)
+    const cache = new HeadCache(budget, 'x')
     let lost = 0
     for (let i = 0; i < 3000; i++) {
       filled(cache, i)
@@ -218,7 +218,7 @@ describe('heads cache', () => {
 
   it('counts the bytes of what it holds, and of nothing else', () => {
     const budget = new HeadCacheBudget(1 << 20)
-    const cache = new HeadCache(budget)
+    const cache = new HeadCache(budget, 'x')
     const entry = filled(cache, 'a')
     const before = budget.usedBytes
     cache.write(entry, version(2, 5000), true)

@@ -1,0 +1,66 @@
+/**
+ * A version as it waits in memory: the bytes of version-codec.ts, in a string with one character
+ * for each (docs/decisions/0044).
+ *
+ * A decoded version is ten objects. The garbage collector copies each of them twice, and each is a
+ * miss in the processor's cache when the version is needed again. A string is one object without
+ * pointers. It owns its bytes, so it keeps no request in memory, and it is ready for the engine.
+ *
+ * A large version stays decoded, because every read would have to copy it.
+ */
+import { ByteReader, ByteWriter } from '../base/bytes.ts'
+import { timestamp, type Timestamp } from '../base/ids.ts'
+import { valueBytes, withOwnBytes } from './value-codec.ts'
+import { areUsualFlags, readVersion, TIMESTAMP_END, writeVersion } from './version-codec.ts'
+import type { Version } from './version.ts'
+
+export type PackedVersion = string | Version
+
+/** A value with more encoded bytes is large. */
+const VALUE_BYTES_MAX = 2048
+/** Estimated memory besides the bytes themselves: of a string, and of a decoded version. */
+const STRING_BYTES = 16
+const DECODED_BYTES = 400
+
+const scratch = new ByteWriter(2 * VALUE_BYTES_MAX)
+
+/** The result shares no memory with the request or log entry that brought `version`. */
+export function packVersion(version: Version, incarnation: string): PackedVersion {
+  const { timestamp: at, clock, dot, author, expiry, value } = version
+  if (value !== undefined && valueBytes(value) > VALUE_BYTES_MAX) {
+    return { timestamp: at, clock, dot, author, expiry, value: withOwnBytes(value) }
+  }
+  writeVersion(scratch.reset(), version, incarnation)
+  return scratch.asLatin1()
+}
+
+export function unpackVersion(packed: PackedVersion, incarnation: string): Version {
+  if (typeof packed !== 'string') return packed
+  return readVersion(new ByteReader(Buffer.from(packed, 'latin1')), incarnation)
+}
+
+/** Appends the same bytes as `writeVersion`. */
+export function writePacked(writer: ByteWriter, packed: PackedVersion, incarnation: string): void {
+  if (typeof packed === 'string') writer.rawLatin1(packed)
+  else writeVersion(writer, packed, incarnation)
+}
+
+export function timestampOf(packed: PackedVersion): Timestamp {
+  if (typeof packed !== 'string') return packed.timestamp
+  let at = 0
+  for (let i = 1; i < TIMESTAMP_END; i++) at = at * 256 + packed.charCodeAt(i)
+  return timestamp(at)
+}
+
+/**
+ * True only of a version with a value that never expires, whose clock is one event of the store at
+ * its timestamp. Most versions are such, and a write can replace them without unpacking them.
+ */
+export function isUsual(packed: PackedVersion): boolean {
+  return typeof packed === 'string' && areUsualFlags(packed.charCodeAt(0))
+}
+
+/** Estimated bytes in memory. @param ofValue encoded size of its value */
+export function packedBytes(packed: PackedVersion, ofValue: number): number {
+  return typeof packed === 'string' ? STRING_BYTES + packed.length : DECODED_BYTES + ofValue
+}

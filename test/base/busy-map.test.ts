@@ -1,0 +1,23 @@
+import assert from 'node:assert/strict'
+import { BusyMap } from '../../src/base/busy-map.ts'
+import { SeededRandom } from '../../src/base/random.ts'
+
+describe('a busy map', () => {
+  it('holds what a Map would, in its order, through many renewals', () => {
+    const random = new SeededRandom(1)
+    const [busy, model] = [new BusyMap<number, number>(), new Map<number, number>()]
+    for (let step = 0; step < 5000; step++) {
+      const key = random.integer(0, 15)
+      if (random.float() < 0.5) assert.equal(busy.delete(key), model.delete(key))
+      else for (const map of [busy, model]) map.set(key, step)
+      assert.deepEqual([...busy], [...model])
+    }
+  })
+
+  it('does not visit what was deleted during a visit', () => {
+    const map = new BusyMap<number, true>()
+    for (let key = 0; key < 1000; key++) map.set(key, true)
+    for (const key of map.keys()) map.delete(key + 1)
+    assert.equal(map.size, 500)
+  })
+})
