@@ -104,7 +104,10 @@ async function main(kv: RingKvClient): Promise<void> {
   console.log(`reads of all keys are ${(ofAll / ofFew).toFixed(2)} times as fast as of few`)
   let large = 0
   const value = Buffer.alloc(MIB - VALUE_HEAD_BYTES, 'v')
-  await measure('put, 1 MiB', () =>
+  await measure('put, 1 MiB, new keys', () =>
+    forAWhile(LARGE_IN_FLIGHT, () => kv.put(`large/${large++}`, value)),
+  )
+  await measure('put, 1 MiB, over others', () =>
     forAWhile(LARGE_IN_FLIGHT, () => kv.put(`large/${large++ % 100}`, value)),
   )
   printMemory('under load')

@@ -13,6 +13,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { parseArgs } from 'node:util'
 import { startEtcd } from './compare/etcd.ts'
+import { goalsTable } from './compare/goals.ts'
 import { runBlock, type Block, type Measure } from './compare/measure.ts'
 import { startRedis } from './compare/redis.ts'
 import {
@@ -46,6 +47,7 @@ const COLD_MS = 10_000
 const LOAD: Measure = { workload: 'put', inFlight: 256 }
 const ALL: readonly Measure[] = [
   { workload: 'put', inFlight: 1 },
+  { workload: 'put', inFlight: 16 },
   LOAD,
   { workload: 'put', inFlight: 1024 },
   { workload: 'get', inFlight: 1 },
@@ -134,20 +136,21 @@ function report(
   )
   console.log(`${about}\n\n${ratesTable(found)}\n\nHow many times better RingKV was:\n\n${ratios}`)
   console.log(`\nPuts to a store that has just started, 256 in flight:\n\n${starts}`)
+  const goals = goalsTable(found, cold.get('RingKV')!)
+  console.log(`\nGoals:\n\n${goals}`)
   const figures = found.flatMap((one) => [latencyFigure(one), roundsFigure(one)])
   if (values.html !== undefined) {
     mkdirSync(dirname(values.html), { recursive: true })
-    const tables = [ratesTable(found), ratios, starts].map((text) => `<pre>${text}</pre>`)
+    const tables = [goals, ratesTable(found), ratios, starts].map((text) => `<pre>${text}</pre>`)
     writeFileSync(values.html, htmlPage('RingKV beside others', about, [...tables, ...figures]))
   }
-  if (values.write) writeDocument(about, found, ratios, starts)
+  if (values.write) writeDocument(about, found, { ratios, starts, goals })
 }
 
 function writeDocument(
   about: string,
   found: readonly Found[],
-  ratios: string,
-  starts: string,
+  { ratios, starts, goals }: Readonly<Record<'ratios' | 'starts' | 'goals', string>>,
 ): void {
   const figure = 'figures/put-latency.svg'
   const shown = found.find(({ measure }) => measure === LOAD)
@@ -161,6 +164,8 @@ Written by \`npm run bench:compare -- --write\`. ${about}.
 All stores ran on this one machine, with the client, in turns. Values have 256 bytes, and there are
 10 000 keys. RingKV and etcd have three nodes and answer a put when most of them have it on disk;
 gets are linearizable. Redis is one server that syncs every write: no cluster, but a scale.
+With fewer processors than nodes, one node of RingKV leads all busy shards, as one member leads etcd
+([why](decisions/0045-leaders-gather-on-a-crowded-machine.md)).
 
 _Servers_ and _client_ are processor time. _Waited_ is how long threads of the servers were ready to
 run, but all processors were busy.
@@ -181,6 +186,12 @@ ${ratios}
 Puts, 256 in flight.
 
 ${starts}
+
+## Goals
+
+[Page 16](design/16-price-of-a-write.md) has all goals, and explains those that are not met.
+
+${goals}
 `,
   )
 }

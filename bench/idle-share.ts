@@ -27,6 +27,12 @@ function waitedByThread(directory: string): number {
   }
 }
 
+/** How often the main thread of a process has slept and was woken. */
+export function wakes(pid: number): number {
+  const status = readFileSync(`/proc/${pid}/status`, 'utf8')
+  return Number(/^voluntary_ctxt_switches:\s+(\d+)/m.exec(status)![1])
+}
+
 /** Memory of a process, MiB. */
 export function residentMib(pid: number): number {
   return Number(/^VmRSS:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1]) / 1024

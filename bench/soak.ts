@@ -3,7 +3,7 @@
  * many keys, some reads, some deletes. Prints what each process uses, minute by minute: all of it,
  * the heap of JavaScript, and the buffers outside that heap.
  *
- *   npm run bench:soak -- --minutes 20 --rate 300 --memory 512MiB
+ *   npm run soak -- --minutes 20 --rate 300 --memory 512MiB
  *
  * Exit code 1 when a node used more than it may, or grew by more than a tenth in the last third.
  */

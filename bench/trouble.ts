@@ -4,22 +4,23 @@
  * shard splits, leaders move, a replica is copied, and a node stops and starts. Prints percentiles
  * for each, and how often an event loop was late by more than 50 ms.
  *
- *   npm run bench:trouble -- --rate 4000 --seconds 15
+ *   npm run bench:trouble -- --seconds 15 [--rate 4000]     without a rate, half of the peak
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
+import type { Histogram } from 'hdr-histogram-js'
 import { SeededRandom } from '../src/base/random.ts'
 import { newHistogram, recordMicros } from '../src/cli/kvbench/histogram.ts'
 import { defaultInitialShards } from '../src/config/initial-shards.ts'
 import { Cluster } from '../test/e2e/harness/real-cluster.ts'
+import { latenessAt, since, ticksLaterThan, type Lateness } from './lateness.ts'
 
 const { values } = parseArgs({
   options: {
-    rate: { type: 'string', default: '4000' },
+    rate: { type: 'string' },
     seconds: { type: 'string', default: '15' },
   },
 })
-const PER_MS = Number(values.rate) / 1_000
 const FOR_MS = Number(values.seconds) * 1_000
 const WARM_UP_MS = 15_000
 const TICK_MS = 2
@@ -34,6 +35,8 @@ const cluster = await Cluster.start({
   metrics: true,
 })
 const kv = await cluster.connect()
+const putAny = () => kv.put(`key-${random.integer(0, KEYS - 1)}`, VALUE)
+let perMs = 0
 
 /** Puts at the steady pace for as long as it takes, but no less than `forMs`. */
 async function observe(
@@ -50,20 +53,19 @@ async function observe(
       open--
       recordMicros(histogram, (performance.now() - dueMs) * 1000)
     }
-    const key = `key-${random.integer(0, KEYS - 1)}`
-    kv.put(key, VALUE).then(done, () => {
+    putAny().then(done, () => {
       failed++
       done()
     })
   }
-  const lateBefore = await lateTicks()
+  const lateBefore = await lateness()
   const state = { isOver: false }
   const ended = trouble().finally(() => {
     state.isOver = true
   })
   while (!state.isOver || performance.now() - beganMs < forMs) {
-    for (const nowMs = performance.now(); beganMs + sent / PER_MS <= nowMs; sent++) {
-      put(beganMs + sent / PER_MS)
+    for (const nowMs = performance.now(); beganMs + sent / perMs <= nowMs; sent++) {
+      put(beganMs + sent / perMs)
     }
     await pause(TICK_MS)
   }
@@ -72,22 +74,35 @@ async function observe(
   const at = (percentile: number): string =>
     (histogram.getValueAtPercentile(percentile) / 1000).toFixed(1).padStart(6)
   const times = `p50 ${at(50)}  p99 ${at(99)}  p99.9 ${at(99.9)}  max ${at(100)} ms`
-  // A node that starts anew counts from zero.
-  const late = Math.max(0, (await lateTicks()) - lateBefore)
+  const lateNow = [...(await lateness())]
+  const late = ticksLaterThan(
+    50,
+    lateNow.map(([id, now]) => since(lateBefore.get(id), now)),
+  )
   console.log(`${title.padEnd(24)} ${times}; ${late} times late; ${failed} failed`)
 }
 
-/** How often the event loops of the nodes that run have been late by more than 50 ms. */
-async function lateTicks(): Promise<number> {
-  const counts = cluster.metricsPorts.map(async (port, index) => {
-    if (!cluster.nodes[index]!.running) return 0
-    const response = await fetch(`http://127.0.0.1:${port}/metrics`)
-    const metrics = await response.text()
-    const counted = (label: string): number =>
-      Number(new RegExp(`^ringkv_event_loop_late_seconds_${label} (\\d+)$`, 'm').exec(metrics)![1])
-    return counted('count') - counted('bucket{le="0.05"}')
-  })
-  return (await Promise.all(counts)).reduce((sum, count) => sum + count, 0)
+/** Of the nodes that run, by their ids. */
+async function lateness(): Promise<ReadonlyMap<number, Lateness>> {
+  const all = new Map<number, Lateness>()
+  for (const { id, running } of cluster.nodes) {
+    if (running) all.set(id, await latenessAt(cluster.metricsPorts[id - 1]!))
+  }
+  return all
+}
+
+/** Latencies of as many puts as fit into the time. */
+async function closedLoop(inFlight: number, forMs: number): Promise<Histogram> {
+  const histogram = newHistogram()
+  const endMs = performance.now() + forMs
+  const caller = async (): Promise<void> => {
+    for (let beganMs = performance.now(); beganMs < endMs; beganMs = performance.now()) {
+      await putAny()
+      recordMicros(histogram, (performance.now() - beganMs) * 1000)
+    }
+  }
+  await Promise.all(Array.from({ length: inFlight }, caller))
+  return histogram
 }
 
 async function shards() {
@@ -104,7 +119,12 @@ async function kvctl(...words: string[]): Promise<void> {
 
 try {
   await kvctl('config', 'set', 'balance=0')
-  await observe('(warming up)', WARM_UP_MS)
+  await closedLoop(256, WARM_UP_MS)
+  const peak = Math.round(((await closedLoop(256, FOR_MS)).totalCount * 1000) / FOR_MS)
+  const aloneMs = (await closedLoop(1, FOR_MS)).getValueAtPercentile(50) / 1000
+  const rate = Number(values.rate ?? Math.round(peak / 2))
+  console.log(`a put alone takes ${aloneMs.toFixed(1)} ms; peak ${peak}/s, pace ${rate}/s`)
+  perMs = rate / 1000
   await observe('nothing else', FOR_MS)
   await observe('a shard splits', FOR_MS, () => kvctl('shard', 'split', '1'))
   await observe('leaders move', FOR_MS, async () => {

@@ -2,7 +2,8 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Histogram } from 'hdr-histogram-js'
 import { newHistogram, recordMicros } from '../../src/cli/kvbench/histogram.ts'
-import { spent, waited } from '../idle-share.ts'
+import { residentMib, spent, waited } from '../idle-share.ts'
+import { since, type Lateness } from '../lateness.ts'
 import type { System, Workload } from './system.ts'
 
 export interface Measure {
@@ -20,6 +21,10 @@ export interface Block {
   readonly clientMicros: number
   /** For so long threads of the servers were ready to run and had no processor. */
   readonly waitedMicros: number
+  /** Of the largest server at the end. */
+  readonly residentMib: number
+  /** Of each server, also while nothing was counted. */
+  readonly lateness: readonly Lateness[]
   /** From the first to the last, also those that were not measured. */
   readonly operations: number
 }
@@ -36,6 +41,7 @@ export async function runBlock(
 ): Promise<Block> {
   const begin = system.begin(workload)
   if (begin === undefined) throw new Error(`${system.name} has no ${workload}`)
+  const lateBefore = (await system.lateness?.()) ?? []
   let latencies = newHistogram()
   let isOver = false
   let failure: Error | undefined
@@ -71,11 +77,14 @@ export async function runBlock(
   isOver = true
   await Promise.all(slots)
   if (failure !== undefined) throw failure
+  const late = (await system.lateness?.()) ?? []
   const { totalCount } = measured
   return {
     rate: totalCount / seconds,
     latencies: measured,
     operations,
+    residentMib: Math.max(...system.pids.map(residentMib)),
+    lateness: late.map((now, at) => since(lateBefore[at], now)),
     serverMicros: (after.servers - before.servers) / totalCount,
     clientMicros: (after.client - before.client) / totalCount,
     waitedMicros: (after.waited - before.waited) / totalCount,

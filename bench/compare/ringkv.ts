@@ -7,6 +7,7 @@ import type { BenchPlan } from '../../src/cli/kvbench/plan.ts'
 import { TaskSource } from '../../src/cli/kvbench/workloads.ts'
 import { pauseAfterLossMs } from '../../src/client/api/pace.ts'
 import { Cluster } from '../../test/e2e/harness/real-cluster.ts'
+import { latenessAt } from '../lateness.ts'
 import { KEYS, VALUE_BYTES, type Begin, type System, type Workload } from './system.ts'
 
 export interface RingKvSystem extends System {
@@ -25,7 +26,7 @@ const PLAN: BenchPlan = {
 }
 
 export async function startRingKv(shards = SHARDS): Promise<RingKvSystem> {
-  const cluster = await Cluster.start({ shards })
+  const cluster = await Cluster.start({ shards, metrics: true })
   const { dispatcher } = await cluster.connect()
   const random = new SeededRandom(1)
 
@@ -65,6 +66,7 @@ export async function startRingKv(shards = SHARDS): Promise<RingKvSystem> {
       const infos = await cluster.nodes[0]!.admin.listShards()
       return infos.reduce((sum, { appliedIndex }) => sum + (appliedIndex ?? 0), 0)
     },
+    lateness: () => Promise.all(cluster.metricsPorts.map(latenessAt)),
     stop: () => cluster.destroy(),
   }
 }

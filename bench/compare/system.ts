@@ -1,5 +1,6 @@
 /** What `bench:compare` needs of each store that it measures. */
 import { SeededRandom } from '../../src/base/random.ts'
+import type { Lateness } from '../lateness.ts'
 
 /** The workloads of kvbench that stores are compared by. */
 export type Workload = 'put' | 'get' | 'txn' | 'txn2'
@@ -15,6 +16,8 @@ export interface System {
   readonly pids: readonly number[]
   /** Undefined = it has no such thing. Keys and values are the same for all. */
   readonly begin: (workload: Workload) => Begin | undefined
+  /** Of each process, where the store has event loops. */
+  readonly lateness?: () => Promise<readonly Lateness[]>
   readonly stop: () => Promise<void>
 }
 

@@ -1,0 +1,54 @@
+/** What `bench:compare` found, beside the goals of docs/design/16-price-of-a-write.md. */
+import { p99Of } from '../lateness.ts'
+import type { Block } from './measure.ts'
+import { advantage, spreadOf, table, type Found } from './report.ts'
+import type { Workload } from './system.ts'
+
+/** The floor is the worst that is acceptable: above the goal where less is better. */
+type Goal = readonly [title: string, value: number | undefined, goal: number, floor: number]
+
+/**
+ * A row for each goal that was measured, in Markdown.
+ * @param coldRate puts a second of RingKV just after its start
+ */
+export function goalsTable(found: readonly Found[], coldRate: number): string {
+  const rows = goalsOf(found, coldRate).flatMap(([title, value, goal, floor]) => {
+    if (value === undefined) return []
+    const meets = (bound: number): boolean => (goal > floor ? value >= bound : value <= bound)
+    const met = meets(goal) ? 'goal' : meets(floor) ? 'floor' : '**neither**'
+    return [[title, met, value.toFixed(value < 10 ? 2 : 0), String(goal), String(floor)]]
+  })
+  return table(['what', 'met', 'measured', 'goal', 'floor'], rows)
+}
+
+function goalsOf(found: readonly Found[], coldRate: number): readonly Goal[] {
+  const of = (workload: Workload, inFlight: number) =>
+    found.find(({ measure }) => measure.workload === workload && measure.inFlight === inFlight)
+  const own = (workload: Workload, inFlight: number) => of(workload, inFlight)?.blocks.get('RingKV')
+  const toEtcd = (workload: Workload, inFlight: number, what: 'rate' | 'p50' | 'p99') => {
+    const one = of(workload, inFlight)
+    return one && advantage(one, 'etcd', what)?.median
+  }
+  const toPut = (workload: Workload, inFlight: number, figure: (block: Block) => number) => {
+    const [blocks, puts] = [own(workload, inFlight), own('put', inFlight)]
+    if (blocks === undefined || puts === undefined) return undefined
+    return spreadOf(blocks.map((block, round) => figure(block) / figure(puts[round]!))).median
+  }
+  const rate = (block: Block): number => block.rate
+  const p50 = (block: Block): number => block.latencies.getValueAtPercentile(50)
+  const load = own('put', 256)
+  const all = found.flatMap(({ blocks }) => blocks.get('RingKV') ?? [])
+  return [
+    ['put p50, 1 in flight: etcd / RingKV', toEtcd('put', 1, 'p50'), 1, 0.8],
+    ['puts/s, 256 in flight: RingKV / etcd', toEtcd('put', 256, 'rate'), 2, 1.4],
+    ['puts/s, 1024 in flight: RingKV / etcd', toEtcd('put', 1024, 'rate'), 2, 1.7],
+    ['put p99, 256 in flight: etcd / RingKV', toEtcd('put', 256, 'p99'), 2, 1],
+    ['gets/s, 256 in flight: RingKV / etcd', toEtcd('get', 256, 'rate'), 10, 7],
+    ['rate, 256 in flight: txn / put', toPut('txn', 256, rate), 0.8, 0.6],
+    ['rate, 256 in flight: txn2 / put', toPut('txn2', 256, rate), 0.4, 0.33],
+    ['p50, 1 in flight: txn2 / put', toPut('txn2', 1, p50), 1.6, 2],
+    ['puts/s: first 10 s / later', load && coldRate / spreadOf(load.map(rate)).median, 0.9, 0.8],
+    ['MiB of a node, at most', Math.max(...all.map((block) => block.residentMib)), 300, 400],
+    ['event loop, 256 puts: p99 below ms', load && p99Of(load.flatMap((b) => b.lateness)), 10, 15],
+  ]
+}

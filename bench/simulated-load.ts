@@ -1,0 +1,104 @@
+/**
+ * Three nodes and a busy client in one process, on simulated time: everything but gRPC, disk and
+ * RocksDB. The same work is done every time.
+ */
+import { SeededRandom } from '../src/base/random.ts'
+import { pauseAfterLossMs } from '../src/client/api/pace.ts'
+import type { BenchPlan, Workload } from '../src/cli/kvbench/plan.ts'
+import { defaultInitialShards } from '../src/config/initial-shards.ts'
+import { submit } from '../src/cli/kvbench/runner.ts'
+import { TaskSource } from '../src/cli/kvbench/workloads.ts'
+import { RigCluster } from '../test/cluster/rig/rig-cluster.ts'
+import { ClientFactory } from '../test/sim/world.ts'
+
+const NODES = 3
+const FILL_AT_ONCE = 500
+/**
+ * About what a hop takes on a busy machine. Neighbouring packets travel at different speeds, as
+ * real ones do.
+ */
+const HOP_MS = [2, 3, 4] as const
+
+/** Lets simulated time pass. Returns how many operations were done, and how many lost a race. */
+type Pass = (ms: number) => Promise<{ readonly done: number; readonly lost: number }>
+
+function planOf(workload: Workload, inFlight: number, keys: number): BenchPlan {
+  return {
+    workload,
+    endpoints: [],
+    keyspace: '',
+    inFlight,
+    rate: 0,
+    durationMs: 0,
+    warmUpMs: 0,
+    valueBytes: 256,
+    keys,
+    zipf: 0,
+    readFraction: 0.5,
+    hot: false,
+    connections: 1,
+    timeoutMs: 10_000,
+    seed: 1,
+  }
+}
+
+export async function startLoad(workload: Workload, inFlight: number, keys: number): Promise<Pass> {
+  const plan = planOf(workload, inFlight, keys)
+  const random = new SeededRandom(1)
+  const cluster = await RigCluster.started({
+    nodes: NODES,
+    settings: { initialShards: defaultInitialShards(NODES), logFileSize: 2 ** 24, logMax: 2 ** 28 },
+  })
+  const { time, network } = cluster
+  network.latencyMs = () => HOP_MS[random.integer(0, HOP_MS.length - 1)]!
+  const life = await time.settled(new ClientFactory(cluster, random).make(), 'a client')
+  const { dispatcher } = life.client
+  const source = new TaskSource(plan, dispatcher, random, new Uint8Array())
+  const nextTask = source.next()
+  let done = 0
+  let lost = 0
+
+  /** Reads shall find something. */
+  async function fill(): Promise<void> {
+    let filled = 0
+    for (let key = 0; key < plan.keys; key++) {
+      submit(plan, dispatcher, source.fill(key), () => filled++)
+      if (key % FILL_AT_ONCE === 0) await time.until(() => filled === key + 1, 'keys to read')
+    }
+    await time.until(() => filled === plan.keys, 'keys to read')
+  }
+
+  function keepOneUnderWay(): void {
+    const task = nextTask()
+    const age = dispatcher.clusterClock.now()
+    let losses = 0
+    const attempt = (): void => {
+      const beganMs = time.nowMs
+      submit(
+        plan,
+        dispatcher,
+        task,
+        (error) => {
+          if (error?.code === 'RETRY') {
+            lost++
+            time.after(pauseAfterLossMs(++losses, time.nowMs - beganMs, random), attempt)
+            return
+          }
+          if (error !== undefined) throw error
+          done++
+          keepOneUnderWay()
+        },
+        age,
+      )
+    }
+    attempt()
+  }
+
+  await fill()
+  for (let i = 0; i < inFlight; i++) keepOneUnderWay()
+  return async (ms) => {
+    done = lost = 0
+    await time.pass(ms)
+    return { done, lost }
+  }
+}
