@@ -16,22 +16,31 @@ import type { Version } from './version.ts'
 
 export type PackedVersion = string | Version
 
-/** A value with more encoded bytes is large. */
+/** A value with more encoded bytes is large, and so is a list with more elements. */
 const VALUE_BYTES_MAX = 2048
+const ELEMENTS_MAX = 16
 /** Estimated memory besides the bytes themselves: of a string, and of a decoded version. */
 const STRING_BYTES = 16
 const DECODED_BYTES = 400
 
 const scratch = new ByteWriter(2 * VALUE_BYTES_MAX)
 
-/** The result shares no memory with the request or log entry that brought `version`. */
+/** The result does not keep a larger request or log entry in memory. */
 export function packVersion(version: Version, incarnation: string): PackedVersion {
-  const { timestamp: at, clock, dot, author, expiry, value } = version
-  if (value !== undefined && valueBytes(value) > VALUE_BYTES_MAX) {
-    return { timestamp: at, clock, dot, author, expiry, value: withOwnBytes(value) }
-  }
+  if (isLarge(version)) return ownVersion(version)
   writeVersion(scratch.reset(), version, incarnation)
   return scratch.asLatin1()
+}
+
+function isLarge({ value }: Version): boolean {
+  if (value === undefined) return false
+  if (value.type === 'list' && value.value.length > ELEMENTS_MAX) return true
+  return valueBytes(value) > VALUE_BYTES_MAX
+}
+
+/** The version, for a holder that keeps it decoded: see `withOwnBytes`. */
+export function ownVersion({ timestamp: at, clock, dot, author, expiry, value }: Version): Version {
+  return { timestamp: at, clock, dot, author, expiry, value: value && withOwnBytes(value) }
 }
 
 export function unpackVersion(packed: PackedVersion, incarnation: string): Version {

@@ -159,9 +159,12 @@ describe('a value with bytes of its own', () => {
     for (const value of [text, list]) assert.equal(withOwnBytes(value), value)
   })
 
-  it('has elements with bytes of their own', () => {
-    const list = { type: 'list', value: [most, part] } as const
-    assert.deepEqual(withOwnBytes(list), list)
-    assert.equal(heldBy(withOwnBytes(list)), 1_003)
+  it('has elements that share one buffer of their size', () => {
+    const list = { type: 'list', value: [part, { type: 'int', value: 1n }, part] } as const
+    const own = withOwnBytes(list)
+    assert.deepEqual(own, list)
+    assert.ok(own.type === 'list')
+    assert.deepEqual(own.value.map(heldBy), [6, 0, 6])
+    assert.equal(withOwnBytes(own), own)
   })
 })

@@ -25,6 +25,7 @@ import {
   clockOf,
   holds,
   INCARNATION,
+  list,
   text,
   throughBytes,
 } from './support.ts'
@@ -196,6 +197,11 @@ describe('a packed version', () => {
         assert.equal(timestampOf(packed), version.timestamp)
       }),
     )
+  })
+
+  it('shares a list of many short elements among its readers', () => {
+    const packed = packVersion({ ...plain(7), value: list(...Array<string>(400).fill('a')) }, 'x')
+    assert.equal(unpackVersion(packed, 'x').value, unpackVersion(packed, 'x').value)
   })
 
   it('is usual only if its timestamp tells all that a blind write needs', () => {

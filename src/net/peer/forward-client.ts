@@ -132,9 +132,8 @@ export class ForwardClient {
 
   /** Answers every request whose deadline is not after `nowMs`. */
   expire(nowMs: number): void {
-    for (const [id, request] of this.open) {
-      if (request.deadlineMs > nowMs) continue
-      this.open.delete(id)
+    for (const [id, request] of [...this.open]) {
+      if (request.deadlineMs > nowMs || !this.open.delete(id)) continue
       const maybeLogged = request.isCommand && id <= this.lastLeftId
       const message = `node ${this.peer} did not answer in time`
       request.done(localRefusal('DEADLINE', message, maybeLogged))

@@ -82,7 +82,7 @@ const FRAME_BYTES = 1 << 18
  * After so many requests the rest of a frame waits for the next turn. Consensus gets in between,
  * and the client and other nodes work on one part while this node works on the next.
  */
-const REQUESTS_PER_TURN = 128
+const REQUESTS_PER_TURN = 64
 
 // Field numbers and wire types of kv.proto's frames, which are taken apart and put together here
 // field by field.

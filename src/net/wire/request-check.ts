@@ -17,8 +17,8 @@ const SINT64_BITS = 64n
 const VARINT_BYTES_MAX = 10
 
 type Fields = Readonly<Record<string, unknown>>
-/** Returns what is wrong with the message at `path`; undefined = nothing. */
-type Check = (message: Fields, path: string) => string | undefined
+/** Returns what is wrong, beginning with the path in the message; undefined = nothing. */
+type Check = (message: Fields) => string | undefined
 
 /** A unary request that could not be decoded, in place of its message. */
 export class UndecodableRequest {
@@ -75,7 +75,7 @@ export function undecodable(type: string, bytes: Uint8Array, error: unknown): Ri
 
 /** The first enum field with a number that this version does not know. */
 function unknownEnum(type: string, message: Fields): RingKvError | undefined {
-  const problem = checkOf(type)?.(message, '')
+  const problem = checkOf(type)?.(message)
   return problem === undefined ? undefined : invalid(problem)
 }
 
@@ -84,8 +84,8 @@ export function unknownEnumInBody(request: Fields & { body?: string }): RingKvEr
   const { body } = request
   bodyChecks ??= checksOfBodies()
   const check = body === undefined ? undefined : bodyChecks.get(body)
-  const problem = check?.(request[body!] as Fields, `${body}.`)
-  return problem === undefined ? undefined : invalid(problem)
+  const problem = check?.(request[body!] as Fields)
+  return problem === undefined ? undefined : invalid(`${body}.${problem}`)
 }
 
 // ---- enums --------------------------------------------------------------------------------------
@@ -102,14 +102,14 @@ function checkOf(type: string): Check | undefined {
     const one =
       sort === 'enum' ? enumCheck(of!) : sort === 'message' ? messageCheck(of!) : undefined
     if (one === undefined) continue
-    parts.push((message, path) => each(message[property], path + name, one))
+    parts.push((message) => behind(name, each(message[property], one)))
   }
   const check: Check | undefined =
     parts.length === 0
       ? undefined
-      : (message, path) => {
+      : (message) => {
           for (const part of parts) {
-            const problem = part(message, path)
+            const problem = part(message)
             if (problem !== undefined) return problem
           }
           return undefined
@@ -131,13 +131,18 @@ function checksOfBodies(): ReadonlyMap<string, Check> {
   return found
 }
 
-type ValueCheck = (value: unknown, path: string) => string | undefined
+type ValueCheck = (value: unknown) => string | undefined
 
-function each(value: unknown, path: string, check: ValueCheck): string | undefined {
-  if (!Array.isArray(value)) return check(value, path)
+/** A path is put together only for a request that is wrong. */
+function behind(step: string, problem: string | undefined): string | undefined {
+  return problem === undefined ? undefined : step + problem
+}
+
+function each(value: unknown, check: ValueCheck): string | undefined {
+  if (!Array.isArray(value)) return check(value)
   for (let i = 0; i < value.length; i++) {
-    const problem = check(value[i], `${path}[${i}]`)
-    if (problem !== undefined) return problem
+    const problem = check(value[i])
+    if (problem !== undefined) return `[${i}]${problem}`
   }
   return undefined
 }
@@ -145,17 +150,17 @@ function each(value: unknown, path: string, check: ValueCheck): string | undefin
 function messageCheck(type: string): ValueCheck | undefined {
   const check = checkOf(type)
   if (check === undefined) return undefined
-  return (value, path) =>
-    value === null || value === undefined ? undefined : check(value as Fields, `${path}.`)
+  return (value) =>
+    value === null || value === undefined ? undefined : behind('.', check(value as Fields))
 }
 
 function enumCheck(name: string): ValueCheck {
   const numbers = new Set<unknown>(Object.values(ENUMS[name]!))
   const known = Object.entries(ENUMS[name]!).map(([label, number]) => `${number} ${label}`)
-  return (value, path) =>
+  return (value) =>
     value === null || value === undefined || numbers.has(value)
       ? undefined
-      : `${path} has the number ${Number(value)}, which ${name} does not have; known are ${known.join(', ')}`
+      : ` has the number ${Number(value)}, which ${name} does not have; known are ${known.join(', ')}`
 }
 
 // ---- integers and texts -------------------------------------------------------------------------

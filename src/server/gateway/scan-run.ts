@@ -134,6 +134,7 @@ export class ScanRun {
       start,
       end,
       after: part.after,
+      until: this.until,
       at: this.at,
       limit: limit - this.rows.length,
       maxBytes: PAGE_BYTES,

@@ -104,6 +104,7 @@ export class TransactionRunner {
   private forgetTimer: Timer | undefined
   /** Runs while a transaction is under way. */
   private tickTimer: Timer | undefined
+  private isClosed = false
 
   constructor(options: TransactionRunnerOptions) {
     this.options = options
@@ -211,6 +212,7 @@ export class TransactionRunner {
   }
 
   close(): void {
+    this.isClosed = true
     this.forgetTimer?.cancel()
     this.tickTimer?.cancel()
     this.running.clear()
@@ -224,6 +226,7 @@ export class TransactionRunner {
 
   /** For runs only. */
   forget(id: OperationId, participants: readonly Participant[]): void {
+    if (this.isClosed) return
     for (const { token } of participants) this.forgets.push({ id, token })
     this.forgetTimer ??= this.options.scheduler.after(FORGET_AFTER_MS, () => this.sendForgets())
   }

@@ -29,7 +29,10 @@ export function setUpCollector(): void {
 
 /** Call now and then: V8 takes the room as a share of the heap, and the heap changes. */
 export function leaveRoomForGarbage(memoryBytes: number): void {
-  const percent = growthPercent(getHeapStatistics().used_heap_size, memoryBytes)
+  const isTight = process.memoryUsage.rss() > memoryBytes
+  const percent = isTight
+    ? PERCENT_MIN
+    : growthPercent(getHeapStatistics().used_heap_size, memoryBytes)
   setFlagsFromString(`--heap-growing-percent=${percent}`)
 }
 

@@ -1,6 +1,6 @@
 /** Measures disk and memory once a second, and tells the memory watch. */
 import { statfs } from 'node:fs/promises'
-import { availableParallelism } from 'node:os'
+import { cpus } from 'node:os'
 import { systemScheduler, type Timer } from '../../base/clock.ts'
 import type { Resources } from '../node/environment.ts'
 import type { MemoryWatch } from './memory-limit.ts'
@@ -12,7 +12,8 @@ export class MeasuredResources {
     diskFreeBytes: 0,
     diskTotalBytes: 0,
     memoryBytes: 0,
-    processors: availableParallelism(),
+    // Not those that this process may use: other nodes may be bound to the others.
+    processors: cpus().length,
   }
   private readonly path: string
   private readonly timer: Timer

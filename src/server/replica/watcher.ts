@@ -21,6 +21,7 @@ import {
   type ChangesPosition,
 } from '../../shard/reads/changes.ts'
 import type { HeadEntry } from '../../shard/state/head-entry.ts'
+import { ownVersion } from '../../versions/packed-version.ts'
 import type { Version } from '../../versions/version.ts'
 import type { ReadCall } from '../calls/calls.ts'
 
@@ -75,7 +76,7 @@ export class ShardWatcher {
     const { live, reading, position } = this
     const passed = position !== undefined && isBefore(token, key, position)
     if (!live && !reading && !passed) return false
-    const change = { token, key, version }
+    const change = { token, key, version: ownVersion(version) }
     const bytes = bytesOfChange(change)
     if (this.bytes + bytes > this.bytesMax || !this.budget.take(bytes)) this.searchAgain()
     else {

@@ -138,7 +138,7 @@ class RowSearch implements CommandVisitor {
     const entry = this.state.heads.get(keyspace, key)
     const at = decodeContext(keyspace, key, context)?.timestamp
     if (entry?.packed === undefined || at === undefined || at === 0) return
-    if (versionInCache(entry, at) !== undefined) return
+    if (entry.timestamp === at || versionInCache(entry, at) !== undefined) return
     this.wanted().wantVersion(keyspace, key, entry.token, at)
     const { fetched } = this
     if (fetched === undefined || fetched.found(keyspace, key, at) === 'missing') {

@@ -62,9 +62,9 @@ export class EntryContext {
   pastVersion(entry: HeadEntry, at: Timestamp): Version | 'gone' {
     const { keyspace } = entry
     const gcPoint = this.state.gcPoint(keyspace)
-    const head = entry.version
+    const head = entry.timestamp === at ? entry.version : undefined
     // Other replicas may have removed a head that was collected.
-    if (head?.timestamp === at) return isCollected(head, gcPoint) ? 'gone' : head
+    if (head !== undefined) return isCollected(head, gcPoint) ? 'gone' : head
     const found = versionInCache(entry, at) ?? this.fetchedVersion(entry, at)
     // If its own row is gone, the row that was found instead differs between replicas.
     if (found?.version.timestamp !== at || found.supersededAt <= gcPoint) return 'gone'

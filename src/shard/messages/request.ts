@@ -38,6 +38,8 @@ export type Read =
       readonly end: Key
       /** Continue behind this row; undefined = from the beginning. */
       readonly after: { readonly token: number; readonly key: Key } | undefined
+      /** Rows from this token on are of no use. Only a hint: it does not travel to other nodes. */
+      readonly until?: number
       /** 0 = the leader chooses its current time. */
       readonly at: Timestamp
       readonly limit: number

@@ -58,7 +58,8 @@ export function planScan(state: ShardState, read: ScanRead, at: Timestamp): Scan
   if (read.token !== undefined && (read.token < range.start || read.token >= range.end)) {
     return { kind: 'stale-epoch' }
   }
-  const inScan = (each: Position): boolean => covers(read, range, each)
+  const wanted = wantedOf(range, read)
+  const inScan = (each: Position): boolean => covers(read, wanted, each)
   const block = state.prepared.locks.exclusiveInside(read.keyspace, inScan, at)
   if (block !== undefined) return { kind: 'locked', holder: block.holder, key: block.key }
   const frozen: ScanHead[] = []
@@ -93,7 +94,7 @@ export class ScanPlan {
     this.gcPoint = gcPoint
     this.segment = state.segment
     this.incarnation = state.incarnation
-    this.range = state.descriptor.range
+    this.range = wantedOf(state.descriptor.range, read)
     this.frozen = frozen
     this.bounds = boundsOf(this.segment, read, this.range)
   }
@@ -189,6 +190,10 @@ export class ScanPlan {
     if (frozen !== undefined && byPosition(frozen, last) === 0) heads.push(frozen)
     return heads
   }
+}
+
+function wantedOf({ start, end }: TokenRange, { until = end }: ScanRead): TokenRange {
+  return { start, end: until > start ? Math.min(end, until) : end }
 }
 
 function boundsOf(segment: Segment, read: ScanRead, range: TokenRange): KeyBounds {

@@ -10,7 +10,7 @@ import type { Type } from './type.ts'
 const TAG = 3
 
 /** Bytes are copied if the memory that they keep is larger than their own size times this. */
-const HELD_TIMES_MAX = 2
+export const HELD_TIMES_MAX = 2
 
 export const BYTES: Type<BytesValue> = {
   noun: 'bytes',

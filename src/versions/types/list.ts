@@ -6,6 +6,7 @@ import { describeSequenceChange } from '../describe-change.ts'
 import type { Edit } from '../edit.ts'
 import { mergeLists } from '../merge-list.ts'
 import type { ListValue, Scalar } from '../value.ts'
+import { HELD_TIMES_MAX } from './bytes.ts'
 import { readTagged, varintBytes } from './encoding.ts'
 import { SCALARS_BY_TAG, scalarsEqual, typeOfScalar } from './scalars.ts'
 import type { Type } from './type.ts'
@@ -39,16 +40,27 @@ export const LIST: Type<ListValue> = {
   isWellFormed({ value: elements }) {
     return elements.every((element) => typeOfScalar(element).isWellFormed(element))
   },
+  /** All elements share one buffer: a buffer for each would cost more than their bytes. */
   withOwnBytes(list) {
-    let own: Scalar[] | undefined
-    for (let at = 0; at < list.value.length; at++) {
-      const element = list.value[at]!
-      const copy = typeOfScalar(element).withOwnBytes(element)
-      if (copy === element) continue
-      own ??= [...list.value]
-      own[at] = copy
+    const buffers = new Set<ArrayBufferLike>()
+    let bytes = 0
+    for (const { type, value } of list.value) {
+      if (type !== 'bytes') continue
+      buffers.add(value.buffer)
+      bytes += value.length
     }
-    return own === undefined ? list : { type: 'list', value: own }
+    let held = 0
+    for (const { byteLength } of buffers) held += byteLength
+    if (held <= HELD_TIMES_MAX * bytes) return list
+    const own = Buffer.allocUnsafeSlow(bytes)
+    let end = 0
+    const elements = list.value.map((element): Scalar => {
+      if (element.type !== 'bytes') return element
+      own.set(element.value, end)
+      end += element.value.length
+      return { type: 'bytes', value: own.subarray(end - element.value.length, end) }
+    })
+    return { type: 'list', value: elements }
   },
 
   isEqual({ value: elements }, { value: others }) {

@@ -213,7 +213,7 @@ describe('session', () => {
     }
     call.end()
     await until(() => hasEnded)
-    assert.equal(inFirstTurn, 128)
+    assert.equal(inFirstTurn, 64)
     assert.deepEqual(
       call.frames.flatMap(({ responses }) => responses.map(({ id }) => id)),
       ids,
@@ -234,7 +234,7 @@ describe('session', () => {
     }
     await until(() => seen.size === 5000)
     for (const [asked, answered] of seen) assert.equal(answered, asked)
-    assert.ok(events.clocks.length < 50, `${events.clocks.length} frames for 5000 answers`)
+    assert.ok(events.clocks.length < 100, `${events.clocks.length} frames for 5000 answers`)
     assert.ok(events.clocks.every((reading) => reading === CLOCK))
   })
 

@@ -253,7 +253,7 @@ describe('a scan over many shards', () => {
       ring.asked.length = 0
       return response!.scan!.parts!.length
     }
-    assert.deepEqual([partsOf(1), partsOf(2)], [0, 4])
+    assert.deepEqual([partsOf(1), partsOf(2)], [0, 12])
   })
 
   it('of one partition leaves out another that has the same token', () => {
