@@ -295,7 +295,7 @@ export class ByteReader {
     return this.rawLatin1(this.varint())
   }
 
-  /** As `latin1`. Returns `likely` itself if that is the text, which saves making and hashing it. */
+  /** As `latin1`. Returns `likely` itself if that is the text: no new string is made. */
   latin1Like(likely: string): string {
     const size = this.varint()
     const start = this.take(size)

@@ -163,7 +163,6 @@ describe('a value with bytes of its own', () => {
     const list = { type: 'list', value: [part, { type: 'int', value: 1n }, part] } as const
     const own = withOwnBytes(list)
     assert.deepEqual(own, list)
-    assert.ok(own.type === 'list')
     assert.deepEqual(own.value.map(heldBy), [6, 0, 6])
     assert.equal(withOwnBytes(own), own)
   })

@@ -20,7 +20,7 @@ import {
   type ChangesFilter,
   type ChangesPosition,
 } from '../../shard/reads/changes.ts'
-import type { HeadEntry } from '../../shard/state/head-entry.ts'
+import type { HeadPlace } from '../../shard/state/head-entry.ts'
 import { ownVersion } from '../../versions/packed-version.ts'
 import type { Version } from '../../versions/version.ts'
 import type { ReadCall } from '../calls/calls.ts'
@@ -69,7 +69,7 @@ export class ShardWatcher {
   }
 
   /** A version was written. False: this watcher does not watch it. */
-  changed({ keyspace, token, key }: HeadEntry, version: Version): boolean {
+  changed({ keyspace, token, key }: HeadPlace, version: Version): boolean {
     if (keyspace !== this.filter.keyspace || !isWatched(this.filter, token, key)) return false
     // This happens only where the client chose to watch from a time ahead of the shard's.
     if (version.timestamp <= this.resolved) return false

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { keyOfText, timestamp, TOKEN_END } from '../../../src/base/ids.ts'
 import { ShardWatcher } from '../../../src/server/replica/watcher.ts'
 import { ByteBudget } from '../../../src/base/byte-budget.ts'
-import type { HeadEntry } from '../../../src/shard/state/head-entry.ts'
+import type { HeadPlace } from '../../../src/shard/state/head-entry.ts'
 import type { Version } from '../../../src/versions/version.ts'
 import { KEYSPACE, text } from '../../shard/replica.ts'
 
@@ -24,7 +24,7 @@ describe('a watcher of a shard', () => {
   }
 
   function change(to: ShardWatcher, key: string, at: number, bytes = 1): boolean {
-    const entry = { keyspace: KEYSPACE, token: 7, key: keyOfText(key) } as HeadEntry
+    const entry = { keyspace: KEYSPACE, token: 7, key: keyOfText(key) } as HeadPlace
     const version = { timestamp: timestamp(at), value: text('v'.repeat(bytes)) } as Version
     return to.changed(entry, version)
   }
@@ -37,6 +37,19 @@ describe('a watcher of a shard', () => {
     for (const key of ['c', 'b', 'z', 'c']) change(live, key, 200)
     assert.deepEqual(keysOf(live), ['c', 'b', 'c'])
     assert.equal(budget.usedBytes, 0)
+  })
+
+  it('does not keep the frame that brought a small value', () => {
+    const live = watcher(true)
+    const value = {
+      type: 'bytes',
+      value: new Uint8Array(100_000).subarray(0, 10),
+    } as Version['value']
+    const place = { keyspace: KEYSPACE, token: 7, key: keyOfText('b') } as HeadPlace
+    live.changed(place, { timestamp: timestamp(200), value } as Version)
+    const kept = live.take(Infinity, true)[0]!.version.value
+    assert.ok(kept?.type === 'bytes')
+    assert.equal(kept.value.buffer.byteLength, 10)
   })
 
   it('that catches up remembers changes only of what the search has passed', () => {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { keyOfText, timestamp, type Key } from '../../../src/base/ids.ts'
+import { tokenOf } from '../../../src/base/token.ts'
 import type { ScanRead } from '../../../src/shard/reads/scan.ts'
 import {
   commit,
@@ -52,6 +53,21 @@ describe('scan', () => {
     const part = scanOf({ start: 'b' as Key, end: 'd' as Key })
     assert.deepEqual(all(shard, part, shard.now), ['b=v-b', 'c=v-c'])
     assert.deepEqual(all(shard, scanOf({ keysOnly: true }), shard.now), ['a=', 'b=', 'c=', 'd='])
+  })
+
+  it('ends before the token from which rows are of no use, and misses none below it', () => {
+    const shard = new TestShard()
+    for (let i = 0; i < 20; i++) {
+      shard.one(write(operationId(i), put(`k${i}`, 'v')))
+      if (i === 10) shard.replica.flush()
+    }
+    const read = scanOf({ keyspace: KEYSPACE, token: undefined })
+    const rows = all(shard, read, shard.now)
+    assert.equal(rows.length, 20)
+    rows.forEach((row, count) => {
+      const until = tokenOf(KEYSPACE, keyOfText(row.split('=')[0]!), { kind: 'key' })
+      assert.deepEqual(all(shard, { ...read, until }, shard.now, 3), rows.slice(0, count))
+    })
   })
 
   it('shows one applied index, however much is applied while it is paged', () => {
