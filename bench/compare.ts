@@ -168,14 +168,15 @@ With fewer processors than nodes, one node of RingKV leads all busy shards, as o
 ([why](decisions/0045-leaders-gather-on-a-crowded-machine.md)).
 
 _Servers_ and _client_ are processor time. _Waited_ is how long threads of the servers were ready to
-run, but all processors were busy.
+run, but all processors were busy. _txn_ reads two keys and writes two, in one shard; _txn2_ writes
+one key in each of two shards.
 
 ${ratesTable(found)}
 
 ## How many times better RingKV was
 
 In rate, and in latency; below 1 the other one was better. In brackets the least and the most of all
-rounds.
+rounds. Each is the median of the ratios within a round, so it may differ from the table above.
 
 ${ratios}
 
@@ -189,7 +190,8 @@ ${starts}
 
 ## Goals
 
-[Page 16](design/16-price-of-a-write.md) has all goals, and explains those that are not met.
+[Page 16](design/16-price-of-a-write.md) has all goals, and explains those that are not met. A
+_floor_ is the worst that is acceptable.
 
 ${goals}
 `,
