@@ -30,10 +30,12 @@ export function cachedBytes(entry: Entry): number {
   return entry.data.length + ENTRY_OVERHEAD_BYTES
 }
 
+/** Stays in lists for a while after it has left the cache, but then without its bytes. */
 interface CachedEntry {
   readonly tail: CachedTail
-  readonly entry: Entry
-  readonly slab: Slab
+  readonly index: number
+  entry: Entry | undefined
+  slab: Slab | undefined
 }
 
 export class TailCache {
@@ -59,7 +61,7 @@ export class TailCache {
   copyOf(tail: CachedTail, entry: Entry): CachedEntry {
     const { data, slab } = this.dense.copy(entry.data)
     const { term, index, type } = entry
-    return { tail, entry: { term, index, type, data }, slab }
+    return { tail, index, entry: { term, index, type, data }, slab }
   }
 
   /** For `CachedTail` only. */
@@ -71,8 +73,9 @@ export class TailCache {
   }
 
   /** For `CachedTail` only. */
-  left({ slab }: CachedEntry): void {
-    this.dense.giveBack(slab)
+  left(cached: CachedEntry): void {
+    this.dense.giveBack(cached.slab!)
+    cached.entry = cached.slab = undefined
     this.count--
   }
 
@@ -89,7 +92,7 @@ export class TailCache {
   private evictOldest(): void {
     const oldest = this.queue[this.queueHead]!
     this.queueHead++
-    if (isCached(oldest)) oldest.tail.compactTo(oldest.entry.index)
+    if (isCached(oldest)) oldest.tail.compactTo(oldest.index)
     if (this.queueHead > SWEEP_SLACK && this.queueHead * 2 > this.queue.length) {
       this.queue = this.queue.slice(this.queueHead)
       this.queueHead = 0
@@ -106,8 +109,8 @@ function slabBytesOf(maxBytes: number): number {
   return Math.max(1, Math.min(SLAB_BYTES_MAX, Math.floor(maxBytes / SLAB_PART)))
 }
 
-function isCached({ tail, entry }: CachedEntry): boolean {
-  return tail.get(entry.index) === entry
+function isCached({ entry }: CachedEntry): boolean {
+  return entry !== undefined
 }
 
 /** The cached entries of one shard. */
@@ -123,13 +126,13 @@ export class CachedTail {
 
   get(index: number): Entry | undefined {
     const first = this.entries[this.head]
-    if (first === undefined || index < first.entry.index) return undefined
-    return this.entries[this.head + index - first.entry.index]?.entry
+    if (first === undefined || index < first.index) return undefined
+    return this.entries[this.head + index - first.index]?.entry
   }
 
   /** Adds the entry after the last one, or any entry if none is cached. */
   push(entry: Entry): void {
-    const last = this.entries[this.entries.length - 1]?.entry
+    const last = this.entries[this.entries.length - 1]
     assert(
       last === undefined || last.index + 1 === entry.index,
       () => `entry ${entry.index} cached after ${last!.index}`,
@@ -142,7 +145,7 @@ export class CachedTail {
   truncateTo(lastKept: number): void {
     while (this.entries.length > this.head) {
       const last = this.entries[this.entries.length - 1]!
-      if (last.entry.index <= lastKept) return
+      if (last.index <= lastKept) return
       this.entries.pop()
       this.cache.left(last)
     }
@@ -150,7 +153,7 @@ export class CachedTail {
   }
 
   compactTo(index: number): void {
-    while (this.head < this.entries.length && this.entries[this.head]!.entry.index <= index) {
+    while (this.head < this.entries.length && this.entries[this.head]!.index <= index) {
       this.cache.left(this.entries[this.head]!)
       this.head++
     }

@@ -1,0 +1,36 @@
+import assert from 'node:assert/strict'
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
+import { CachedTail, TailCache } from '../../src/storage/tail-cache.ts'
+
+const CACHE_BYTES = 2 ** 20
+
+/** Bytes of those buffers that something still holds. */
+async function heldBytes(buffers: readonly WeakRef<ArrayBufferLike>[]): Promise<number> {
+  // A weak reference holds its target until the turn is over.
+  await nextTurn()
+  setFlagsFromString('--expose-gc')
+  ;(runInNewContext('gc') as () => void)()
+  const held = new Set(buffers.map((buffer) => buffer.deref()))
+  return [...held].reduce((sum, buffer) => sum + (buffer?.byteLength ?? 0), 0)
+}
+
+describe('the cache of the newest entries', () => {
+  for (const bytes of [4_000, 100_000]) {
+    it(`holds no more than it counts of entries of ${bytes} bytes, however they leave`, async () => {
+      const cache = new TailCache(CACHE_BYTES)
+      const tail = new CachedTail(cache)
+      const buffers = Array.from({ length: 500 }, (_, index) => {
+        tail.push({ term: 1, index, type: 'normal', data: Buffer.alloc(bytes) })
+        return new WeakRef(tail.get(index)!.data.buffer)
+      })
+      assert.ok(cache.bytes <= CACHE_BYTES)
+      assert.ok((await heldBytes(buffers)) <= cache.bytes, 'evicted')
+      tail.compactTo(491)
+      tail.truncateTo(495)
+      assert.ok((await heldBytes(buffers)) <= cache.bytes, 'compacted and truncated')
+      assert.equal(tail.get(495)?.data.length, bytes)
+    })
+  }
+})
