@@ -29,14 +29,15 @@ export function setUpCollector(): void {
 
 /** Call now and then: V8 takes the room as a share of the heap, and the heap changes. */
 export function leaveRoomForGarbage(memoryBytes: number): void {
-  const isTight = process.memoryUsage.rss() > memoryBytes
-  const percent = isTight
-    ? PERCENT_MIN
-    : growthPercent(getHeapStatistics().used_heap_size, memoryBytes)
+  const percent = growthPercent(getHeapStatistics().used_heap_size, memoryBytes)
   setFlagsFromString(`--heap-growing-percent=${percent}`)
 }
 
-function growthPercent(heapBytes: number, memoryBytes: number): number {
+/**
+ * It is no less while memory is tight. V8 counts new buffers against the same room, so large values
+ * would then cause several full collections a second.
+ */
+export function growthPercent(heapBytes: number, memoryBytes: number): number {
   const percent = Math.round((100 * GARBAGE_SHARE * memoryBytes) / heapBytes)
   return Math.max(PERCENT_MIN, Math.min(PERCENT_MAX, percent))
 }
