@@ -261,7 +261,7 @@ const shape = {
     [64 * KIB, 4 * GIB],
   ),
   checkpointBytes: size(
-    'Bytes written to the engine after which they are made durable there.',
+    'Bytes written to the engine after which they are made durable there; up to a fifth more or less, so that nodes take turns.',
     24 * MIB,
     [4 * KIB, 16 * GIB],
   ),

@@ -27,6 +27,7 @@ import { Gateway } from '../gateway/gateway.ts'
 import { RouteFeed } from '../gateway/route-feed.ts'
 import { TransactionRunner } from '../gateway/transaction-runner.ts'
 import { LeaderNews } from '../multiraft/leader-news.ts'
+import { outOfStep } from '../multiraft/out-of-step.ts'
 import { RaftDriver } from '../multiraft/raft-driver.ts'
 import { KvReplica } from '../replica/kv-replica.ts'
 import type { ReplicaNews } from '../replica/news.ts'
@@ -159,7 +160,7 @@ export class NodeParts extends Given {
     sleepAfterBeats: Math.ceil(this.config.raftHibernateAfter / this.config.raftHeartbeat),
     maxUnsealedBytes: UNSEALED_BYTES_MAX,
     engineWriteDelayMs: ENGINE_WRITE_DELAY_MS,
-    checkpointBytes: this.config.checkpointBytes,
+    checkpointBytes: outOfStep(this.config.checkpointBytes, this.config.nodeId),
     unknownReplica: (_from, envelope) => {
       if (this.isRestored) this.host.unknownReplica(envelope)
     },
