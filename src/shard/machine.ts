@@ -276,6 +276,11 @@ export class ShardMachine {
     return this.state.heads.unsealedRows
   }
 
+  /** About how many bytes their values have. */
+  get unsealedBytes(): number {
+    return this.state.heads.unsealedBytes
+  }
+
   /** 0 = nothing of the keyspace was ever collected: every time can be read. */
   gcPoint(keyspace: KeyspaceId): Timestamp {
     return this.state.gcPoint(keyspace)

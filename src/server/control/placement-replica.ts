@@ -70,6 +70,7 @@ export class PlacementReplica implements Replica, ReplicatedState {
   readonly mayLag = false
   /** All changes go into one row. */
   readonly unsealedRows = 1
+  readonly unsealedBytes = 0
   private appliedTerm: number
   private readonly options: PlacementReplicaOptions
   private readonly proposals = new Map<number, Proposal>()

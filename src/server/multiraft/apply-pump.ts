@@ -63,8 +63,6 @@ const STRIDE_MS = 50
  * stride.
  */
 const GATHERED_BYTES_MAX = 128 * 1024
-/** So much of all shards is worth a stride when there is time for it. */
-const STRIDE_BYTES = 16 * 1024
 
 function isNormal({ type }: Entry): boolean {
   return type === 'normal'
@@ -78,8 +76,6 @@ export class ApplyPump {
   private runnable: Lane[] = []
   /** Lanes with entries that no caller waits for. */
   private laggards: Lane[] = []
-  /** Bytes of their entries. */
-  private laggingBytes = 0
   /** Runs while there are laggards. */
   private strideTimer: Timer | undefined
   /** In this turn nothing gathers. */
@@ -161,16 +157,6 @@ export class ApplyPump {
     if (this.laggards.length > 0) this.options.wake()
   }
 
-  /**
-   * Acknowledgements leave with this turn. Their leaders are busy with them for a while, so a
-   * stride in the next turn delays no entry.
-   */
-  acknowledged(): void {
-    if (this.laggingBytes < STRIDE_BYTES) return
-    this.laggingBytes = 0
-    this.options.scheduler.afterTurn(() => this.hurry())
-  }
-
   /** The target's state has something for the engine without having applied anything. */
   unsealed(target: ApplyTarget): void {
     const lane = this.lanes.get(target)
@@ -216,7 +202,6 @@ export class ApplyPump {
       this.runnable.push(lane)
     }
     this.laggards = []
-    this.laggingBytes = 0
   }
 
   private runLane(lane: Lane): void {
@@ -281,10 +266,7 @@ export class ApplyPump {
   }
 
   private mayGather(lane: Lane, entries: readonly Entry[]): boolean {
-    for (const { data } of entries) {
-      lane.gatheredBytes += data.length
-      this.laggingBytes += data.length
-    }
+    for (const { data } of entries) lane.gatheredBytes += data.length
     return lane.gatheredBytes < GATHERED_BYTES_MAX && entries.every(isNormal)
   }
 

@@ -41,7 +41,7 @@ export class BatchLane<Target extends BatchTarget = BatchTarget> {
   dirtySince = 0
   /** Rises with every lane that becomes dirty. */
   dirtyOrder = 0
-  /** Bytes of the entries whose effects no batch holds yet. */
+  /** Bytes of the effects that no batch holds yet, or of their entries if those are more. */
   unsealedBytes = 0
   /** Applied index as of the last batch that the engine holds. */
   writtenIndex: number
@@ -66,7 +66,7 @@ export interface BatchOptions {
   /** This much applied is written without waiting. */
   readonly writeBytes: number
   /**
-   * Apply pauses while this many bytes of entries have been applied and are not yet in a batch
+   * Apply pauses while this many bytes have been applied and are not yet in a batch
    * being written.
    */
   readonly maxUnsealedBytes: number
@@ -89,6 +89,12 @@ interface EngineBatchesOptions extends BatchOptions {
 const STEPS = 32
 /** A batch with so many rows takes no further shard, and a shard with so many is due. */
 const BATCH_ROWS = 2000
+/** The same in bytes. A batch is in memory three times while it is written. */
+const BATCH_BYTES = 2 * 2 ** 20
+
+function isFull(rows: number, bytes: number): boolean {
+  return rows >= BATCH_ROWS || bytes >= BATCH_BYTES
+}
 
 /** Waits for the lanes that had become dirty up to `dirtyOrder`, and for the write in flight. */
 interface Waiter {
@@ -132,9 +138,10 @@ export class EngineBatches {
   /** An entry of so many bytes was applied. */
   applied(lane: BatchLane, bytes: number): void {
     this.markDirty(lane)
-    lane.unsealedBytes += bytes
-    this.unsealedBytes += bytes
-    if (lane.target.state.unsealedRows >= BATCH_ROWS) this.someFull = true
+    const more = Math.max(bytes, lane.target.state.unsealedBytes - lane.unsealedBytes)
+    lane.unsealedBytes += more
+    this.unsealedBytes += more
+    if (isFull(lane.target.state.unsealedRows, lane.unsealedBytes)) this.someFull = true
   }
 
   /** The lane's state has something for the engine. */
@@ -236,17 +243,19 @@ export class EngineBatches {
     const taken: BatchLane[] = []
     const left: BatchLane[] = []
     let rows = 0
+    let bytes = 0
     this.someFull = false
     for (const lane of this.dirtyLanes) {
       const { unsealedRows } = lane.target.state
-      const isFull = unsealedRows >= BATCH_ROWS
-      const isDue = isUrgent || isOwed || isFull || lane.dirtySince <= dueSince
-      if (isDue && rows < BATCH_ROWS) {
+      const isLaneFull = isFull(unsealedRows, lane.unsealedBytes)
+      const isDue = isUrgent || isOwed || isLaneFull || lane.dirtySince <= dueSince
+      if (isDue && !isFull(rows, bytes)) {
         taken.push(lane)
         rows += unsealedRows
+        bytes += lane.unsealedBytes
       } else {
         left.push(lane)
-        if (isFull) this.someFull = true
+        if (isLaneFull) this.someFull = true
       }
     }
     this.dirtyLanes = left

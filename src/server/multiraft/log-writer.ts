@@ -103,7 +103,6 @@ export class LogWriter {
         if (snapshot === undefined) this.installs.deliverInOrder(group, responses)
         else this.installs.install(group, snapshot, responses)
       }
-      this.pump.acknowledged()
     }, this.options.fatal)
   }
 

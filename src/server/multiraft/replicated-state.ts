@@ -26,6 +26,8 @@ export interface ReplicatedState {
   readonly sealedIndex: number
   /** About how many rows the next `seal` will write. */
   readonly unsealedRows: number
+  /** About how many bytes they have. A small entry may send a large value to history. */
+  readonly unsealedBytes: number
   /** No caller waits for what is applied: entries may gather for a moment first. */
   readonly mayLag: boolean
   /**

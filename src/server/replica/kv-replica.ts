@@ -118,6 +118,10 @@ export class KvReplica implements Replica, ReplicatedState, LedReplica {
     return this.machine.unsealedRows
   }
 
+  get unsealedBytes(): number {
+    return this.machine.unsealedBytes
+  }
+
   /** Whether this replica leads, and answers its callers. */
   get serving(): boolean {
     return this.leader !== undefined && this.leader.serving

@@ -1,5 +1,5 @@
 /** What can be said of an entry's keys without the engine: their rules, and what is in memory. */
-import { timestamp, type KeyspaceId } from '../../base/ids.ts'
+import type { KeyspaceId } from '../../base/ids.ts'
 import { insideRange, type LockRange } from '../../txn/locks.ts'
 import type { Batch, KeyspaceRules } from '../messages/command.ts'
 import type { HistoryVersion } from '../rows/history-rows.ts'
@@ -22,17 +22,11 @@ export function rulesIn(
   return undefined
 }
 
-/**
- * The version of exactly `at`, if it is the head or was one that the engine may not have in history
- * yet.
- */
+/** The superseded version of exactly `at`, if the engine may not have it in history yet. */
 export function versionInCache(entry: HeadEntry, at: number): HistoryVersion | undefined {
-  if (entry.timestamp === at) return { version: entry.version!, supersededAt: NOT_YET }
   const past = entry.pastAt(at)
   return past?.version.timestamp === at ? past : undefined
 }
-
-const NOT_YET = timestamp(Number.MAX_SAFE_INTEGER)
 
 /** Heads inside a range that the engine may not have. */
 export function dirtyInRange(state: ShardState, range: LockRange): RangeRow[] {

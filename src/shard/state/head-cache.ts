@@ -41,6 +41,8 @@ const NONE: readonly DirtyHistory[] = []
 
 export class HeadCache {
   readonly budget: HeadCacheBudget
+  /** About how many bytes of values the next `seal` hands out. */
+  unsealedBytes = 0
   private readonly incarnation: string
   private closed = false
   private readonly keyspaces = new RareMap<KeyspaceId, Map<Key, HeadEntry>>()
@@ -132,7 +134,9 @@ export class HeadCache {
     this.changes += 1
     entry.changed = this.changes
     this.grow(entry, -previousBytes)
+    if (keepPrevious && entry.sequence !== UNSEALED) this.unsealedBytes += entry.valueBytes
     this.setHead(entry, version)
+    this.unsealedBytes += entry.valueBytes
     if (keepPrevious && previous !== undefined) {
       const bytes = HISTORY_BYTES + previousBytes
       this.supersede(entry, {
@@ -228,7 +232,7 @@ export class HeadCache {
       visit(entry, superseded)
     }
     this.unsealedHeads = []
-    this.unsealedPast = 0
+    this.unsealedPast = this.unsealedBytes = 0
   }
 
   /** The engine has every batch up to `sequence`. */

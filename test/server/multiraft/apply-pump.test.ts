@@ -139,21 +139,6 @@ describe('the apply pump', () => {
       assert.deepEqual(one.state.applied, ['1'])
     })
 
-    it('applies behind acknowledgements what is worth a stride, but not before they have left', async () => {
-      const acknowledge = async (): Promise<void> => {
-        pump.acknowledged()
-        pump.run()
-        assert.deepEqual(one.state.applied, [])
-        await time.pass(1)
-        pump.run()
-      }
-      pump.enqueue(one, entries(1, 'v'.repeat(10_000)), [])
-      await acknowledge()
-      pump.enqueue(two, entries(1, 'v'.repeat(10_000)), [])
-      await acknowledge()
-      assert.deepEqual([one.state.applied, two.state.applied], [['1'], ['1']])
-    })
-
     it('applies at once what is much, as it is where somebody catches up', () => {
       const much = 'v'.repeat(80_000)
       pump.enqueue(one, entries(1, much), [])

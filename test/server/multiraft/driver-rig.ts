@@ -78,6 +78,7 @@ class CountingState implements ReplicatedState {
   appliedIndex = 1
   sealedIndex = 1
   readonly unsealedRows = 1
+  readonly unsealedBytes = 0
   mayLag = false
 
   foresee(): undefined {

@@ -52,6 +52,22 @@ describe('the writer of engine batches', () => {
     sinon.assert.notCalled(two.state.writtenUpTo)
   })
 
+  it('counts the large values that small entries send to history', () => {
+    for (const target of [one, two]) target.state.bytesPerVersion = 4 * 2 ** 20
+    pump.enqueue(one, entries(1, 'a'), [])
+    pump.run()
+    assert.deepEqual(slow.writes[0]?.rows, ['one=1'], 'they do not gather')
+    pump.enqueue(two, entries(1, 'a', 'b', 'c'), [])
+    pump.run()
+    assert.equal(two.state.appliedIndex, 1, 'apply waits for the engine')
+  })
+
+  it('ends a batch that has many bytes in few rows', () => {
+    one.state.bytesPerVersion = two.state.bytesPerVersion = 2 ** 20
+    applyToThree(1)
+    assert.deepEqual(slow.writes[0]?.rows, ['one=1', 'two=1'])
+  })
+
   it('lets changes of a shard gather, until much has gathered or somebody waits for it', async () => {
     for (const index of [1, 2, 3]) {
       pump.enqueue(one, entries(index, 'b'), [])

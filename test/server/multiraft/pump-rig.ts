@@ -28,6 +28,7 @@ export class RowState implements ReplicatedState {
   appliedIndex = 0
   sealedIndex = 0
   versionsPerEntry = 1
+  bytesPerVersion = 0
   readonly applied: string[] = []
   readonly shard: string
   owesRows = false
@@ -42,6 +43,10 @@ export class RowState implements ReplicatedState {
 
   get unsealedRows(): number {
     return (this.appliedIndex - this.sealedIndex) * this.versionsPerEntry
+  }
+
+  get unsealedBytes(): number {
+    return this.unsealedRows * this.bytesPerVersion
   }
 
   foresee(entry: Entry): PendingRows | undefined {

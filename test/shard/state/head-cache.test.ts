@@ -48,8 +48,9 @@ describe('heads cache', () => {
     cache.write(entry, version(2), true)
     cache.write(entry, version(3), true)
     assert.equal(Math.round(cache.unsealedRows), 2)
+    assert.equal(cache.unsealedBytes, 3 * entry.valueBytes)
     assert.deepEqual(sealed(cache, 1), { heads: [3], history: [1, 2] })
-    assert.equal(cache.unsealedRows, 0)
+    assert.deepEqual([cache.unsealedRows, cache.unsealedBytes], [0, 0])
     assert.deepEqual(sealed(cache, 2), { heads: [], history: [] })
   })
 
