@@ -2,14 +2,14 @@
  * How long kvctl takes to start. `--version`: until it has ended. `get`: until it connects to a
  * node, which is a bare port here, so that no cluster is in the measurement. `dev`: until it says
  * that its new cluster of three nodes runs. The builds take turns, since the speed of a machine
- * drifts.
+ * drifts. At last, each until it has ended: Node.js alone, an import of the SDK, and a real `get`.
  *
  * Run with `npm run bench:start -- [RUNS] [--old DIR]`, after `npm run build`. DIR holds an older
  * build to compare with: its `dist`, `node_modules` and `package.json`. Prints medians.
  */
-import { spawn } from 'node:child_process'
+import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { createServer, type AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
@@ -48,6 +48,10 @@ async function timeOf(build: string, args: readonly string[], end: End): Promise
   return ms
 }
 
+function medianOf(times: number[]): string {
+  return `${Math.round(times.sort((a, b) => a - b)[Math.floor(times.length / 2)]!)} ms`
+}
+
 const data = mkdtempSync(join(tmpdir(), 'ringkv-start-'))
 const place = ['--data', data, '--base-port', '17400']
 const COMMANDS: readonly { args: readonly string[]; end: End }[] = [
@@ -64,11 +68,33 @@ for (const { args, end } of COMMANDS) {
       rmSync(data, { recursive: true, force: true })
     }
   }
-  const medians = [...times].map(([name, all]) => {
-    const middle = all.sort((a, b) => a - b)[Math.floor(all.length / 2)]!
-    return `${name} ${Math.round(middle)} ms`
-  })
+  const medians = [...times].map(([name, all]) => `${name} ${medianOf(all)}`)
   const shown = args.slice(0, args[1] === '--secure' ? 2 : 1).join(' ')
   console.log(`kvctl ${shown}: ${medians.join(', ')}`)
 }
 server.close()
+
+const kvctl = join(builds.new, 'dist', 'cli', 'kvctl.js')
+const cluster = spawn(process.execPath, [kvctl, 'dev', ...place])
+try {
+  await once(cluster.stdout, 'data')
+  const there = ['--endpoints', readFileSync(join(data, 'endpoints'), 'utf8').trim()]
+  execFileSync(process.execPath, [kvctl, 'put', 'greeting', 'hello', ...there])
+  const programs = Object.entries({
+    'Node.js alone': ['--eval', '0'],
+    'with the SDK': [join(builds.new, 'dist', 'client', 'index.js')],
+    'kvctl get, to its end': [kvctl, 'get', 'greeting', ...there],
+  }).map(([title, args]) => ({ title, args, times: new Array<number>() }))
+  for (let run = 0; run < runs; run++) {
+    for (const { args, times } of programs) {
+      const sinceMs = performance.now()
+      execFileSync(process.execPath, args)
+      times.push(performance.now() - sinceMs)
+    }
+  }
+  for (const { title, times } of programs) console.log(`${title}: ${medianOf(times)}`)
+} finally {
+  cluster.kill('SIGINT')
+  await once(cluster, 'exit')
+  rmSync(data, { recursive: true, force: true })
+}
