@@ -4,7 +4,8 @@
  * ready each time, until all shards are led again after the kill, and what an idle node uses.
  *
  * Run with `npm run bench:shards -- --shards 2000 [--base-port 29500] [--data DIRECTORY] [--idle
- * SECONDS]`. Builds nothing: `npm run build` comes before.
+ * SECONDS] [--settle SECONDS] [--rivals N]`. Rivals are threads that keep the processors busy
+ * during the elections after the kill. Builds nothing: `npm run build` comes before.
  */
 import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
@@ -13,13 +14,13 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
+import { Worker } from 'node:worker_threads'
 import { residentMib, spent } from './idle-share.ts'
 
 const NODES = [1, 2, 3] as const
-const POLL_MS = 50
+/** A node looks at every shard to answer. If it is asked more often, its elections are slower. */
+const POLL_MS = 200
 const WAIT_MAX_MS = 300_000
-/** After this leaders are spread, everything sleeps, and V8 has given back what a start needed. */
-const SETTLE_MS = 240_000
 
 const { values } = parseArgs({
   options: {
@@ -27,9 +28,13 @@ const { values } = parseArgs({
     'base-port': { type: 'string', default: '29500' },
     data: { type: 'string', default: '' },
     idle: { type: 'string', default: '60' },
+    // After this leaders are spread, everything sleeps, and V8 has given back what a start needed.
+    settle: { type: 'string', default: '240' },
+    rivals: { type: 'string', default: '0' },
     'node-flags': { type: 'string', default: '' },
   },
 })
+const settleMs = Number(values.settle) * 1000
 const basePort = Number(values['base-port'])
 const data = values.data === '' ? mkdtempSync(join(tmpdir(), 'ringkv-shards-')) : values.data
 const program = join(import.meta.dirname, '..', '..', 'dist', 'cli', 'kvd.js')
@@ -114,11 +119,12 @@ function used(node: number): { readonly cpu: number; readonly rss: number } {
 }
 
 async function idle(): Promise<void> {
-  await pause(SETTLE_MS)
-  const before = NODES.map(used)
+  await pause(settleMs)
+  const nodes = [...children.keys()]
+  const before = nodes.map(used)
   const seconds = Number(values.idle)
   await pause(seconds * 1000)
-  const after = NODES.map(used)
+  const after = nodes.map(used)
   const cores = after.map(({ cpu }, at) => (((cpu - before[at]!.cpu) / seconds) * 100).toFixed(1))
   const memory = after.map(({ rss }) => rss.toFixed(0))
   console.log(`idle: ${cores.join(', ')} % of a core; ${memory.join(', ')} MiB resident`)
@@ -141,11 +147,17 @@ try {
   await idle()
   for (const node of NODES) await end(node, 'SIGKILL')
   await startAll('restarted after all were killed')
-  await pause(SETTLE_MS)
+  await pause(settleMs)
+  const rivals = Array.from({ length: Number(values.rivals) }, () => {
+    return new Worker('for (;;);', { eval: true })
+  })
+  const count = await ledBy(1)
   const killedMs = performance.now()
   await end(1, 'SIGKILL')
   const led = await allLed([2, 3], killedMs)
-  console.log(`one killed: all shards led after ${led.toFixed(1)} s`)
+  console.log(`one killed that led ${count}: all shards led after ${led.toFixed(1)} s`)
+  for (const rival of rivals) await rival.terminate()
+  await idle()
 } finally {
   for (const node of NODES) await end(node, 'SIGKILL')
   if (values.data === '') rmSync(data, { recursive: true, force: true })

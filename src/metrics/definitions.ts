@@ -68,6 +68,7 @@ export class Metrics {
   private readonly registry = new Registry()
   /** Of the request that is being answered. */
   private measured: NodeMeasures | undefined
+  private measuredKeyspaces: readonly KeyspaceMeasures[] | undefined
   private readonly lateness = new Histogram({
     name: 'ringkv_event_loop_late_seconds',
     help: 'By how much the event loop was late with the ticks of the node.',
@@ -92,6 +93,7 @@ export class Metrics {
         }
       },
     })
+    const ofKeyspaces = () => (this.measuredKeyspaces ??= keyspaces())
     for (const [key, [name, help]] of Object.entries(KEYSPACE_HELP)) {
       new Gauge({
         name,
@@ -101,7 +103,7 @@ export class Metrics {
         collect() {
           // Dropped keyspaces must vanish from the output.
           this.reset()
-          for (const measures of keyspaces()) {
+          for (const measures of ofKeyspaces()) {
             this.set({ keyspace: measures.name }, measures[key as keyof typeof KEYSPACE_HELP])
           }
         },
@@ -132,7 +134,7 @@ export class Metrics {
   }
 
   text(): Promise<string> {
-    this.measured = undefined
+    this.measured = this.measuredKeyspaces = undefined
     return this.registry.metrics()
   }
 

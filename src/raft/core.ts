@@ -41,13 +41,17 @@ export function start(state: RaftState): void {
 }
 
 export function tick(state: RaftState): void {
-  if (state.isLeader) {
-    tickLeader(state)
-    return
-  }
-  state.electionElapsed++
-  if (state.electionElapsed < electionTicksOf(state)) return
-  if (!state.promotable || state.nowMs < state.promisedUntilMs) return
+  if (state.isLeader) tickLeader(state)
+  else state.electionElapsed++
+}
+
+/** Whether this replica has waited long enough for a leader, and may campaign. */
+export function isTimedOut(state: RaftState): boolean {
+  if (state.isLeader || state.electionElapsed < electionTicksOf(state)) return false
+  return state.promotable && state.nowMs >= state.promisedUntilMs
+}
+
+export function campaignAfterTimeout(state: RaftState): void {
   state.electionElapsed = 0
   startElection(state, false)
 }

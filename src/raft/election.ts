@@ -25,6 +25,7 @@ import type { ReplicaId } from '../base/ids.ts'
 import { hexId } from './describe.ts'
 import { allVoters, isVoter } from './membership.ts'
 import { message, NONE, type Message, type MessageType } from './messages.ts'
+import { passOverHeir } from './rest.ts'
 import { becomeCandidate, becomeFollower, becomePreCandidate } from './roles.ts'
 import type { RaftState } from './state.ts'
 
@@ -133,6 +134,7 @@ export function answerVoteRequest(state: RaftState, request: Message): void {
     (state.vote === NONE && state.lead === NONE) ||
     (isPreVote && request.term > state.term)
   if (!free || !state.log.isUpToDate(request.logTerm, request.index)) {
+    if (free) passOverHeir(state)
     refuseVote(state, request)
     return
   }

@@ -176,8 +176,30 @@ export class RawNode {
 
   /** One tick has passed. `nowMs`: monotonic milliseconds, never falling from call to call. */
   tick(nowMs: number): void {
+    this.countTick(nowMs)
+    this.campaignIfTimedOut()
+  }
+
+  /** The first half of `tick`, for a driver that chooses when its replicas campaign. */
+  countTick(nowMs: number): void {
     this.observe(nowMs)
     if (!this.passive) core.tick(this.state)
+  }
+
+  /** The second half. It may come any time later. */
+  campaignIfTimedOut(): void {
+    if (this.isTimedOut) core.campaignAfterTimeout(this.state)
+  }
+
+  /** Whether this replica has waited long enough for a leader, and may campaign. */
+  get isTimedOut(): boolean {
+    return !this.passive && core.isTimedOut(this.state)
+  }
+
+  /** Whether it waits for votes or pre-votes, and will time out without them. */
+  get isCampaigning(): boolean {
+    const { role, promotable } = this.state
+    return !this.passive && promotable && (role === 'candidate' || role === 'pre-candidate')
   }
 
   /** A message from another replica, or an answer of this replica's own storage. */
@@ -387,11 +409,11 @@ export class RawNode {
   // ---- rest (rest.ts)
 
   /**
-   * Whether this replica leads and all members hold everything. Then the leader may ask them to
-   * rest, and may rest after them.
+   * Whether this replica leads and all members hold everything, but for a minority that is `away`.
+   * Then the leader may ask them to rest, and may rest after them.
    */
-  get leaderMayRest(): boolean {
-    return leaderMayRest(this.state) && !this.assembler.hasReady
+  leaderMayRest(away: readonly ReplicaId[] = []): boolean {
+    return leaderMayRest(this.state, away) && !this.assembler.hasReady
   }
 
   /**

@@ -11,21 +11,24 @@ import type { ReplicaId } from '../base/ids.ts'
 import { isJoint } from './membership.ts'
 import { NONE } from './messages.ts'
 import type { Progress } from './progress.ts'
+import { quorumVote } from './quorum.ts'
 import type { RaftState } from './state.ts'
 
 /**
  * Whether a leader's group may rest: every entry is applied here and known to be on every member,
- * and no read or transfer is pending.
+ * and no read or transfer is pending. A minority that is away may lack entries: the caller must
+ * wake the group when one of them is back.
  */
-export function leaderMayRest(state: RaftState): boolean {
+export function leaderMayRest(state: RaftState, away: readonly ReplicaId[]): boolean {
   const { log, id } = state
   if (!state.committedInTerm || state.leadTransferee !== NONE || isJoint(state.conf)) return false
   if (log.applied !== log.lastIndex || log.unstable.length > 0) return false
   if (state.rounds.hasPendingReads) return false
   for (const peer of state.peers) {
-    if (peer.id !== id && !hasEverything(peer, log.lastIndex)) return false
+    if (peer.id === id || away.includes(peer.id)) continue
+    if (!hasEverything(peer, log.lastIndex)) return false
   }
-  return true
+  return away.length === 0 || quorumVote(state.conf, (voter) => !away.includes(voter)) === 'won'
 }
 
 /** Whether a follower of `leader` may rest. `commit` is the last index of the leader's log. */
@@ -66,6 +69,17 @@ export function succeed(state: RaftState, isHeir: boolean): void {
   state.randomizedElectionTicks = isHeir
     ? electionTicks
     : random.integer(2 * electionTicks, 3 * electionTicks - 1)
+}
+
+/**
+ * A candidate has a shorter log than this replica. If this one has left the first try to an heir,
+ * it waits no longer: it may be the only one that can be elected.
+ */
+export function passOverHeir(state: RaftState): void {
+  const { electionTicks } = state.config
+  // Only `succeed` sets so long a timeout.
+  const waitsForHeir = state.randomizedElectionTicks >= 2 * electionTicks
+  if (waitsForHeir) state.randomizedElectionTicks = electionTicks
 }
 
 function hasEverything(peer: Progress, lastIndex: number): boolean {

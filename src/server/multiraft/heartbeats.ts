@@ -9,7 +9,8 @@
  * **Sleep.** A leader whose shard has had nothing to do for a while marks its heartbeats: the
  * follower that holds everything and knows it to be committed falls asleep and says so. When all
  * have said so the leader falls asleep, and gives its lease up. A lost mark or answer only means
- * that the next beat says it again: the leader sleeps last.
+ * that the next beat says it again: the leader sleeps last. It does not wait for a minority whose
+ * nodes are not heard.
  *
  * The placement group never sleeps, for its leader answers for the whole cluster and must notice by
  * itself when it is deposed. Where it has logged nothing for a while it is _still_: a part of the
@@ -17,9 +18,7 @@
  *
  * **Waking.** Anything that happens to a shard wakes its replica here: a request, a message, a vote
  * request. The leader's next heartbeat wakes the others; a follower that woke first tells its
- * leader so. A node that falls silent, or comes back with another boot id, is dead: the shards that
- * it led wake, and in each of them one replica campaigns at once. A
- * node that came back also wakes the shards led here, so that its replicas hear of their leader.
+ * leader so. The death of a node and its return wake shards, too (absences.ts).
  *
  * Invariants: what is not in `awake` costs nothing per tick; a follower sleeps only at the word of
  * the leader of its term; time spent asleep never counts as a leader's silence.
@@ -41,7 +40,9 @@ import {
   type Message,
   type MessageType,
 } from '../../raft/index.ts'
+import { Absences, MANY_REPLICAS } from './absences.ts'
 import { BeatOutbox } from './beat-outbox.ts'
+import { Campaigns } from './campaigns.ts'
 import type { LeaderNews } from './leader-news.ts'
 import { NearPeers } from './near-peers.ts'
 import { PeerLiveness } from './peer-liveness.ts'
@@ -64,6 +65,8 @@ export class Rest {
 
 /** A group that cannot sleep is still after so many beats without a new entry. */
 const STILL_AFTER = 50
+/** Timeouts grow at most so many times. */
+const STRETCH_MAX = 5
 
 /** A group as it is seen from here. */
 export interface HeartbeatGroup {
@@ -111,11 +114,15 @@ export class ShardHeartbeats<Group extends HeartbeatGroup> implements HeartbeatS
   readonly standings = new PeerStandings()
   private readonly options: ShardHeartbeatsOptions<Group>
   private readonly awake = new Set<Group>()
+  private readonly campaigns = new Campaigns<Group>((group) => this.absences.hearsQuorum(group))
   private readonly liveness: PeerLiveness
+  private readonly absences: Absences<Group>
   private readonly outbox: BeatOutbox
   private readonly near = new NearPeers()
   /** Ticks until the next heartbeat interval begins. */
   private ticksToBeat: number
+  /** Ticks since the Raft cores had one. */
+  private ticksSkipped = 0
   /** The group whose round is being taken. */
   private taking: Group | undefined
   private takingRound = 0
@@ -125,6 +132,11 @@ export class ShardHeartbeats<Group extends HeartbeatGroup> implements HeartbeatS
     this.options = options
     this.ticksToBeat = options.heartbeatTicks
     this.liveness = new PeerLiveness(options.electionTicks)
+    this.absences = new Absences({
+      ...options,
+      liveness: this.liveness,
+      wake: (group) => this.wake(group, NONE),
+    })
     this.outbox = new BeatOutbox(options.transport, options.bootId, options.era)
   }
 
@@ -190,17 +202,18 @@ export class ShardHeartbeats<Group extends HeartbeatGroup> implements HeartbeatS
 
   remove(group: Group): void {
     this.awake.delete(group)
+    this.campaigns.remove(group)
   }
 
   tick(nowMs: number): void {
-    const dead = this.liveness.tick()
-    for (const peer of dead) this.wakeLedBy(peer)
-    if (dead.length > 0) this.giveUpUnheard(dead)
-    for (const group of this.awake) {
-      const { replica } = group
-      replica.node.tick(nowMs)
-      replica.tick(nowMs)
-      if (replica.node.hasReady()) this.options.ready(group)
+    const died = this.liveness.tick()
+    this.absences.tick(died)
+    // Heirs campaign with the next tick of their cores.
+    if (died.length > 0) this.ticksSkipped = STRETCH_MAX
+    this.tickAwake(nowMs)
+    for (const group of this.campaigns.admit()) {
+      group.replica.node.campaignIfTimedOut()
+      this.options.ready(group)
     }
     const isBeat = --this.ticksToBeat === 0
     if (isBeat) {
@@ -220,10 +233,7 @@ export class ShardHeartbeats<Group extends HeartbeatGroup> implements HeartbeatS
     const { bootId, standing, heartbeats, answers, clock, pause, close } = beat
     if (clock !== undefined) this.options.clockHeard(from, clock)
     this.standings.heard(from, standing)
-    if (this.liveness.beat(from, bootId)) {
-      this.wakeLedBy(from)
-      this.wakeFollowedBy(from)
-    }
+    this.absences.heard(from, this.liveness.beat(from, bootId))
     if (clock !== undefined) this.liveness.echoed(from, clock.echoMicros)
     if (pause > 0) {
       this.liveness.pauses(from, this.extraTicks(pause))
@@ -270,13 +280,43 @@ export class ShardHeartbeats<Group extends HeartbeatGroup> implements HeartbeatS
     const { node, shard } = replica
     const { heartbeats } = this.outbox.to(peer)
     const { takingRound: round, takingClosed: closed } = this
-    heartbeats.add(shard, node.id, to, node.term, commit, round, rest.askedRound !== 0)
+    // A member that is not heard may still hear, and must not sleep while it lacks entries.
+    const shallSleep = rest.askedRound !== 0 && commit === node.lastIndex
+    heartbeats.add(shard, node.id, to, node.term, commit, round, shallSleep)
     heartbeats.addClosed(closed, closed === 0 ? 0 : node.lastIndex)
   }
 
   /** Sends what has gathered. */
   flush(): void {
     this.outbox.flush()
+  }
+
+  /**
+   * So many ticks of the node make one of its Raft cores: more where many are awake. So their
+   * timeouts grow with the lines in which messages wait (docs/decisions/0046). Leases do not
+   * grow, as they go by the clock.
+   */
+  private get stretch(): number {
+    return Math.min(Math.ceil(this.awake.size / MANY_REPLICAS), STRETCH_MAX)
+  }
+
+  private tickAwake(nowMs: number): void {
+    const isForCores = ++this.ticksSkipped >= this.stretch
+    if (isForCores) this.ticksSkipped = 0
+    for (const group of this.awake) {
+      const { replica } = group
+      if (isForCores) this.tickCore(group, nowMs)
+      replica.tick(nowMs)
+      if (replica.node.hasReady()) this.options.ready(group)
+    }
+  }
+
+  private tickCore(group: Group, nowMs: number): void {
+    const { node, shard } = group.replica
+    node.countTick(nowMs)
+    // All shards depend on placement: it does not wait behind them.
+    if (shard === PLACEMENT_SHARD) node.campaignIfTimedOut()
+    else if (node.isTimedOut) this.campaigns.timedOut(group)
   }
 
   private beat(nowMs: number): void {
@@ -373,15 +413,17 @@ export class ShardHeartbeats<Group extends HeartbeatGroup> implements HeartbeatS
   /** Counts quiet beats of a group that is led here, and lets it sleep when its followers do. */
   private restsNow(group: Group): boolean {
     const { replica, rest } = group
-    if (!replica.mayRest() || !group.isSettled || !replica.node.leaderMayRest) {
+    const away = this.absences.awayOf(replica)
+    if (!replica.mayRest() || !group.isSettled || !replica.node.leaderMayRest(away)) {
       this.disturb(rest)
       return false
     }
     rest.quietBeats++
     if (rest.askedRound === 0) return false
     for (const id of replica.node.progress.keys()) {
-      if (id !== replica.replica && !rest.sleepers.includes(id)) return false
+      if (id !== replica.replica && !rest.sleepers.includes(id) && !away.includes(id)) return false
     }
+    this.absences.sleepsWithout(replica, away)
     replica.node.fallAsleep()
     this.sleep(group)
     return true
@@ -465,60 +507,6 @@ export class ShardHeartbeats<Group extends HeartbeatGroup> implements HeartbeatS
     if (group?.replica.replica === columns.to[at]) return group
     this.options.unknownReplica(from, { shard, message: messageOf(type, columns, at) })
     return undefined
-  }
-
-  /** The node is dead: its leaders are gone. */
-  private wakeLedBy(dead: NodeId): void {
-    for (const group of this.options.groups.values()) {
-      const { node } = group.replica
-      if (!group.rest.asleep || node.isLeader || node.leader === NONE) continue
-      if (group.replica.nodeOf(node.leader) !== dead) continue
-      const isHeir = node.id === this.heirOf(group)
-      this.wake(group, NONE)
-      node.succeed(isHeir)
-    }
-  }
-
-  /** Who shall follow the leader of the group; not the same one everywhere. */
-  private heirOf({ replica }: Group): ReplicaId | undefined {
-    const { leader, confState } = replica.node
-    const others = confState.voters.filter((id) => id !== leader && this.hearsReplica(replica, id))
-    return others[replica.shard % others.length]
-  }
-
-  /**
-   * These nodes are dead, or cannot be heard while they hear this one: then they would wait for as
-   * long as its leaders send heartbeats. A leader that hears no quorum commits nothing any more, so
-   * it asks for its own succession.
-   */
-  private giveUpUnheard(dead: readonly NodeId[]): void {
-    for (const group of this.options.groups.values()) {
-      const { node } = group.replica
-      if (!node.isLeader) continue
-      const { voters, votersOutgoing } = node.confState
-      const lost = (ids: readonly ReplicaId[]): boolean => {
-        const heard = ids.filter((id) => this.hearsReplica(group.replica, id))
-        return ids.length > 0 && heard.length <= ids.length / 2
-      }
-      const isNews = voters.some((id) => dead.includes(group.replica.nodeOf(id)!))
-      if (isNews && (lost(voters) || lost(votersOutgoing))) this.options.unheard(group)
-    }
-  }
-
-  private hearsReplica(replica: Replica, id: ReplicaId): boolean {
-    const node = replica.nodeOf(id)
-    return node !== undefined && (node === this.options.self || this.liveness.isAlive(node))
-  }
-
-  /** The node is back: its replicas wait to hear from their leaders. */
-  private wakeFollowedBy(peer: NodeId): void {
-    for (const group of this.options.groups.values()) {
-      const { node } = group.replica
-      if (!group.rest.asleep || !node.isLeader) continue
-      for (const id of node.progress.keys()) {
-        if (group.replica.nodeOf(id) === peer) this.wake(group, NONE)
-      }
-    }
   }
 
   private sleep(group: Group): void {

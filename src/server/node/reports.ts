@@ -19,6 +19,11 @@ import type { ShardSizes } from './shard-sizes.ts'
 const INTERVAL_MS = 1000
 /** The interval of a node that has found no placement leader, or has news that others wait for. */
 const SOON_MS = 200
+/**
+ * A node with more replicas finds the placement leader before it reports on them. A full report for
+ * every guess would take the time that elections need just then.
+ */
+const GUESSING_REPORTS_MAX = 256
 
 export interface HeartbeatsOptions {
   readonly self: NodeId
@@ -117,12 +122,14 @@ export class Heartbeats {
     if (known !== this.disproved) this.disproved = undefined
     const trusted = this.disproved === undefined ? known : undefined
     const target = trusted ?? this.placementLeader ?? options.nextCandidate() ?? options.self
-    const shards = this.changes()
+    const isGuess = trusted === undefined && this.confirmed === 0
+    const holdsBack = isGuess && this.reported.size > GUESSING_REPORTS_MAX
+    const shards = holdsBack ? [] : this.changes()
     void options.sizes.look()
     const heartbeat: NodeHeartbeat = {
       ...options.describe(),
       shards,
-      full: this.full,
+      full: this.full && !holdsBack,
     }
     let isSearching = false
     const sentAtMs = options.clock.monotonicMs()
@@ -144,8 +151,8 @@ export class Heartbeats {
         isSearching = true
       } else {
         this.leader = this.confirmed = target
-        this.full = answer.wantFull
-        isSearching = answer.wantFull
+        this.full = answer.wantFull || holdsBack
+        isSearching = this.full
       }
     } catch (error) {
       // The reason does not name the node: every node of another cluster answers the same.

@@ -254,7 +254,8 @@ describe('heartbeats of the shards of a node', () => {
     cluster.run(4 * ELECTION_TICKS)
     const leader = [2, 3].find((id) => cluster.node(id).group().raft.node.isLeader)!
     cluster.deaf.delete(nodeId(1))
-    cluster.run(2 * HEARTBEAT_TICKS)
+    // The new leader sleeps until it hears the old one's node.
+    cluster.run((FAR_PAUSE + 2) * HEARTBEAT_TICKS)
     assert.equal(cluster.node(1).group().raft.node.leader, leader)
     assert.ok(next.raft.node.term > 1)
   })
@@ -304,13 +305,35 @@ describe('a shard with nothing to do', () => {
     })
   }
 
-  it('does not sleep while a follower is away: it could lack something', () => {
-    const cluster = led()
+  it('sleeps without a follower that is away, which catches up when it is heard again', () => {
+    const cluster = sleeping(2)
+    const { ticked } = cluster.node(1).group(2)
+    ticked.resetHistory()
+    const { node } = cluster.node(1).group().raft
     cluster.deaf.add(nodeId(3))
-    cluster.run(200)
-    assert.equal(cluster.node(1).group().rest.asleep, false)
-    cluster.deaf.delete(nodeId(3))
+    node.propose(Buffer.from('missed'))
+    cluster.node(1).touch()
     cluster.untilAsleep()
+    const away = cluster.node(3).group().raft.node
+    assert.equal(away.lastIndex, node.lastIndex - 1)
+    cluster.deaf.clear()
+    cluster.run(2 * ELECTION_TICKS)
+    assert.equal(away.commit, node.lastIndex)
+    assert.equal(ticked.callCount, 0, 'the other shard sleeps on')
+  })
+
+  it('does not ask a follower to sleep that hears it, is not heard, and is behind', () => {
+    const cluster = led()
+    cluster.run(HEARTBEAT_TICKS)
+    const leader = cluster.node(1).group()
+    leader.raft.node.propose(Buffer.from('missed'))
+    cluster.node(1).touch()
+    for (let tick = 0; !leader.rest.asleep; tick++) {
+      assert.ok(tick < 100)
+      cluster.tick()
+      cluster.exchange(({ from }) => from === 3)
+    }
+    assert.equal(cluster.node(3).group().rest.asleep, false)
   })
 
   it('begins its quiet time anew with everything that happens', () => {

@@ -70,6 +70,8 @@ export class SleepyNode {
   /** What news brought: by whom which shard is led, in which term. */
   readonly told: [NodeId, ShardId, number][] = []
   private readonly cluster: SleepyCluster
+  /** There may be thousands, which go with the node. */
+  private readonly fakes = sinon.createSandbox()
 
   constructor(cluster: SleepyCluster, id: number, bootId: string, before?: SleepyNode) {
     this.cluster = cluster
@@ -164,8 +166,8 @@ export class SleepyNode {
       config: CONFIG,
     })
     raft.nowMs = nowMs
-    const ticked: sinon.SinonSpy<[number], void> = sinon.fake()
-    const closed: sinon.SinonSpy<[number, number], void> = sinon.fake()
+    const ticked: sinon.SinonSpy<[number], void> = this.fakes.fake()
+    const closed: sinon.SinonSpy<[number, number], void> = this.fakes.fake()
     const group: SleepyGroup = {
       raft,
       rest: new Rest(),

@@ -123,6 +123,19 @@ describe('what a node tells placement', () => {
     assert.equal(sent[1]!.heartbeat.full, false)
   })
 
+  it('is nothing of many shards while the leader is looked for, and then everything', async () => {
+    shown = Array.from({ length: 300 }, (_, shard) => ({ shard, serving: true, term: 1, keys: 0 }))
+    answer = () => Promise.reject(new Error('away'))
+    heartbeats.start()
+    await time.pass(500)
+    answer = () => Promise.resolve(KNOWN)
+    await time.pass(500)
+    assert.deepEqual(
+      sent.map(({ heartbeat }) => `${heartbeat.shards.length} ${heartbeat.full}`),
+      ['300 true', '0 false', '0 false', '0 false', '300 true'],
+    )
+  })
+
   it('brings back why it is not taken: by placement, or by a node of another cluster', async () => {
     answer = () =>
       Promise.resolve({ ...KNOWN, refusal: { error: 'NOT_FOUND', message: 'there is no node 9' } })

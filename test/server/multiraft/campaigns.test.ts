@@ -1,0 +1,124 @@
+import assert from 'node:assert/strict'
+import { nodeId } from '../../../src/base/ids.ts'
+import { MANY_REPLICAS } from '../../../src/server/multiraft/absences.ts'
+import { Campaigns, CAMPAIGNS_MAX } from '../../../src/server/multiraft/campaigns.ts'
+import { ELECTION_TICKS } from '../../raft/test-replica.ts'
+import { onTheirWay, SleepyCluster } from './sleepy-node.ts'
+
+/** Replicas that have all timed out, two more than may campaign. */
+function line(hearsQuorum: (place: number) => boolean = () => true, admitted = CAMPAIGNS_MAX) {
+  const groups = Array.from({ length: CAMPAIGNS_MAX + 2 }, (_, place) => {
+    return { place, replica: { node: { isTimedOut: true, isCampaigning: false } } }
+  })
+  const campaigns = new Campaigns<(typeof groups)[number]>(({ place }) => hearsQuorum(place))
+  for (const group of groups) campaigns.timedOut(group)
+  const admit = (): number[] =>
+    campaigns.admit().map(({ place, replica }) => {
+      replica.node.isCampaigning = true
+      return place
+    })
+  assert.equal(admit().length, admitted)
+  return { groups, campaigns, admit }
+}
+
+describe('a campaign', () => {
+  it('begins when another has ended, or its replica has gone', () => {
+    const { groups, campaigns, admit } = line()
+    assert.deepEqual(admit(), [])
+    groups[0]!.replica.node.isCampaigning = false
+    assert.deepEqual(admit(), [CAMPAIGNS_MAX])
+    campaigns.remove(groups[1]!)
+    assert.deepEqual(admit(), [CAMPAIGNS_MAX + 1])
+  })
+
+  it('that times out goes to the end of the line', () => {
+    const { groups, campaigns, admit } = line()
+    for (const place of [0, 1, 2, CAMPAIGNS_MAX]) campaigns.timedOut(groups[place]!)
+    assert.deepEqual(admit(), [CAMPAIGNS_MAX, CAMPAIGNS_MAX + 1, 0])
+  })
+
+  it('does not wait behind those that hear no quorum', () => {
+    const heard = new Set<number>()
+    const { groups, campaigns, admit } = line((place) => heard.has(place), CAMPAIGNS_MAX / 2)
+    heard.add(CAMPAIGNS_MAX)
+    campaigns.timedOut(groups[CAMPAIGNS_MAX]!)
+    assert.deepEqual(admit(), [CAMPAIGNS_MAX])
+  })
+
+  it('does not begin where a leader was heard meanwhile', () => {
+    const { groups, campaigns, admit } = line()
+    groups[CAMPAIGNS_MAX]!.replica.node.isTimedOut = false
+    campaigns.remove(groups[0]!)
+    assert.deepEqual(admit(), [CAMPAIGNS_MAX + 1])
+  })
+})
+
+describe('a node with many shards', () => {
+  const SHARDS = MANY_REPLICAS + 200
+  const leaders = (cluster: SleepyCluster, ...ids: number[]) =>
+    ids
+      .flatMap((id) => [...cluster.node(id).groups.values()].map(({ raft }) => raft.node))
+      .filter(({ isLeader }) => isLeader)
+
+  function led(sleepAfterBeats?: number): SleepyCluster {
+    const cluster = new SleepyCluster(SHARDS, sleepAfterBeats)
+    // To record so many calls would take most of the time.
+    for (const id of cluster.ids) {
+      for (const { replica } of cluster.node(id).groups.values()) replica.tick = () => undefined
+    }
+    cluster.elect()
+    cluster.run(2 * ELECTION_TICKS)
+    return cluster
+  }
+
+  it('is followed in all of them, though a round trip takes longer than a timeout', () => {
+    const cluster = led(0)
+    cluster.deaf.add(nodeId(1))
+    for (let hop = 0; leaders(cluster, 2, 3).length < SHARDS; hop++) {
+      assert.ok(hop < 100, 'the elections do not end')
+      for (let tick = 0; tick < 0.7 * ELECTION_TICKS; tick++) cluster.tick()
+      const asked = onTheirWay(cluster, 'MsgPreVote').filter(({ to }) => to === 3)
+      assert.ok(asked.length <= CAMPAIGNS_MAX)
+      const [messages, beats] = [cluster.messages.splice(0), cluster.beats.splice(0)]
+      for (const { from, to, envelope } of messages) {
+        if (to !== 1) cluster.node(to).receive(from, envelope)
+      }
+      for (const sent of beats) if (sent.to !== 1) cluster.deliver(sent)
+    }
+    const atFirstTry = leaders(cluster, 2, 3).filter(({ term }) => term === 2)
+    assert.ok(atFirstTry.length >= 2 * CAMPAIGNS_MAX)
+  })
+
+  it('is followed as soon where they are all awake, and their timeouts stretched', () => {
+    const cluster = led(0)
+    cluster.deaf.add(nodeId(1))
+    cluster.run(1.5 * ELECTION_TICKS)
+    assert.equal(leaders(cluster, 2, 3).length, SHARDS)
+  })
+
+  it('is followed as soon where the heirs lack an entry', () => {
+    const cluster = led(0)
+    for (const group of cluster.node(1).groups.values()) {
+      group.raft.node.propose(Buffer.from('last'))
+      cluster.node(1).drain(group)
+    }
+    cluster.exchange(({ to }) => to === 3)
+    cluster.deaf.add(nodeId(1))
+    cluster.run(2.8 * ELECTION_TICKS)
+    assert.equal(leaders(cluster, 2).length, SHARDS)
+  })
+
+  it('keeps them through a pause of its peers, and gives them up when those stay silent', () => {
+    const cluster = led()
+    const silence = (elections: number): void => {
+      cluster.deaf.add(nodeId(2)).add(nodeId(3))
+      cluster.run(elections * ELECTION_TICKS)
+      cluster.deaf.clear()
+      cluster.run(ELECTION_TICKS)
+    }
+    silence(3)
+    assert.equal(cluster.node(1).unheard.length, 0)
+    silence(6)
+    assert.equal(new Set(cluster.node(1).unheard).size, SHARDS)
+  })
+})
