@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict'
+import { planOf, workersOf, type Flags } from '../../src/cli/kvbench/flags.ts'
+import { buildProgram } from '../../src/cli/kvbench/program.ts'
 import { encodeHistogram, newHistogram, recordMicros } from '../../src/cli/kvbench/histogram.ts'
 import { keyPicker } from '../../src/cli/kvbench/keys.ts'
 import type { BenchPlan, BenchResult } from '../../src/cli/kvbench/plan.ts'
-import { describeSummary, summarize } from '../../src/cli/kvbench/report.ts'
+import { describeSummary, summarize, summaryJson } from '../../src/cli/kvbench/report.ts'
 import { stepOf } from '../../src/cli/kvbench/ycsb.ts'
 import { SeededRandom } from '../../src/base/random.ts'
 
@@ -62,6 +64,31 @@ describe('kvbench', () => {
     assert.match(lines[2]!, /p50 2\.00 {2}p90 2\.00 {2}p99 2\.00 {2}p99\.9 2\.00 {2}max 2\.00/)
     assert.equal(lines[3], '  errors      OVERLOADED 4')
   })
+
+  it('keeps password and token out of its results', () => {
+    const login = { user: 'me', password: 'secret-1', token: 'secret-2' }
+    const json = summaryJson({ ...PLAN, login }, 1, summarize([measured([1])]).summary)
+    assert.match(json, /"workload": "put"/)
+    assert.doesNotMatch(json, /secret/)
+  })
+
+  for (const line of [
+    '--duration 0s',
+    '--read-fraction 2',
+    '--value-bytes 64MiB',
+    '--keys 1.5',
+    '--workers 2 --in-flight 1',
+    '--hot',
+  ]) {
+    it(`refuses mixed ${line}, and names the flag`, () => {
+      const words = line.split(' ')
+      const flags = buildProgram()
+        .parse(['mixed', ...words], { from: 'user' })
+        .opts<Flags>()
+      const refusal = { exitCode: 2, message: new RegExp(`^${words[0]!} `) }
+      assert.throws(() => workersOf(planOf('mixed', flags), flags), refusal)
+    })
+  }
 
   it('survives a run in which nothing ended', () => {
     const { summary } = summarize([measured([])])

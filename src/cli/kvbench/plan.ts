@@ -41,6 +41,8 @@ export interface BenchPlan {
 export interface Progress {
   readonly operations: number
   readonly p99Ms: number
+  /** Until the end of the run. */
+  readonly leftMs: number
 }
 
 /** What a worker measured. */
@@ -48,8 +50,13 @@ export interface BenchResult {
   /** Operations that ended within the measured time, without error. */
   readonly operations: number
   readonly measuredMs: number
-  /** Latencies in microseconds, as HdrHistogram's compressed base64. */
+  /**
+   * Latencies in microseconds, as HdrHistogram's compressed base64. Operations that were under way
+   * at the end are among them: a stall must show even if it outlasts the run.
+   */
   readonly histogram: string
+  /** The message of the first error. */
+  readonly firstError?: string | undefined
   /** How often each error code came. */
   readonly errors: Readonly<Record<string, number>>
   /**

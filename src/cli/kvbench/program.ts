@@ -1,5 +1,5 @@
 /** kvbench's flags and help, without side effects: nothing runs here. */
-import { Argument, Command } from 'commander'
+import { Argument, Command, Option } from 'commander'
 import { WORKLOADS } from './plan.ts'
 
 const HELP = `
@@ -18,7 +18,10 @@ each operation was due (no coordinated omission). Exit code 1 if any operation f
 Examples:
   kvbench put --in-flight 256 --duration 30s
   kvbench get --rate 5000 --out results/get-5000
-  kvbench incr --hot`
+  kvbench incr --hot
+  kvbench ycsb-a --workers 2 -o json
+  kvbench put --value-bytes 1MiB --in-flight 16     many more at once are answered OVERLOADED
+  kvbench get --keys 1000000 --value-bytes 1KiB     more data than a node has memory`
 
 export function buildProgram(): Command {
   return new Command('kvbench')
@@ -33,7 +36,11 @@ export function buildProgram(): Command {
     .option('--rate <per-second>', 'start so many operations a second instead', '0')
     .option('--duration <time>', 'measured time', '10s')
     .option('--warm-up <time>', 'time before measuring', '2s')
-    .option('--value-bytes <bytes>', 'size of values, e.g. 256 or 64KiB', '256')
+    .option(
+      '--value-bytes <bytes>',
+      'size of values, e.g. 64KiB; 1MiB is the largest by default',
+      '256',
+    )
     .option('--keys <count>', 'different keys', '10000')
     .option('--zipf <exponent>', 'zipfian keys, e.g. 0.99 (0 = uniform)', '0')
     .option('--read-fraction <share>', 'share of reads in mixed', '0.5')
@@ -43,6 +50,7 @@ export function buildProgram(): Command {
     .option('--timeout <time>', 'longest an operation may take', '10s')
     .option('--seed <number>', 'for the choice of keys', '1')
     .option('--no-fill', 'do not put the keys before reading them')
+    .addOption(new Option('-o, --output <format>').choices(['table', 'json']).default('table'))
     .option('--out <path>', 'write PATH.hgrm and PATH.json')
     .addHelpText('after', HELP)
     .exitOverride()

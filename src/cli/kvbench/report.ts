@@ -2,9 +2,8 @@
  * What a run measured, for people and as files: `.hgrm` for HdrHistogram's plotters, JSON for
  * programs.
  */
-import { mkdirSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { cpus } from 'node:os'
-import { dirname } from 'node:path'
 import type { Histogram } from 'hdr-histogram-js'
 import { mergeHistograms } from './histogram.ts'
 import type { BenchPlan, BenchResult } from './plan.ts'
@@ -40,8 +39,8 @@ export function summarize(results: readonly BenchResult[]): Report {
   for (const percentile of PERCENTILES) {
     latencyMs[`p${percentile}`] = histogram.getValueAtPercentile(percentile) / 1000
   }
-  latencyMs['max'] = operations === 0 ? 0 : histogram.maxValue / 1000
-  latencyMs['mean'] = operations === 0 ? 0 : histogram.mean / 1000
+  latencyMs['max'] = histogram.totalCount === 0 ? 0 : histogram.maxValue / 1000
+  latencyMs['mean'] = histogram.totalCount === 0 ? 0 : histogram.mean / 1000
   const retries = results.reduce((sum, result) => sum + result.retries, 0)
   const operationsPerSecond = operations / seconds
   return { summary: { operations, operationsPerSecond, latencyMs, errors, retries }, histogram }
@@ -54,9 +53,11 @@ export function describeSummary(plan: BenchPlan, workers: number, summary: Summa
       ? `${plan.rate.toLocaleString('en-US')} ops/s offered`
       : `${plan.inFlight} in flight`
   const shape = [
-    plan.workload + (plan.hot ? ' (one hot key)' : ''),
+    plan.workload,
     `${plan.valueBytes} B values`,
-    `${plan.keys.toLocaleString('en-US')} keys${plan.zipf > 0 ? `, zipf ${plan.zipf}` : ''}`,
+    plan.hot
+      ? 'one hot key'
+      : `${plan.keys.toLocaleString('en-US')} keys${plan.zipf > 0 ? `, zipf ${plan.zipf}` : ''}`,
     load,
     `${workers} ${workers === 1 ? 'worker' : 'workers'}`,
     `${plan.durationMs / 1000} s`,
@@ -78,9 +79,14 @@ export function describeSummary(plan: BenchPlan, workers: number, summary: Summa
 
 /** Writes `<path>.hgrm` and `<path>.json`. */
 export function writeReport(path: string, plan: BenchPlan, workers: number, report: Report): void {
-  mkdirSync(dirname(path), { recursive: true })
   writeFileSync(`${path}.hgrm`, report.histogram.outputPercentileDistribution(HGRM_TICKS, 1000))
+  writeFileSync(`${path}.json`, `${summaryJson(plan, workers, report.summary)}\n`)
+}
+
+/** For programs. Results are passed around, so they have no password or token. */
+export function summaryJson(whole: BenchPlan, workers: number, summary: Summary): string {
+  const plan = { ...whole, login: undefined }
   const machine = { cpus: cpus().length, cpu: cpus()[0]?.model ?? '', node: process.version }
-  const document = { date: new Date().toISOString(), machine, workers, plan, ...report.summary }
-  writeFileSync(`${path}.json`, `${JSON.stringify(document, undefined, 2)}\n`)
+  const document = { date: new Date().toISOString(), machine, workers, plan, ...summary }
+  return JSON.stringify(document, undefined, 2)
 }

@@ -21,7 +21,10 @@ import { MERGED_KEY, TaskSource, type NextTask, type Task } from './workloads.ts
 
 /** Open loop: operations under way beyond this mean that the cluster cannot keep up at all. */
 const OPEN_LOOP_MAX = 200_000
+/** While keys are put for reads, so many puts are under way, with about so many bytes at most. */
 const FILL_IN_FLIGHT = 512
+const FILL_BYTES = 4 * 2 ** 20
+const TOO_SLOW = 'the cluster is far behind: lower --rate'
 const NO_CONTEXT = new Uint8Array()
 const PROGRESS_MS = 1000
 
@@ -32,33 +35,27 @@ interface Lane {
 }
 
 /**
- * Connects, fills in keys where reads need them, warms up, measures. Throws if the cluster cannot
- * be reached.
+ * Connects, warms up, measures. Throws if the cluster cannot be reached.
  * @param told called once a second while it measures
  */
 export async function runWorker(
   plan: BenchPlan,
-  fill: boolean,
-  told: (progress: Progress) => void = () => undefined,
+  told: (progress: Progress) => void,
 ): Promise<BenchResult> {
   const clients = await Promise.all(
-    Array.from({ length: plan.connections }, () =>
-      connect(plan.endpoints, {
-        timeoutMs: plan.timeoutMs,
-        keyspace: plan.keyspace,
-        tls: plan.tls,
-        ...plan.login,
-      }),
-    ),
+    Array.from({ length: plan.connections }, () => connectFor(plan)),
   )
   try {
     const base = plan.workload === 'merge' ? await putMergeBase(clients[0]!) : NO_CONTEXT
     const lanes = clients.map((client, index) => laneOf(plan, client, index, base))
-    if (fill) await fillKeys(plan, lanes[0]!)
     return await new Run(plan, lanes).measure(told)
   } finally {
     await Promise.all(clients.map((client) => client.close()))
   }
+}
+
+function connectFor({ endpoints, timeoutMs, keyspace, tls, login }: BenchPlan) {
+  return connect(endpoints, { timeoutMs, keyspace, tls, ...login })
 }
 
 /** The version that all merges start from: its context. */
@@ -75,21 +72,27 @@ function laneOf(plan: BenchPlan, client: RingKvClient, index: number, base: Uint
   return { dispatcher, source, next: source.next() }
 }
 
-/** Puts every key once. */
-function fillKeys(plan: BenchPlan, lane: Lane): Promise<void> {
-  return new Promise((resolve, reject) => {
-    let started = 0
-    let ended = 0
-    const startNext = (): void => {
-      if (started === plan.keys) return
-      submit(plan, lane.dispatcher, lane.source.fill(started++), (error) => {
-        if (error !== undefined) reject(error)
-        else if (++ended === plan.keys) resolve()
-        else startNext()
+/** Puts every key once, and calls `onePut` for each. Rejects with the first error. */
+export async function fillKeys(plan: BenchPlan, onePut: () => void): Promise<void> {
+  const client = await connectFor(plan)
+  const { dispatcher, source } = laneOf(plan, client, 0, NO_CONTEXT)
+  let next = 0
+  const putOneByOne = async (): Promise<void> => {
+    while (next < plan.keys) {
+      const error = await new Promise<RingKvError | undefined>((done) => {
+        submit(plan, dispatcher, source.fill(next++), done)
       })
+      if (error !== undefined) throw error
+      onePut()
     }
-    for (let i = 0; i < FILL_IN_FLIGHT; i++) startNext()
-  })
+  }
+  const length = Math.min(FILL_IN_FLIGHT, Math.ceil(FILL_BYTES / plan.valueBytes))
+  try {
+    await Promise.all(Array.from({ length }, putOneByOne))
+  } finally {
+    next = plan.keys
+    await client.close()
+  }
 }
 
 /** Begins one operation. @param age cluster time of a transaction's first attempt */
@@ -123,6 +126,7 @@ class Run {
   /** Since the last progress was told. */
   private readonly lately: Histogram = newHistogram()
   private readonly errors: Record<string, number> = {}
+  private firstError: string | undefined
   private operations = 0
   private retries = 0
   private underWay = 0
@@ -153,6 +157,7 @@ class Run {
       measuredMs: this.plan.durationMs,
       histogram: encodeHistogram(this.histogram),
       errors: this.errors,
+      firstError: this.firstError,
       retries: this.retries,
     }
   }
@@ -175,11 +180,12 @@ class Run {
     this.underWay--
     const nowMs = performance.now()
     if (error === undefined) recordMicros(this.lately, (nowMs - dueMs) * 1000)
-    if (nowMs >= this.recordFromMs && nowMs < this.endMs) {
+    // A transaction that loses after the end is not run again, and has not failed.
+    if (nowMs >= this.recordFromMs && error?.code !== 'RETRY') {
       if (error === undefined) {
-        this.operations++
+        if (nowMs < this.endMs) this.operations++
         recordMicros(this.histogram, (nowMs - dueMs) * 1000)
-      } else this.countError(error.code)
+      } else this.countError(error.code, error.message)
     }
     if (nowMs >= this.endMs && this.underWay === 0) this.finished()
   }
@@ -197,7 +203,7 @@ class Run {
     const operations = lately.totalCount
     const p99Ms = operations === 0 ? 0 : lately.getValueAtPercentile(99) / 1000
     lately.reset()
-    return { operations, p99Ms }
+    return { operations, p99Ms, leftMs: this.endMs - performance.now() }
   }
 
   private openLoop(startMs: number): void {
@@ -209,7 +215,7 @@ class Run {
       const due = Math.floor((Math.min(nowMs, this.endMs) - startMs) / intervalMs)
       while (started < due) {
         const dueMs = startMs + started++ * intervalMs
-        if (this.underWay >= OPEN_LOOP_MAX) this.countError('TOO_SLOW')
+        if (this.underWay >= OPEN_LOOP_MAX) this.countError('TOO_SLOW', TOO_SLOW)
         else (free.pop() ?? new Slot(this, this.nextLane(), free)).startAt(dueMs)
       }
       if (nowMs < this.endMs) setTimeout(begin, 1)
@@ -218,7 +224,8 @@ class Run {
     begin()
   }
 
-  private countError(code: string): void {
+  private countError(code: string, message: string): void {
+    this.firstError ??= message
     this.errors[code] = (this.errors[code] ?? 0) + 1
   }
 

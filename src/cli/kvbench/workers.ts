@@ -3,11 +3,6 @@ import { fork } from 'node:child_process'
 import type { BenchPlan, BenchResult, Progress } from './plan.ts'
 import { runWorker } from './runner.ts'
 
-interface Assignment {
-  readonly plan: BenchPlan
-  readonly fill: boolean
-}
-
 type Report =
   { readonly result: BenchResult } | { readonly error: string } | { readonly progress: Progress }
 
@@ -23,8 +18,8 @@ export function isWorkerProcess(): boolean {
 
 /** The life of a worker process. */
 export function serveAsWorker(): void {
-  process.once('message', ({ plan, fill }: Assignment) => {
-    runWorker(plan, fill, (progress) => process.send!({ progress })).then(
+  process.once('message', (plan: BenchPlan) => {
+    runWorker(plan, (progress) => process.send!({ progress })).then(
       (result) => sendAndLeave({ result }),
       (error: unknown) => {
         sendAndLeave({ error: error instanceof Error ? error.message : String(error) })
@@ -41,23 +36,18 @@ function sendAndLeave(report: Report): void {
 export async function runWorkers(
   plan: BenchPlan,
   count: number,
-  fill: boolean,
   script: string,
   told: Told,
 ): Promise<BenchResult[]> {
-  if (count === 1) return [await runWorker(plan, fill, (progress) => told(progress, 0))]
+  if (count === 1) return [await runWorker(plan, (progress) => told(progress, 0))]
   const parts = Array.from({ length: count }, (_, index) => ({
     ...plan,
     inFlight: share(plan.inFlight, count, index),
     rate: plan.rate / count,
     seed: plan.seed + index,
   }))
-  // This process puts the keys for all workers before they begin.
-  if (fill) await runWorker({ ...plan, workload: 'get', durationMs: 1, warmUpMs: 0, rate: 0 }, true)
   return Promise.all(
-    parts.map((part, worker) =>
-      runInProcess({ plan: part, fill: false }, script, (progress) => told(progress, worker)),
-    ),
+    parts.map((part, worker) => runInProcess(part, script, (progress) => told(progress, worker))),
   )
 }
 
@@ -66,7 +56,7 @@ function share(total: number, count: number, index: number): number {
 }
 
 function runInProcess(
-  assignment: Assignment,
+  plan: BenchPlan,
   script: string,
   told: (progress: Progress) => void,
 ): Promise<BenchResult> {
@@ -81,6 +71,6 @@ function runInProcess(
     child.once('exit', (code, signal) => {
       reject(new Error(`a worker ended without a result (${signal ?? `exit code ${code ?? 0}`})`))
     })
-    child.send(assignment)
+    child.send(plan)
   })
 }

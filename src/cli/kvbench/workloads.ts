@@ -29,6 +29,7 @@ const VALUES = 16
 /** A scan reads the keys of one partition: so many. */
 const PARTITION_KEYS = 100
 
+const HOT_KEY = keyOfText('bench:hot')
 /** The key that `merge` writes. */
 export const MERGED_KEY = keyOfText('bench:merged')
 
@@ -54,17 +55,16 @@ export class TaskSource {
 
   /** The put that fills in key number `index` before reads are measured. */
   fill(index: number): Task {
-    return this.put(this.keyOf(index))
+    return this.put(this.plan.hot ? HOT_KEY : this.keyOf(index))
   }
 
   next(): NextTask {
     const { plan } = this
-    const hot = keyOfText('bench:hot')
     switch (plan.workload) {
       case 'put':
-        return () => this.put(plan.hot ? hot : benchKey(this.pick()))
+        return () => this.put(plan.hot ? HOT_KEY : benchKey(this.pick()))
       case 'get':
-        return () => this.get(plan.hot ? hot : benchKey(this.pick()))
+        return () => this.get(plan.hot ? HOT_KEY : benchKey(this.pick()))
       case 'mixed':
         return () => {
           const key = benchKey(this.pick())

@@ -12,6 +12,7 @@ const ROOT = fileURLToPath(new URL('../../..', import.meta.url)).replace(/\.comp
 
 const KVD = join(ROOT, 'dist', 'cli', 'kvd.js')
 const KVCTL = join(ROOT, 'dist', 'cli', 'kvctl.js')
+const KVBENCH = join(ROOT, 'dist', 'cli', 'kvbench.js')
 const DEPLOY = join(ROOT, 'dist', 'cli', 'ringkv-deploy.js')
 
 let built = false
@@ -26,6 +27,12 @@ export function kvdProgram(): string {
 export function kvctlProgram(): string {
   build()
   return KVCTL
+}
+
+/** Absolute path of the compiled `kvbench`. */
+export function kvbenchProgram(): string {
+  build()
+  return KVBENCH
 }
 
 /** Absolute path of the compiled `ringkv-deploy`. */

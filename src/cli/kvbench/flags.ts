@@ -1,0 +1,83 @@
+/** Makes the plan of a run from kvbench's flags. */
+import { usageError } from '../kvctl/exit.ts'
+import {
+  findCertificate,
+  findEndpoints,
+  findLogin,
+  type CertificateFlags,
+} from '../kvctl/session.ts'
+import { parseBytes, parseCount, parseDuration } from '../kvctl/units.ts'
+import type { BenchPlan, Workload } from './plan.ts'
+
+export interface Flags extends CertificateFlags {
+  readonly keyspace: string
+  readonly inFlight: string
+  readonly rate: string
+  readonly duration: string
+  readonly warmUp: string
+  readonly valueBytes: string
+  readonly keys: string
+  readonly zipf: string
+  readonly readFraction: string
+  readonly hot?: boolean
+  readonly connections: string
+  readonly workers: string
+  readonly timeout: string
+  readonly seed: string
+  readonly fill: boolean
+  readonly output: 'table' | 'json'
+  readonly out?: string
+}
+
+const WITH_HOT_KEY: readonly Workload[] = ['put', 'get', 'incr']
+const MIB = 2 ** 20
+/** A cluster counts type and length of a value against its limit, which is 1 MiB by default. */
+const VALUE_HEAD_BYTES = 4
+/** No request may be larger. */
+const VALUE_BYTES_MAX = 16 * MIB
+
+/** Throws a usage error that names the flag. */
+export function planOf(workload: Workload, flags: Flags): BenchPlan {
+  const valueBytes = parseBytes(flags.valueBytes)
+  const hot = flags.hot === true
+  const plan: BenchPlan = {
+    workload,
+    endpoints: findEndpoints(flags.endpoints, process.env),
+    tls: findCertificate(flags, process.env),
+    login: findLogin(process.env),
+    keyspace: flags.keyspace,
+    inFlight: parseCount(flags.inFlight, '--in-flight'),
+    rate: parseAmount(flags.rate, '--rate'),
+    durationMs: parseDuration(flags.duration),
+    warmUpMs: parseDuration(flags.warmUp),
+    valueBytes: valueBytes === MIB ? MIB - VALUE_HEAD_BYTES : valueBytes,
+    keys: hot ? 1 : parseCount(flags.keys, '--keys'),
+    zipf: parseAmount(flags.zipf, '--zipf'),
+    readFraction: parseAmount(flags.readFraction, '--read-fraction'),
+    hot,
+    connections: parseCount(flags.connections, '--connections'),
+    timeoutMs: parseDuration(flags.timeout),
+    seed: parseCount(flags.seed, '--seed', 0),
+  }
+  if (plan.zipf >= 1) throw usageError('--zipf must be below 1')
+  if (plan.readFraction > 1) throw usageError('--read-fraction must be at most 1')
+  if (plan.durationMs === 0) throw usageError('--duration must be longer than 0')
+  if (valueBytes > VALUE_BYTES_MAX) throw usageError('--value-bytes must be at most 16MiB')
+  if (hot && !WITH_HOT_KEY.includes(workload)) {
+    throw usageError(`--hot is for ${WITH_HOT_KEY.join(', ')}, not for ${workload}`)
+  }
+  return plan
+}
+
+/** Throws a usage error unless each worker has something to do. */
+export function workersOf({ rate, inFlight }: BenchPlan, flags: Flags): number {
+  const workers = parseCount(flags.workers, '--workers')
+  if (rate === 0 && workers > inFlight) throw usageError('--workers must be at most --in-flight')
+  return workers
+}
+
+function parseAmount(text: string, flag: string): number {
+  const value = Number(text)
+  if (Number.isFinite(value) && value >= 0) return value
+  throw usageError(`${flag} must be a number from 0 on, not ${text}`)
+}

@@ -1,0 +1,43 @@
+import assert from 'node:assert/strict'
+import type { Summary } from '../../src/cli/kvbench/report.ts'
+import { Child } from './harness/child.ts'
+import { kvbenchProgram } from './harness/program.ts'
+import { Cluster } from './harness/real-cluster.ts'
+
+describe('kvbench against a cluster', () => {
+  let cluster: Cluster
+
+  before(async () => {
+    cluster = await Cluster.start({ shards: 2 })
+  })
+
+  after(() => cluster.destroy())
+
+  /** The run is so short that its operations outlast it. They count all the same. */
+  async function kvbench(line: string): Promise<Summary & { readonly stderr: string }> {
+    const words = `${line} --duration 1ms --warm-up 0s --in-flight 2 -o json`.split(' ')
+    const environment = { RINGKV_ENDPOINTS: cluster.endpoints.join(',') }
+    const child = new Child(kvbenchProgram(), words, { environment })
+    await child.exit(60_000)
+    assert.notEqual(child.stdout, '', child.stderr)
+    return { ...(JSON.parse(child.stdout) as Summary), stderr: child.stderr }
+  }
+
+  for (const [line, key] of [
+    ['get --hot --value-bytes 1MiB', 'bench:hot'],
+    ['scan --keys 3 --workers 2', '{bench:0}:2'],
+  ] as const) {
+    it(`puts what it reads: ${line}`, async () => {
+      const { errors, latencyMs } = await kvbench(line)
+      assert.deepEqual(errors, {})
+      assert.ok(latencyMs['max']! > 0)
+      assert.notEqual(await (await cluster.connect()).get(key), undefined)
+    })
+  }
+
+  it('says why operations fail', async () => {
+    const { errors, stderr } = await kvbench('put --value-bytes 1025KiB')
+    assert.deepEqual(Object.keys(errors), ['VALUE_TOO_LARGE'])
+    assert.match(stderr, /more than the limit of 1048576/)
+  })
+})
