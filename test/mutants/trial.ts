@@ -150,7 +150,7 @@ export class Trials {
       const ended = await runNode(
         this.workspace.directory,
         [
-          ...['node_modules/mocha/bin/mocha.js', '--no-config', '--bail'],
+          ...['node_modules/mocha/bin/mocha.js', '--no-config', '--bail', '--exit'],
           ...['--timeout', String(TEST_TIMEOUT_MS)],
           ...['--node-option', 'import=tsx,no-experimental-require-module'],
           ...['--reporter', 'json', '--reporter-option', `output=${report}`],

@@ -331,7 +331,7 @@ describe('a shard with nothing to do', () => {
     for (let tick = 0; !leader.rest.asleep; tick++) {
       assert.ok(tick < 100)
       cluster.tick()
-      cluster.exchange(({ from }) => from === 3)
+      cluster.exchange((sent) => sent.from === 3 || (sent.to === 3 && 'envelope' in sent))
     }
     assert.equal(cluster.node(3).group().rest.asleep, false)
   })
