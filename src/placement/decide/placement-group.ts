@@ -8,7 +8,7 @@ import type { Descriptor } from '../../shard/descriptor.ts'
 import { groupSize } from '../group-size.ts'
 import { votersWanted } from '../live-voters.ts'
 import type { NodeRecord } from '../nodes.ts'
-import type { OperatorReason, OperatorRequest } from '../operator.ts'
+import type { Operator, OperatorReason, OperatorRequest } from '../operator.ts'
 import { Hosts } from './hosts.ts'
 import { needOf } from './needs.ts'
 import { NOTHING_OBSERVED } from './observations.ts'
@@ -18,6 +18,15 @@ import type { Waiting, WaitingCode } from './waiting.ts'
 export interface GroupChange {
   readonly reason: OperatorReason
   readonly request: Extract<OperatorRequest, { kind: 'replace' }>
+}
+
+/**
+ * Whether the operator only lets the group grow, while a lost member waits to be replaced. The
+ * larger group may need that member for its majority: then the operator could only time out.
+ */
+export function holdsUp({ action }: Operator, { reason, request }: GroupChange): boolean {
+  const grows = action.kind === 'replace' && action.remove === 0
+  return grows && reason === 'repair' && request.remove !== 0
 }
 
 /**

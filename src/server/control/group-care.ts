@@ -5,10 +5,10 @@
 import type { HybridClock } from '../../base/hybrid-clock.ts'
 import { PLACEMENT_SHARD } from '../../base/ids.ts'
 import { Backoff } from '../../placement/decide/backoff.ts'
-import { groupChange } from '../../placement/decide/placement-group.ts'
+import { groupChange, holdsUp } from '../../placement/decide/placement-group.ts'
 import { emptiedNodes } from '../../placement/decide/task-work.ts'
 import type { Waiting } from '../../placement/decide/waiting.ts'
-import { isMoreUrgent } from '../../placement/operator.ts'
+import { isMoreUrgent, mayCancel } from '../../placement/operator.ts'
 import type { PlacementReplica } from './placement-replica.ts'
 
 /** The state is small: what takes longer than this waits for a node that has gone. */
@@ -51,7 +51,13 @@ export class GroupCare {
     const running = operators.find(({ shard, state }) => {
       return shard === PLACEMENT_SHARD && state === 'running'
     })
-    if (running !== undefined && !isMoreUrgent(change.reason, running.reason)) return
+    if (running !== undefined && !isMoreUrgent(change.reason, running.reason)) {
+      if (holdsUp(running, change) && mayCancel(running, placement)) {
+        const reason = 'a lost member is replaced first'
+        void replica.propose({ kind: 'operator-cancel', at: now, operator: running.id, reason })
+      }
+      return
+    }
     this.isAsking = true
     const asked = { ...change, shard: PLACEMENT_SHARD, timeoutMs: TIMEOUT_MS }
     void replica.propose({ kind: 'operator-add', at: now, ...asked }).then((reply) => {

@@ -56,6 +56,10 @@ export const REGRESSIONS: readonly Regression[] = [
     name: 'a stale read was judged by clocks that had just been set right, which its gateway did not know yet',
     options: recorded(90014),
   },
+  {
+    name: 'the placement group lost a voter while it grew, and the growth held up the repair for a minute',
+    options: recorded(270),
+  },
 ]
 
 function recorded(seed: number): SimulationOptions {
