@@ -21,7 +21,9 @@ describe('nodes whose disks are nearly full', function () {
 
   before(async function () {
     if (process.getuid?.() !== 0) this.skip()
-    cluster = await Cluster.start({ flags: ['--disk-reserve', '64MiB'] })
+    // With its first write RocksDB takes as much of the disk as a write buffer has. That may be
+    // during `fill`, and must fit into what is left.
+    cluster = await Cluster.start({ flags: ['--disk-reserve', '64MiB', '--write-buffer', '4MiB'] })
     for (const node of current().nodes) {
       await node.stop()
       execFileSync('mv', [node.data, `${node.data}.before`])
