@@ -1,4 +1,5 @@
 /** Makes the plan of a run from kvbench's flags. */
+import { REQUEST_BYTES_MAX } from '../../net/grpc/channel.ts'
 import { usageError } from '../kvctl/exit.ts'
 import {
   findCertificate,
@@ -33,8 +34,6 @@ const WITH_HOT_KEY: readonly Workload[] = ['put', 'get', 'incr']
 const MIB = 2 ** 20
 /** A cluster counts type and length of a value against its limit, which is 1 MiB by default. */
 const VALUE_HEAD_BYTES = 4
-/** No request may be larger. */
-const VALUE_BYTES_MAX = 16 * MIB
 
 /** Throws a usage error that names the flag. */
 export function planOf(workload: Workload, flags: Flags): BenchPlan {
@@ -62,7 +61,9 @@ export function planOf(workload: Workload, flags: Flags): BenchPlan {
   if (plan.zipf >= 1) throw usageError('--zipf must be below 1')
   if (plan.readFraction > 1) throw usageError('--read-fraction must be at most 1')
   if (plan.durationMs === 0) throw usageError('--duration must be longer than 0')
-  if (valueBytes > VALUE_BYTES_MAX) throw usageError('--value-bytes must be at most 16MiB')
+  if (valueBytes > REQUEST_BYTES_MAX) {
+    throw usageError(`--value-bytes must be at most ${REQUEST_BYTES_MAX / MIB}MiB`)
+  }
   if (hot && !WITH_HOT_KEY.includes(workload)) {
     throw usageError(`--hot is for ${WITH_HOT_KEY.join(', ')}, not for ${workload}`)
   }
