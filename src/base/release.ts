@@ -25,6 +25,8 @@ interface Step {
   readonly software: string
   /** The rules by which leaders have their entries evaluated. */
   readonly evaluation: number
+  /** Values of so many bytes get rows of their own; undefined = none do. */
+  readonly largeBytes?: number
 }
 
 /** What a program speaks. The simulator runs nodes of older and newer ones. */
@@ -39,6 +41,7 @@ export const RELEASE: Release = releaseOf([
   { software: '0.1.0', evaluation: 1 },
   // Nodes say which versions they speak, and placement keeps the cluster's.
   { software: '0.2.0', evaluation: 1 },
+  { software: '0.3.0', evaluation: 1, largeBytes: 65_536 },
 ])
 
 /**
@@ -56,9 +59,9 @@ export function releaseOf(steps: readonly Step[], oldest = 1): Release {
   return { speaks: { oldest, newest: steps.length }, steps }
 }
 
-/** The newest evaluation version that every node of such a cluster knows. */
-export function evaluationAt({ steps }: Release, version: number): number {
-  return steps[Math.min(version, steps.length) - 1]!.evaluation
+/** What every node of a cluster of this version knows. */
+export function stepAt({ steps }: Release, version: number): Step {
+  return steps[Math.min(version, steps.length) - 1]!
 }
 
 /** The first RingKV that speaks a version; undefined if this release does not know it. */

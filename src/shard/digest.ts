@@ -16,6 +16,7 @@ import {
   decodeHistoryKey,
   historyKey,
   isHeadKey,
+  isHistoryKey,
   SEGMENT_BYTES,
   SEGMENT_OFFSET,
   versionRangesOf,
@@ -46,6 +47,7 @@ export function stateDigest(machine: ShardMachine): string {
     closed: { timestamp: timestamp(0), index: 0 },
     garbageLists: 0,
     inherits: [],
+    large: undefined,
     gcPoints: new Map([...state.gcPoints].sort(([a], [b]) => a - b)),
   }
   writer.bytes(encodeMeta(meta))
@@ -59,10 +61,7 @@ export function stateDigest(machine: ShardMachine): string {
   return hex(xxh64(writer.view()))
 }
 
-/**
- * Engine ranges of all heads and all history of a replica, in the order in which `VersionsDigest`
- * wants them.
- */
+/** Engine ranges of all versions of a replica, in the order in which `VersionsDigest` wants them. */
 export function versionRanges(meta: MetaRow): KeyBounds[] {
   const { segment: own, descriptor } = meta
   const keyspaces = [...meta.gcPoints.keys()].sort((a, b) => a - b)
@@ -79,11 +78,11 @@ export class VersionsDigest {
     this.meta = meta
   }
 
-  /** Rows in order; any number at a time. */
+  /** Rows in order, and joined (rows/large-rows.ts); any number at a time. */
   add(rows: readonly Row[]): void {
     for (const row of rows) {
       if (isHeadKey(row.key)) this.addHead(row)
-      else this.addHistory(row)
+      else if (isHistoryKey(row.key)) this.addHistory(row)
     }
   }
 

@@ -133,6 +133,7 @@ export class ShardMachine {
       usage: new Map(),
       dropped: new DroppedKeyspaces(),
       inherits: [],
+      large: undefined,
     }
     return new ShardMachine(new ShardState(meta, caches))
   }
@@ -471,6 +472,15 @@ export class ShardMachine {
   /** The `meta` row as `seal` would write it now. */
   metaBytes(): Buffer {
     return encodeMeta(this.state.meta())
+  }
+
+  /**
+   * From now on values of so many bytes get rows of their own (rows/large-rows.ts). A replica that
+   * has a rule keeps it.
+   */
+  storeLargeFrom(bytes: number): void {
+    const { state } = this
+    state.large ??= { bytes, since: timestamp(Math.max(state.lastStamp, state.clockFloor)) }
   }
 
   /**

@@ -69,7 +69,7 @@ export interface Engine extends EngineReader {
   flush(): Promise<void>
   /**
    * Bytes on disk and in memory of the rows in [gte, lt): an estimate, for balancing and split
-   * points.
+   * points. Values of 4 KiB and more may be left out of it.
    */
   approximateSize(gte: Buffer, lt: Buffer): Promise<number>
   /**

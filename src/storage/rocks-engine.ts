@@ -12,8 +12,9 @@
  * Memory is bounded: block cache 32 MiB (RocksDB's default; the binding cannot set it), index and
  * filter blocks inside it, and two write buffers.
  */
-import RocksDB from 'rocksdb-native'
+import RocksDB, { type CompactOptions } from 'rocksdb-native'
 import { FatalError, RingKvError } from '../base/errors.ts'
+import { freeBlobSpace, type BlobDatabase } from './blob-space.ts'
 import type { Engine, EngineSnapshot, Row, ScanRange } from './engine.ts'
 import { rowBytes } from './engine.ts'
 import type { WriteBatch } from './write-batch.ts'
@@ -25,12 +26,6 @@ const MIB = 1024 * 1024
  */
 const BLOB_MIN_BYTES = 4096
 const BLOB_FILE_BYTES = 64 * MIB
-/**
- * To free the space of a blob file, RocksDB writes its live values again. It does so for the older
- * half of the files, when half of their bytes are garbage.
- */
-const BLOB_OLDER_SHARE = 0.5
-const BLOB_GARBAGE_SHARE = 0.5
 const WRITE_BUFFER_BYTES = 16 * MIB
 const WRITE_BUFFERS_MAX = 2
 const BACKGROUND_JOBS_MAX = 2
@@ -65,8 +60,8 @@ export async function openRocksEngine(options: RocksEngineOptions): Promise<Engi
     enableBlobFiles: true,
     minBlobSize: BLOB_MIN_BYTES,
     blobFileSize: BLOB_FILE_BYTES,
-    blobGarbageCollectionAgeCutOff: BLOB_OLDER_SHARE,
-    blobGarbageCollectionForceThreshold: BLOB_GARBAGE_SHARE,
+    // See blob-space.ts.
+    enableBlobGarbageCollection: false,
     writeBufferSize: options.writeBufferBytes ?? WRITE_BUFFER_BYTES,
     maxWriteBufferNumber: WRITE_BUFFERS_MAX,
     // By default the binding pins all index and filter blocks. With much data they would outgrow
@@ -244,7 +239,43 @@ function collectRows(database: RocksDB, range: ScanRange): Promise<Row[]> {
   })
 }
 
+/**
+ * The binding's public method takes a `Buffer` in the place of the end for its options, and compacts
+ * up to the last key. test/storage/rocks-engine.test.ts fails when this way around it changes.
+ */
+function compactRange(
+  database: RocksDB,
+  gte: Buffer,
+  lt: Buffer,
+  options: CompactOptions,
+): Promise<void> {
+  return database._state.compactRange(database, gte, lt, options)
+}
+
+function blobsOf(database: RocksDB, gate: CallGate): BlobDatabase {
+  const { garbageCollectionPolicy, bottommostLevelCompaction } = RocksDB.constants
+  const bytesOf = async (name: string): Promise<number> =>
+    Number(await gate.run('property', () => database.getProperty(`rocksdb.${name}`)))
+  return {
+    sizes: async () => ({
+      tables: await bytesOf('live-sst-files-size'),
+      blobs: await bytesOf('live-blob-file-size'),
+      dead: await bytesOf('live-blob-file-garbage-size'),
+    }),
+    tableBytes: (gte, lt) => gate.run('approximate size', () => database.approximateSize(gte, lt)),
+    moveValues: (gte, lt, share) =>
+      gate.run('compact', () =>
+        compactRange(database, gte, lt, {
+          blobGarbageCollectionPolicy: garbageCollectionPolicy.FORCE,
+          blobGarbageCollectionAgeCutoff: share,
+          bottommostLevelCompaction: bottommostLevelCompaction.FORCE,
+        }),
+      ),
+  }
+}
+
 class RocksEngine extends RocksReader implements Engine {
+  private freeing: Promise<void> | undefined
   private closed: Promise<void> | undefined
 
   constructor(database: RocksDB) {
@@ -269,8 +300,9 @@ class RocksEngine extends RocksReader implements Engine {
     return new RocksSnapshot(this.database.snapshot(), this.gate)
   }
 
-  flush(): Promise<void> {
-    return this.gate.run('flush', () => this.database.flush())
+  async flush(): Promise<void> {
+    await this.gate.run('flush', () => this.database.flush())
+    void this.freeSpace()
   }
 
   approximateSize(gte: Buffer, lt: Buffer): Promise<number> {
@@ -280,8 +312,19 @@ class RocksEngine extends RocksReader implements Engine {
     })
   }
 
-  compact(gte: Buffer, lt: Buffer): Promise<void> {
-    return this.gate.run('compact', () => this.database.compactRange(gte, lt))
+  async compact(gte: Buffer, lt: Buffer): Promise<void> {
+    await this.gate.run('compact', () => compactRange(this.database, gte, lt, {}))
+    // What is under way has not seen what died just now.
+    await this.freeing
+    await this.freeSpace()
+  }
+
+  /** Never rejects: the gate keeps a failure for the next call, and `close` ends the work. */
+  private freeSpace(): Promise<void> {
+    this.freeing ??= freeBlobSpace(blobsOf(this.database, this.gate))
+      .catch(() => undefined)
+      .finally(() => (this.freeing = undefined))
+    return this.freeing
   }
 
   property(name: string): Promise<string | undefined> {

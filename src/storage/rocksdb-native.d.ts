@@ -33,6 +33,12 @@ declare module 'rocksdb-native' {
     readonly capacity?: number
   }
 
+  export interface CompactOptions {
+    readonly blobGarbageCollectionPolicy?: number
+    readonly blobGarbageCollectionAgeCutoff?: number
+    readonly bottommostLevelCompaction?: number
+  }
+
   interface Options {
     readonly createIfMissing?: boolean
     readonly maxBackgroundJobs?: number
@@ -40,8 +46,7 @@ declare module 'rocksdb-native' {
     readonly enableBlobFiles?: boolean
     readonly minBlobSize?: number
     readonly blobFileSize?: number
-    readonly blobGarbageCollectionAgeCutOff?: number
-    readonly blobGarbageCollectionForceThreshold?: number
+    readonly enableBlobGarbageCollection?: boolean
     readonly writeBufferSize?: number
     readonly maxWriteBufferNumber?: number
     readonly topLevelIndexPinningTier?: number
@@ -50,6 +55,10 @@ declare module 'rocksdb-native' {
   }
 
   export default class RocksDB {
+    readonly _state: {
+      /** An empty key leaves its end open. */
+      compactRange(of: RocksDB, start: Buffer, end: Buffer, options: CompactOptions): Promise<void>
+    }
     constructor(path: string, options?: Options)
     ready(): Promise<void>
     close(): Promise<void>
@@ -58,7 +67,6 @@ declare module 'rocksdb-native' {
     iterator(options: IteratorOptions): NativeIterator
     snapshot(): RocksDB
     flush(): Promise<void>
-    compactRange(start: Buffer, end: Buffer): Promise<void>
     approximateSize(
       start: Buffer,
       end: Buffer,
@@ -66,6 +74,8 @@ declare module 'rocksdb-native' {
     ): Promise<number>
     getProperty(name: string): Promise<string | undefined>
     static readonly constants: {
+      readonly garbageCollectionPolicy: { readonly FORCE: number }
+      readonly bottommostLevelCompaction: { readonly FORCE: number }
       readonly pinningTier: {
         readonly NONE: number
         readonly FLUSHED_AND_SIMILAR: number

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
-import { evaluationAt, RELEASE, rangeOf } from '../../src/base/release.ts'
+import { stepAt, RELEASE, rangeOf } from '../../src/base/release.ts'
 import { VERSION } from '../../src/base/version.ts'
 import { EVALUATION_VERSION } from '../../src/shard/messages/command.ts'
 
 describe('the release', () => {
   it('has a cluster version for its newest rules of evaluation, and no older rules after that', () => {
     const { steps, speaks } = RELEASE
-    assert.equal(evaluationAt(RELEASE, speaks.newest), EVALUATION_VERSION)
+    assert.equal(stepAt(RELEASE, speaks.newest).evaluation, EVALUATION_VERSION)
     steps.slice(1).forEach(({ evaluation }, at) => assert(evaluation >= steps[at]!.evaluation))
   })
 

@@ -17,7 +17,7 @@ import {
   login,
   setPassword,
 } from '../../src/server/admin/users.ts'
-import { BEFORE } from './rig/releases.ts'
+import { FIRST } from './rig/releases.ts'
 import type { RigClient } from './rig/rig-client.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
 
@@ -80,7 +80,7 @@ describe('a secure cluster', () => {
 
   it('lets its first user in, and raise the version, where that is too old for users', async () => {
     const cluster = new RigCluster({ nodes: 3, settings: SETTINGS })
-    cluster.node(2).release = BEFORE
+    cluster.node(2).release = FIRST
     for (const id of [1, 2, 3]) await cluster.start(id)
     await cluster.ready()
     await cluster.install(2, RELEASE)

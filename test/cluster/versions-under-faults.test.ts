@@ -9,7 +9,7 @@ import { RELEASE, type Release } from '../../src/base/release.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
 import { finalizeVersion } from '../../src/server/admin/cluster-version.ts'
 import { addUser, dropUser } from '../../src/server/admin/users.ts'
-import { BEFORE, NEXT } from './rig/releases.ts'
+import { BEFORE, FIRST, NEXT } from './rig/releases.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
 import type { RigNode } from './rig/rig-node.ts'
 
@@ -17,7 +17,7 @@ const SEEDS = Number(process.env['SEEDS'] ?? 8)
 const STEPS = 40
 const NODES = 3
 const SECURE = { tlsCa: 'ca.crt', tlsCert: 'node.crt', tlsKey: 'node.key', initialShards: 2 }
-const UPGRADES = [BEFORE, RELEASE, NEXT]
+const UPGRADES = [FIRST, BEFORE, RELEASE, NEXT]
 
 /** One cluster, and what it has promised. */
 class Upgrades {

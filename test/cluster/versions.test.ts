@@ -7,7 +7,7 @@ import { finalizeVersion, showVersion } from '../../src/server/admin/cluster-ver
 import { VersionCare } from '../../src/server/control/version-care.ts'
 import { EVALUATION_VERSION } from '../../src/shard/messages/command.ts'
 import { CheckedLoad } from './rig/checked-load.ts'
-import { BEFORE, FAR, NEXT } from './rig/releases.ts'
+import { BEFORE, FAR, FIRST, NEXT } from './rig/releases.ts'
 import { keysOfShards, RigCluster } from './rig/rig-cluster.ts'
 import type { RigNode } from './rig/rig-node.ts'
 
@@ -65,7 +65,7 @@ describe('a new cluster', () => {
 
   it('begins with the first one, and keeps it, where a founder speaks no other', async () => {
     const cluster = new RigCluster({ nodes: 3 })
-    cluster.node(2).release = BEFORE
+    cluster.node(2).release = FIRST
     for (const id of [1, 2, 3]) await cluster.start(id)
     await cluster.ready()
     await cluster.install(2, RELEASE)
@@ -201,7 +201,7 @@ describe('software that does not speak the version of the cluster', () => {
     await putEverywhere(cluster, 1, 'new')
     const { kind, message } = await refusalOf(cluster, 2, RELEASE)
     assert.equal(kind, 'version-refused')
-    assert.match(message, /has version 3, and this software speaks 1 to 2: install RingKV 7\.0\.0/)
+    assert.match(message, /has version 4, and this software speaks 1 to 3: install RingKV 7\.0\.0/)
     await cluster.install(2, NEXT)
     await cluster.ready()
     for (const shard of cluster.shards) await cluster.assertEqualReplicas(shard)
@@ -246,8 +246,8 @@ describe('software that does not speak the version of the cluster', () => {
     for (const error of [old, far]) {
       assert(error instanceof FatalError && error.kind === 'version-refused', String(error))
     }
-    assert.match(String(old), /install RingKV 0\.2\.0 or newer/)
-    assert.match(String(far), /speaks 3 to 4: install RingKV 0\.2\.0, and newer software when/)
+    assert.match(String(old), /install RingKV 0\.3\.0 or newer/)
+    assert.match(String(far), /speaks 4 to 5: install RingKV 0\.3\.0, and newer software when/)
     assert.equal(cluster.node(1).node.cluster.view.nodes().length, 3)
     cluster.assertHealthy()
   })
@@ -276,7 +276,7 @@ describe('what a node does not know', () => {
   })
 
   it('stops it with advice in the log of placement, too', async () => {
-    const cluster = await RigCluster.started({ nodes: 3, seed: 6, release: BEFORE })
+    const cluster = await RigCluster.started({ nodes: 3, seed: 6, release: FIRST })
     const leader = await placementLeader(cluster)
     const { placement } = leader.node.host
     const command = { kind: 'set-cluster-version', to: 2, software: '', held: false, lives: [] }
@@ -291,7 +291,7 @@ describe('what a node does not know', () => {
 
   it('is not logged by placement as long as some member may not know it', async () => {
     const cluster = new RigCluster({ nodes: 3, seed: 8 })
-    cluster.node(2).release = BEFORE
+    cluster.node(2).release = FIRST
     for (const id of [1, 2, 3]) await cluster.start(id)
     await cluster.ready()
     const held = { to: 1, software: '0.1.0', held: true, lives: [] }
@@ -305,7 +305,7 @@ describe('what a node does not know', () => {
   })
 
   it('is answered with UNIMPLEMENTED where a newer node asks placement for it', async () => {
-    const cluster = await RigCluster.started({ nodes: 3, seed: 7, release: BEFORE })
+    const cluster = await RigCluster.started({ nodes: 3, seed: 7, release: FIRST })
     const leader = await placementLeader(cluster)
     const command = { kind: 'from-the-future' }
     const { notLeader, reply } = await cluster.settled(

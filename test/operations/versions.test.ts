@@ -65,9 +65,13 @@ describe('an upgrade from the version of before', function () {
       ...[bank, new UniquePuts(kv, 'put:', 2), new Counters(kv, 'counter:', 4, 1)],
       new Registers(kv, 'register:', 3, 4),
     ]
-    const unknown = await kvctl(kvctlProgram(), 'cluster', 'show')
-    assert.match(unknown.said, /UNIMPLEMENTED|does not know the request/)
-    assert.equal(unknown.code, 1)
+    const large: { value: string; at: number }[] = []
+    // They are stored otherwise from cluster version 3 on.
+    const putLarge = async (): Promise<void> => {
+      const value = String(large.length).repeat(100_000)
+      large.push({ value, at: (await kv.put('large', value)).timestamp })
+    }
+    await putLarge()
 
     const [first, second, third] = cluster.nodes as [ClusterNode, ClusterNode, ClusterNode]
     await install(first, kvdProgram())
@@ -75,6 +79,7 @@ describe('an upgrade from the version of before', function () {
     assert.match((await kvctl(kvctlProgram(), 'get', 'by-old')).said, /to both/)
     assert.equal((await kvctl(kvctlProgram(), 'cluster', 'finalize', '--hold')).code, 0)
     await install(second, kvdProgram())
+    await putLarge()
     await install(second, older.kvd)
     await install(second, kvdProgram())
     await install(third, kvdProgram())
@@ -88,6 +93,7 @@ describe('an upgrade from the version of before', function () {
     assert.match(said, new RegExp(`has version ${RELEASE.speaks.newest}`))
     assert.match((await kvctl(older.kvctl, 'get', 'by-old')).said, /to both/)
 
+    await putLarge()
     await second.stop()
     second.program = older.kvd
     second.start()
@@ -104,5 +110,8 @@ describe('an upgrade from the version of before', function () {
     for (const workload of workloads) await workload.stop()
     const fresh = await cluster.connect({ timeoutMs: 20_000 })
     for (const workload of workloads) await workload.check(fresh)
+    await putLarge()
+    for (const { value, at } of large)
+      assert.equal((await fresh.get('large', { at }))?.value, value)
   })
 })

@@ -4,7 +4,7 @@ import { tokenOf } from '../../src/base/token.ts'
 import { decodeBatch } from '../../src/shard/entries/command-codec.ts'
 import { decodeConflict } from '../../src/shard/rows/conflict-codec.ts'
 import { stateDigest, VersionsDigest, versionRanges } from '../../src/shard/digest.ts'
-import { metaKey, shardTableBounds } from '../../src/shard/rows/keys.ts'
+import { keyspaceBounds, metaKey, shardTableBounds } from '../../src/shard/rows/keys.ts'
 import { decodeMeta } from '../../src/shard/state/meta-row.ts'
 import { decodeChunk, encodeChunk, metaUnder, replicaRanges } from '../../src/shard/snapshot.ts'
 import { ShardMachine } from '../../src/shard/machine.ts'
@@ -717,10 +717,10 @@ describe('shard machine', () => {
       const before = versionsDigest(shard.replica)
       const { engine } = shard.replica
       const meta = decodeMeta(engine.get(metaKey(SHARD))!)
-      const history = versionRanges(meta).at(-2)!
+      const history = keyspaceBounds('history', meta.segment, KEYSPACE, meta.descriptor.range)
       const batch = new WriteBatch()
       for (const row of engine.read(history)) batch.delete(row.key)
-      assert(batch.size > 5)
+      assert(batch.size > 5, `${batch.size} rows of history`)
       engine.write(batch)
       assert.equal(versionsDigest(shard.replica), before)
     })

@@ -1,7 +1,7 @@
 /**
  * Random histories against the reference model, on three replicas that differ in everything that
  * must not matter: how much they cache, when they write, when they crash and load, which collected
- * rows they have removed.
+ * rows they have removed, and from when on their values are large.
  */
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
@@ -12,6 +12,7 @@ import { metaKey } from '../../src/shard/rows/keys.ts'
 import { decodeMeta } from '../../src/shard/state/meta-row.ts'
 import type { CommandReply } from '../../src/shard/messages/request.ts'
 import type { PrepareRecord } from '../../src/txn/types.ts'
+import { assertPointersMatch } from './pointers.ts'
 import { ReferenceModel, type ModelCommand, type ModelWrite } from './reference-model.ts'
 import { SettledDigests } from './settled-digests.ts'
 import {
@@ -67,7 +68,7 @@ interface Turn {
   /** The steps of one entry. */
   readonly steps: readonly Step[]
   readonly waitMicros: number
-  /** What happens to the replicas besides: bits for flushing, restarting and sweeping each. */
+  /** What happens to the replicas besides, a bit for each: see `disturb`. */
   readonly events: number
 }
 
@@ -77,7 +78,7 @@ const turn: fc.Arbitrary<Turn> = fc.record({
     { weight: 8, arbitrary: fc.nat(1000) },
     { weight: 1, arbitrary: fc.integer({ min: 10 * SECOND, max: 50 * SECOND }) },
   ),
-  events: fc.nat(63),
+  events: fc.nat(255),
 })
 
 class History {
@@ -104,11 +105,14 @@ class History {
     }
     this.compareValues()
     this.disturb(events)
+    for (const { engine } of [this.tiny, this.crashing]) assertPointersMatch(engine.stored())
     this.compareDigests()
     this.settled.look([this.shard.replica, this.tiny, this.crashing])
   }
 
   private disturb(events: number): void {
+    if ((events & 64) !== 0) this.tiny.machine.storeLargeFrom(1)
+    if ((events & 128) !== 0) this.crashing.machine.storeLargeFrom(4)
     if ((events & 1) !== 0) this.shard.replica.flush()
     if ((events & 2) !== 0) this.tiny.flush()
     if ((events & 4) !== 0) this.crashing.flush()

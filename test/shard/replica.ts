@@ -33,6 +33,7 @@ import type { Descriptor } from '../../src/shard/descriptor.ts'
 import type { ReleasedLocks } from '../../src/shard/evaluation/entry-context.ts'
 import { HeadCacheBudget } from '../../src/shard/state/head-cache-budget.ts'
 import { metaKey, type KeyBounds } from '../../src/shard/rows/keys.ts'
+import { joined, targetOf } from '../../src/shard/rows/large-rows.ts'
 import { ShardMachine } from '../../src/shard/machine.ts'
 import type { ConfirmResult, PointsResult } from '../../src/shard/reads/reads.ts'
 import type { CommandReply, ReadRow } from '../../src/shard/messages/request.ts'
@@ -105,14 +106,24 @@ export class SyncEngine {
   private sorted: string[] | undefined
 
   get(key: Buffer): Buffer | undefined {
-    return this.rows.get(key.toString('latin1'))
+    const value = this.rows.get(key.toString('latin1'))
+    const target = value && targetOf(key, value)
+    if (target === undefined) return value
+    return joined(value!, this.get(target.key) ?? assert.fail('a pointer without its row'))
+  }
+
+  /** All rows, and not joined. */
+  stored(): Row[] {
+    return [...this.rows].map(([key, value]) => ({ key: Buffer.from(key, 'latin1'), value }))
   }
 
   read({ gte, lt }: KeyBounds, limit = Infinity): Row[] {
     this.sorted ??= [...this.rows.keys()].sort()
     const [from, to] = [gte.toString('latin1'), lt.toString('latin1')]
     const keys = this.sorted.filter((key) => key >= from && key < to).slice(0, limit)
-    return keys.map((key) => ({ key: Buffer.from(key, 'latin1'), value: this.rows.get(key)! }))
+    return keys
+      .map((key) => Buffer.from(key, 'latin1'))
+      .map((key) => ({ key, value: this.get(key)! }))
   }
 
   readAll(ranges: readonly FetchRange[]): Row[][] {
@@ -128,9 +139,8 @@ export class SyncEngine {
         this.rows.delete(key.toString('latin1'))
       },
       deleteRange: (start, end) => {
-        for (const { key } of this.read({ gte: start, lt: end })) {
-          this.rows.delete(key.toString('latin1'))
-        }
+        const [from, to] = [start.toString('latin1'), end.toString('latin1')]
+        for (const key of this.rows.keys()) if (key >= from && key < to) this.rows.delete(key)
       },
     })
     this.sorted = undefined

@@ -15,6 +15,8 @@ import { wire } from '../../src/net/wire/protobuf.ts'
 import { mayHoldReplicas } from '../../src/placement/nodes.ts'
 import { decodeWork } from '../../src/placement/work.ts'
 import { changeSettings } from '../../src/server/admin/settings.ts'
+import { RELEASE } from '../../src/base/release.ts'
+import { withLargeFrom } from '../cluster/rig/releases.ts'
 import { RigCluster } from '../cluster/rig/rig-cluster.ts'
 import type { Packet } from '../cluster/rig/rig-network.ts'
 import type { ClientLife } from './client-life.ts'
@@ -78,6 +80,8 @@ const SHOWN_EVENTS = 1_000
 /** Forgets are sent once a second. */
 const SETTLE_MS = 3_000
 const DIGEST_EVERY = 32
+/** The workloads' values are small. In every third run most of them are stored like large ones. */
+const MOSTLY_LARGE = withLargeFrom(4)
 const LOOK_EVERY_MS = 100
 /** Within this after healing, the longest deadline of a request included. */
 const QUIET_WITHIN_MS = 60_000
@@ -127,7 +131,8 @@ class Simulation implements World {
     const random = new SeededRandom(options.seed)
     this.setup = setUp(random.fork(), options)
     const { nodes, settings } = this.setup
-    this.cluster = new RigCluster({ nodes, seed: options.seed, settings })
+    const release = options.seed % 3 === 2 ? MOSTLY_LARGE : RELEASE
+    this.cluster = new RigCluster({ nodes, seed: options.seed, settings, release })
     const { time, network } = this.cluster
     this.trace = new Trace(() => time.nowMs)
     this.weather = new NetworkWeather(random.fork(), network)

@@ -80,6 +80,32 @@ describe('rocks engine', () => {
     })
   }
 
+  it('compacts nothing behind the end of the range', async () => {
+    const path = directories.make()
+    const engine = await openRocksEngine({ path, createIfMissing: true })
+    await engine.write(new WriteBatch().put(bytes('z'), bytes('1')))
+    await engine.flush()
+    await engine.compact(bytes('a'), bytes('b'))
+    assert.equal(await engine.property('rocksdb.num-files-at-level0'), '1')
+    await engine.close()
+  })
+
+  it('does not write large values again while none is dead', async () => {
+    const path = directories.make()
+    const engine = await openRocksEngine({ path, createIfMissing: true })
+    const blobFiles = (): string[] => readdirSync(path).filter((name) => name.endsWith('.blob'))
+    const written = new Set<string>()
+    const value = randomBytes(8_000)
+    for (let i = 0; i < 10; i++) {
+      await engine.write(new WriteBatch().put(bytes(`a${i}`), value).put(bytes(`b${i}`), value))
+      await engine.flush()
+      for (const name of blobFiles()) written.add(name)
+    }
+    await engine.compact(bytes('a'), bytes('c'))
+    await engine.close()
+    assert.deepEqual([written.size, new Set(blobFiles())], [10, written])
+  })
+
   it('keeps values readable after the database is closed', async () => {
     const engine = await openRocksEngine({ path: directories.make(), createIfMissing: true })
     await engine.write(new WriteBatch().put(bytes('k'), Buffer.alloc(10_000, 3)))

@@ -4,7 +4,7 @@
  * paths need in the form in which they need it.
  */
 import type { KeyspaceId, NodeId } from '../../base/ids.ts'
-import { evaluationAt, RELEASE, type Release } from '../../base/release.ts'
+import { stepAt, RELEASE, type Release } from '../../base/release.ts'
 import type { RequestContext, KeyspaceRef } from '../../net/wire/request-context.ts'
 import { eraOf } from '../../placement/era.ts'
 import type { Keyspace } from '../../placement/keyspaces.ts'
@@ -124,7 +124,7 @@ export class ClusterState implements RequestContext {
   private settingsWith(keyspaces: ShardSettings['keyspaces']): ShardSettings {
     return {
       limits: this.limits,
-      evaluationVersion: evaluationAt(this.release, this.view.clusterVersion.number),
+      evaluationVersion: stepAt(this.release, this.view.clusterVersion.number).evaluation,
       keyspaces,
       wasDropped: (id) => this.view.isDropped(id),
     }

@@ -45,6 +45,7 @@ import type { NodeEnvironment } from './environment.ts'
 import { Founding } from './founding.ts'
 import { GarbageKeeper } from './garbage-keeper.ts'
 import { nodeHandlers } from './handlers.ts'
+import { joinedEngine } from './joined-engine.ts'
 import { KeyspacePurge } from './keyspace-purge.ts'
 import { Lateness } from './lateness.ts'
 import { LeaderFitness } from './leader-fitness.ts'
@@ -89,6 +90,7 @@ export class NodeParts extends Given {
   /** All other nodes that this one knows. */
   readonly peers = new Set<NodeId>()
   readonly cluster = new ClusterState(this.environment.release)
+  private readonly engine = joinedEngine(this.environment.engine)
   readonly book: ContactBook = new ContactBook({
     self: {
       node: this.self,
@@ -152,7 +154,7 @@ export class NodeParts extends Given {
     scheduler: this.environment.scheduler,
     transport: this.transport,
     raftLog: this.environment.raftLog,
-    engine: this.environment.engine,
+    engine: this.engine,
     self: this.self,
     bootId: this.environment.bootId,
     peers: () => this.peers,
@@ -194,7 +196,7 @@ export class NodeParts extends Given {
     monotonic: this.environment.clock,
     scheduler: this.environment.scheduler,
     random: this.environment.random,
-    engine: this.environment.engine,
+    engine: this.engine,
     raftLog: this.environment.raftLog,
     driver: this.driver,
     cluster: this.cluster,
@@ -217,9 +219,9 @@ export class NodeParts extends Given {
     placementChanged: (delta) => this.placementChanged(delta),
     release: this.environment.release,
   })
-  readonly sizes = new ShardSizes(this.environment.engine, (shard) => this.host.replica(shard))
+  readonly sizes = new ShardSizes(this.engine, (shard) => this.host.replica(shard))
   readonly garbage = new GarbageKeeper({
-    engine: this.environment.engine,
+    engine: this.engine,
     clock: this.clock,
     monotonic: this.time,
     scheduler: this.environment.scheduler,
@@ -231,11 +233,12 @@ export class NodeParts extends Given {
   })
   readonly compactions = new Compactions({
     clock: this.environment.clock,
-    engine: this.environment.engine,
+    engine: this.engine,
     replicas: () => this.host.replicas(),
     fatal: this.environment.fatal,
   })
   readonly snapshots = new SnapshotSender({
+    // Rows travel as they are stored.
     engine: this.environment.engine,
     driver: this.driver,
     clock: this.environment.clock,
@@ -249,7 +252,7 @@ export class NodeParts extends Given {
   })
 
   readonly digests = new RangeDigests({
-    engine: this.environment.engine,
+    engine: this.engine,
     clock: this.environment.clock,
     scheduler: this.environment.scheduler,
     fatal: this.environment.fatal,

@@ -10,7 +10,7 @@ import {
   type ShardId,
   type Timestamp,
 } from '../../base/ids.ts'
-import { evaluationAt } from '../../base/release.ts'
+import { stepAt } from '../../base/release.ts'
 import type { ReplicaAlarm } from '../../net/peer/check-codec.ts'
 import type { RaftEnvelope, Transport } from '../../net/peer/transport.ts'
 import type { Message, Snapshot } from '../../raft/index.ts'
@@ -73,7 +73,9 @@ export class ReplicaHost extends Replicas {
       ...{ keeper: this.keeper, watched: this.watched },
       readMode: config.reads,
       batchBytesMax: config.raftMaxMessage,
-      newestEvaluation: evaluationAt(options.release, options.release.speaks.newest),
+      newestEvaluation: stepAt(options.release, options.release.speaks.newest).evaluation,
+      largeBytes: () =>
+        stepAt(options.release, options.cluster.view.clusterVersion.number).largeBytes,
       wake: (shard: ShardId) => driver.touch(shard),
       splitOff: (...split: Parameters<Births['splitOff']>) => this.births.splitOff(...split),
     }

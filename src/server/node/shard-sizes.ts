@@ -2,10 +2,14 @@
  * How many bytes each shard that is led here has in the engine, about. Lists, balancing and splits
  * use it (docs/design/06-placement.md). The engine's answer costs a little, so only shards that had
  * something to do are measured, a few with each heartbeat. Small changes are not reported.
+ *
+ * RocksDB leaves the values in its blob files out of its answer. So a shard has at least the bytes
+ * that apply has counted, and among such values the middle is that of their rows.
  */
 import type { ShardId } from '../../base/ids.ts'
 import { versionRanges } from '../../shard/digest.ts'
 import { versionRangesOf, type KeyBounds } from '../../shard/rows/keys.ts'
+import { bytesOfAll } from '../../shard/state/usage.ts'
 import type { Engine } from '../../storage/engine.ts'
 import type { KvReplica } from '../replica/kv-replica.ts'
 
@@ -92,11 +96,12 @@ export class ShardSizes {
 
   private async measure(replica: KvReplica): Promise<void> {
     const { shard, machine } = replica
-    const bytes = await this.sizeOf(versionRanges(machine.internals.meta()))
+    const ofRows = await this.sizeOf(versionRanges(machine.internals.meta()))
+    const bytes = Math.max(ofRows, bytesOfAll(machine.usage()))
     const known = this.bytes.get(shard)
     const threshold = Math.max(NEWS_BYTES, (known ?? 0) * NEWS_SHARE)
     if (known !== undefined && Math.abs(bytes - known) < threshold) return
-    const middle = bytes < DIVIDED_FROM ? 0 : await this.findMiddle(replica, bytes)
+    const middle = bytes < DIVIDED_FROM ? 0 : await this.findMiddle(replica, ofRows)
     this.middles.set(shard, middle)
     this.bytes.set(shard, bytes)
     this.news.push(replica)
@@ -113,7 +118,7 @@ export class ShardSizes {
       if (size > bytes / 2) high = middle
       else [low, below] = [middle, size]
     }
-    return low === start || below < bytes * LEAST_SHARE ? 0 : low
+    return below === 0 || below < bytes * LEAST_SHARE ? 0 : low
   }
 
   private async sizeOf(ranges: readonly KeyBounds[]): Promise<number> {

@@ -354,6 +354,8 @@ export class KvReplica implements Replica, ReplicatedState, LedReplica {
   }
 
   seal(sequence: number, batch: WriteBatch): void {
+    const largeBytes = this.environment.largeBytes()
+    if (largeBytes !== undefined) this.machine.storeLargeFrom(largeBytes)
     this.machine.seal(sequence, batch)
     for (const child of this.unborn.splice(0)) child.seal(sequence, batch)
     this.environment.tell({ kind: 'sealed', shard: this.shard })

@@ -31,12 +31,16 @@ export const TABLE = {
   meta: 0x01,
   heads: 0x10,
   history: 0x11,
+  large: 0x12,
   prepared: 0x20,
   outcomes: 0x21,
   marks: 0x22,
   conflicts: 0x23,
   garbage: 0x24,
 } as const
+
+/** The tables that hold versions. Their keys begin with segment, keyspace and token. */
+const VERSION_TABLES = ['heads', 'history', 'large'] as const
 
 /** A half-open range of engine keys, shaped like the engine's own. */
 export interface KeyBounds {
@@ -90,6 +94,23 @@ export function historyKey(
   return versionPrefix(TABLE.history, segment, keyspace, keyToken)
     .rawLatin1(escapeKey(key))
     .u64be(MAX_SAFE - at)
+    .finish()
+}
+
+export function isHistoryKey(bytes: Buffer): boolean {
+  return bytes[0] === TABLE.history
+}
+
+/**
+ * Of the large row to which the head or row of history under `pointing` points (large-rows.ts).
+ * @throws MalformedBytes if `pointing` is the key of neither
+ */
+export function largeKeyFor(pointing: Buffer, at: Timestamp): Buffer {
+  const place = isHeadKey(pointing) ? decodeHeadKey(pointing) : decodeHistoryKey(pointing)
+  const segment = pointing.readUInt32BE(SEGMENT_OFFSET) as Segment
+  return versionPrefix(TABLE.large, segment, place.keyspace, place.token)
+    .rawLatin1(place.key)
+    .u64be(at)
     .finish()
 }
 
@@ -158,9 +179,9 @@ export function partitionBounds(
   }
 }
 
-/** Rows of one keyspace with tokens in `range`, in the table of heads or of history. */
+/** Rows of one keyspace with tokens in `range`, in one of the tables of versions. */
 export function keyspaceBounds(
-  table: 'heads' | 'history',
+  table: (typeof VERSION_TABLES)[number],
   segment: Segment,
   keyspace: KeyspaceId,
   range: TokenRange,
@@ -171,22 +192,21 @@ export function keyspaceBounds(
   }
 }
 
-/** All heads, then all history, of these keyspaces in a range. */
+/** All heads, then all history, then all large rows, of these keyspaces in a range. */
 export function versionRangesOf(
   segment: Segment,
   keyspaces: readonly KeyspaceId[],
   range: TokenRange,
 ): KeyBounds[] {
-  return [
-    ...keyspaces.map((keyspace) => keyspaceBounds('heads', segment, keyspace, range)),
-    ...keyspaces.map((keyspace) => keyspaceBounds('history', segment, keyspace, range)),
-  ]
+  return VERSION_TABLES.flatMap((table) =>
+    keyspaces.map((keyspace) => keyspaceBounds(table, segment, keyspace, range)),
+  )
 }
 
-/** All heads, then all history, of a segment. */
+/** All heads, then all history, then all large rows, of a segment. */
 export function segmentBounds(segment: Segment): KeyBounds[] {
-  return [TABLE.heads, TABLE.history].map((table) => {
-    const gte = writer.reset().u8(table).u32be(segment).finish()
+  return VERSION_TABLES.map((table) => {
+    const gte = writer.reset().u8(TABLE[table]).u32be(segment).finish()
     return { gte, lt: successorOfPrefix(gte) }
   })
 }
@@ -338,7 +358,7 @@ export function metaBounds(): KeyBounds {
   }
 }
 
-/** The beginning of the key of a head or a row of history. */
+/** The beginning of a key in one of the tables of versions. */
 function versionPrefix(
   table: number,
   segment: Segment,

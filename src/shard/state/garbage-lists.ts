@@ -30,7 +30,7 @@ import { isUsual } from '../../versions/packed-version.ts'
 import type { Version } from '../../versions/version.ts'
 import { rangeContains, type TokenRange } from '../descriptor.ts'
 import type { HeadEntry } from './head-entry.ts'
-import { readKey, readTimestamp } from '../rows/field-codecs.ts'
+import { readKey, readMember, readTimestamp } from '../rows/field-codecs.ts'
 
 const LIST_FORMAT = 1
 /** A list that has grown to this is complete. */
@@ -47,16 +47,18 @@ const FIRST_LOOK_MICROS = 3_600_000_000
 const STEPS = 8
 const STEP_MICROS_MIN = 1_000_000
 
+/** By their numbers. A `pointer` is a row of history that takes its large row along. */
+const KINDS = ['history', 'head', 'pointer'] as const
+type Kind = (typeof KINDS)[number]
+export type HistoryKind = Exclude<Kind, 'head'>
+
 export interface ListedRow {
-  readonly kind: 'history' | 'head'
+  readonly kind: Kind
   readonly token: Token
   readonly key: Key
   /** Of the head, or of the oldest version of the row of history. */
   readonly timestamp: Timestamp
 }
-
-const KIND_HISTORY = 0
-const KIND_HEAD = 1
 
 export interface GarbageList {
   readonly keyspace: KeyspaceId
@@ -71,10 +73,8 @@ export function decodeGarbageList(bytes: Buffer): ListedRow[] {
   if (format !== LIST_FORMAT) throw new MalformedBytes(`garbage list format ${format}`)
   const rows: ListedRow[] = []
   while (!reader.done) {
-    const kind = reader.u8()
-    if (kind > KIND_HEAD) throw new MalformedBytes(`kind ${kind} in a garbage list`)
     rows.push({
-      kind: kind === KIND_HISTORY ? 'history' : 'head',
+      kind: readMember(reader, KINDS, 'kind in a garbage list'),
       token: token(reader.u32be()),
       key: readKey(reader),
       timestamp: readTimestamp(reader),
@@ -91,10 +91,7 @@ export function partOfGarbageList(bytes: Buffer, range: TokenRange): Buffer | un
   const rows = decodeGarbageList(bytes).filter((row) => rangeContains(range, row.token))
   if (rows.length === 0) return undefined
   const writer = new ByteWriter(bytes.length).u8(LIST_FORMAT)
-  for (const row of rows) {
-    const kind = row.kind === 'history' ? KIND_HISTORY : KIND_HEAD
-    writeRow(writer, kind, row.token, row.key, row.timestamp)
-  }
+  for (const row of rows) writeRow(writer, row.kind, row.token, row.key, row.timestamp)
   return writer.finish()
 }
 
@@ -125,7 +122,7 @@ class OpenList {
     this.due = due
   }
 
-  add(kind: number, rowToken: Token, key: Key, at: Timestamp): void {
+  add(kind: Kind, rowToken: Token, key: Key, at: Timestamp): void {
     writeRow(this.writer, kind, rowToken, key, at)
   }
 
@@ -148,10 +145,10 @@ export class ListWriter {
     return this.superseded.size + this.later.size + this.full.length === 0
   }
 
-  history(entry: HeadEntry, at: Timestamp, supersededAt: Timestamp): void {
+  history(kind: HistoryKind, entry: HeadEntry, at: Timestamp, supersededAt: Timestamp): void {
     const list = this.listOf(entry.keyspace)
     if (supersededAt > list.due) list.due = supersededAt
-    list.add(KIND_HISTORY, entry.token, entry.key, at)
+    list.add(kind, entry.token, entry.key, at)
     if (list.isFull) this.close(list)
   }
 
@@ -171,7 +168,7 @@ export class ListWriter {
     let list = this.later.get(name)
     if (list === undefined) this.later.set(name, (list = new OpenList(keyspace, due)))
     if (due > list.due) list.due = due
-    list.add(KIND_HEAD, rowToken, key, at)
+    list.add('head', rowToken, key, at)
     if (!list.isFull) return
     this.later.delete(name)
     this.full.push(list)
@@ -198,14 +195,8 @@ export class ListWriter {
   }
 }
 
-function writeRow(
-  writer: ByteWriter,
-  kind: number,
-  rowToken: Token,
-  key: Key,
-  at: Timestamp,
-): void {
-  writer.u8(kind).u32be(rowToken).latin1(key).varint(at)
+function writeRow(writer: ByteWriter, kind: Kind, rowToken: Token, key: Key, at: Timestamp): void {
+  writer.u8(KINDS.indexOf(kind)).u32be(rowToken).latin1(key).varint(at)
 }
 
 function finish({ keyspace, due, writer }: OpenList): GarbageList {

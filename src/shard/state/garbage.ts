@@ -23,19 +23,28 @@ import {
 } from '../../base/ids.ts'
 import type { Row } from '../../storage/engine.ts'
 import type { WriteBatch } from '../../storage/write-batch.ts'
+import { valueBytes } from '../../versions/value-codec.ts'
 import type { Version } from '../../versions/version.ts'
 import { rangeContains, type Descriptor } from '../descriptor.ts'
 import type { HeadCache } from './head-cache.ts'
 import type { HeadEntry } from './head-entry.ts'
-import { decodeGarbageList, dueOfHead, ListWriter, type ListedRow } from './garbage-lists.ts'
+import {
+  decodeGarbageList,
+  dueOfHead,
+  ListWriter,
+  type HistoryKind,
+  type ListedRow,
+} from './garbage-lists.ts'
 import {
   decodeGarbageKey,
   garbageBounds,
   garbageKey,
   headKey,
   historyKey,
+  largeKeyFor,
   type KeyBounds,
 } from '../rows/keys.ts'
+import { pointerBy, type LargeRule } from '../rows/large-rows.ts'
 import { decodeHead } from '../rows/rows.ts'
 
 /** Nothing is known yet: a sweep has to look. */
@@ -49,6 +58,7 @@ interface Shard {
   readonly incarnation: string
   readonly descriptor: Descriptor
   readonly heads: HeadCache
+  readonly large: LargeRule | undefined
   readonly gcPoints: ReadonlyMap<KeyspaceId, Timestamp>
   /** Lists of garbage that this replica has made. */
   garbageLists: number
@@ -187,8 +197,8 @@ export class Garbage {
    * A row of history was written, from version `at` on, whose last version was superseded at
    * `supersededAt`.
    */
-  superseded(entry: HeadEntry, at: Timestamp, supersededAt: Timestamp): void {
-    this.writer.history(entry, at, supersededAt)
+  superseded(kind: HistoryKind, entry: HeadEntry, at: Timestamp, supersededAt: Timestamp): void {
+    this.writer.history(kind, entry, at, supersededAt)
   }
 
   headWritten(entry: HeadEntry): void {
@@ -229,7 +239,11 @@ export class Garbage {
       if (!rangeContains(descriptor.range, row.token)) continue
       if (row.kind === 'head') {
         sweep.look(row, headKey(segment, keyspace, row.token, row.key), due)
-      } else sweep.delete(historyKey(segment, keyspace, row.token, row.key, row.timestamp))
+        continue
+      }
+      const key = historyKey(segment, keyspace, row.token, row.key, row.timestamp)
+      sweep.delete(key)
+      if (row.kind === 'pointer') sweep.delete(largeKeyFor(key, row.timestamp))
     }
     sweep.delete(list.key)
     sweep.due = due
@@ -326,7 +340,7 @@ export class Garbage {
     const version = entry === undefined ? head.version : entry.version
     if (version?.timestamp !== row.timestamp) return
     if (state.isCollected(keyspace, version)) {
-      batch.delete(head.key)
+      deleteHead(batch, head.key, version, state.large)
       if (entry !== undefined) state.heads.drop(entry)
       return
     }
@@ -352,6 +366,17 @@ export class Garbage {
     if (this.sweep !== undefined || this.recent.length === 0) return
     this.recent = this.recent.filter(({ sequence }) => sequence > this.writtenUpTo)
   }
+}
+
+function deleteHead(
+  batch: WriteBatch,
+  key: Buffer,
+  { value, timestamp }: Version,
+  rule: LargeRule | undefined,
+): void {
+  batch.delete(key)
+  const pointer = value && pointerBy(rule, { timestamp, valueBytes: valueBytes(value) })
+  if (pointer !== undefined) batch.delete(largeKeyFor(key, pointer.at))
 }
 
 function lesser(a: Timestamp, b: Timestamp): Timestamp {

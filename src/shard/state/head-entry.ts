@@ -6,6 +6,7 @@ import type { Key, KeyspaceId, Timestamp, Token } from '../../base/ids.ts'
 import { timestampOf, unpackVersion, type PackedVersion } from '../../versions/packed-version.ts'
 import type { Version } from '../../versions/version.ts'
 import type { HistoryVersion } from '../rows/history-rows.ts'
+import type { Pointer } from '../rows/large-rows.ts'
 
 /** `sequence` of what no sealed engine batch holds yet. */
 export const UNSEALED = -1
@@ -43,6 +44,8 @@ export class HeadEntry implements HeadPlace {
   dirty = false
   /** Superseded versions that the engine may lack, oldest first. */
   history: DirtyHistory[] | undefined = undefined
+  /** While the head is unsealed: the pointer that the key's row still holds, if it holds one. */
+  replaced: Pointer | undefined = undefined
   bytes = 0
   /** Visits of the eviction's hand that it will survive. */
   chances = 0

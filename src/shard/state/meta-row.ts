@@ -30,6 +30,7 @@ import {
   readTimestamp,
   writeList,
 } from '../rows/field-codecs.ts'
+import type { LargeRule } from '../rows/large-rows.ts'
 import { KeyspaceUsage } from './usage.ts'
 
 /**
@@ -71,15 +72,21 @@ export interface MetaRow {
    * them. Not replicated.
    */
   readonly inherits: readonly ShardId[]
+  /** Undefined = no row of the replica holds a pointer. Not replicated. */
+  readonly large: LargeRule | undefined
 }
 
-/** 5: shards that took the place of lost ones say since when. */
-export const META_FORMAT = 5
+/** 6: large versions have rows of their own. */
+export const META_FORMAT = 6
+/** Of a replica that has no rule for them yet: the software of before can read it. */
+const FORMAT_WITHOUT_LARGE = 5
 
 const metaWriter = new ByteWriter(1024)
 
 export function encodeMeta(meta: MetaRow): Buffer {
-  const writer = metaWriter.reset().u8(META_FORMAT).varint(meta.segment)
+  const { large } = meta
+  const format = large === undefined ? FORMAT_WITHOUT_LARGE : META_FORMAT
+  const writer = metaWriter.reset().u8(format).varint(meta.segment)
   writeDescriptor(writer, meta.descriptor)
   writeConfState(writer, meta.confState)
   writer
@@ -98,6 +105,7 @@ export function encodeMeta(meta: MetaRow): Buffer {
   for (const keyspace of meta.gcPoints.keys()) meta.usage.get(keyspace)!.write(writer)
   meta.dropped.write(writer)
   writeList(writer, meta.inherits, (to, shard) => to.varint(shard))
+  if (large !== undefined) writer.varint(large.bytes).varint(large.since)
   return writer.finish()
 }
 
@@ -105,7 +113,9 @@ export function encodeMeta(meta: MetaRow): Buffer {
 export function decodeMeta(bytes: Uint8Array): MetaRow {
   const reader = new ByteReader(bytes)
   const format = reader.u8()
-  if (format !== META_FORMAT) throw new MalformedBytes(`meta format ${format}`)
+  if (format !== META_FORMAT && format !== FORMAT_WITHOUT_LARGE) {
+    throw new MalformedBytes(`meta format ${format}`)
+  }
   const row = {
     segment: segment(reader.varint()),
     descriptor: readDescriptor(reader),
@@ -127,8 +137,10 @@ export function decodeMeta(bytes: Uint8Array): MetaRow {
   for (const keyspace of row.gcPoints.keys()) usage.set(keyspace, KeyspaceUsage.read(reader))
   const dropped = DroppedKeyspaces.read(reader)
   const inherits = readList(reader, (from) => shardId(from.varint()))
+  const large =
+    format === META_FORMAT ? { bytes: reader.varint(), since: readTimestamp(reader) } : undefined
   reader.expectEnd()
-  return { ...row, usage, dropped, inherits }
+  return { ...row, usage, dropped, inherits, large }
 }
 
 function writeDescriptor(writer: ByteWriter, descriptor: Descriptor): void {

@@ -3,7 +3,7 @@
  * the `meta` row, so that the engine holds the state as of exactly one applied index.
  */
 import { assert } from '../../base/assert.ts'
-import { timestamp, type KeyspaceId, type Segment } from '../../base/ids.ts'
+import { timestamp, type KeyspaceId } from '../../base/ids.ts'
 import type { WriteBatch } from '../../storage/write-batch.ts'
 import { timestampOf } from '../../versions/packed-version.ts'
 import { encodeHistoryRow } from '../rows/history-rows.ts'
@@ -11,11 +11,12 @@ import {
   garbageBounds,
   headKey,
   historyKey,
-  keyspaceBounds,
+  largeKeyFor,
   metaKey,
   preparedKey,
   versionRangesOf,
 } from '../rows/keys.ts'
+import { encodePointer, pointerBy } from '../rows/large-rows.ts'
 import { encodeHead, encodePrepareRecord } from '../rows/rows.ts'
 import type { DirtyHistory, HeadEntry } from './head-entry.ts'
 import { encodeMeta } from './meta-row.ts'
@@ -27,9 +28,9 @@ const NEVER = timestamp(0)
 export function sealRows(state: ShardState, sequence: number, batch: WriteBatch): void {
   const { segment, shard, incarnation, garbage } = state
   state.heads.seal(sequence, (entry, superseded) => {
-    putHead(batch, segment, entry, incarnation)
+    putHead(batch, state, entry)
     garbage.headWritten(entry)
-    putHistory(batch, state, entry, superseded)
+    putHistory(batch, state, entry, movePointer(batch, state, entry, superseded))
   })
   garbage.seal(sequence, batch)
   // Delete ranges after all puts of versions: a put behind them would bring a row back.
@@ -49,18 +50,46 @@ export function sealRows(state: ShardState, sequence: number, batch: WriteBatch)
   batch.put(metaKey(shard), encodeMeta(state.meta()))
 }
 
-function putHead(batch: WriteBatch, segment: Segment, entry: HeadEntry, incarnation: string): void {
+function putHead(batch: WriteBatch, state: ShardState, entry: HeadEntry): void {
   const { keyspace, token, key, packed: version } = entry
   assert(version !== undefined, 'a head that was written has a version')
-  batch.put(headKey(segment, keyspace, token, key), encodeHead(version, incarnation))
+  const rowKey = headKey(state.segment, keyspace, token, key)
+  const row = encodeHead(version, state.incarnation)
+  const pointer = pointerBy(state.large, entry)
+  if (pointer === undefined) batch.put(rowKey, row)
+  else batch.put(rowKey, encodePointer(pointer)).put(largeKeyFor(rowKey, pointer.at), row)
+}
+
+/**
+ * Moves the pointer that the head's row held to history. If its version was collected instead of
+ * superseded, the large row goes. Returns the superseded versions that are still to be written.
+ */
+function movePointer(
+  batch: WriteBatch,
+  { segment, garbage }: ShardState,
+  entry: HeadEntry,
+  superseded: readonly DirtyHistory[],
+): readonly DirtyHistory[] {
+  const { keyspace, token, key, replaced } = entry
+  if (replaced === undefined) return superseded
+  assert(replaced.at < entry.timestamp!, 'two versions of a key would share a large row')
+  const rowKey = historyKey(segment, keyspace, token, key, replaced.at)
+  const [oldest, ...others] = superseded
+  if (oldest === undefined || timestampOf(oldest.packed) !== replaced.at) {
+    batch.delete(largeKeyFor(rowKey, replaced.at))
+    return superseded
+  }
+  const supersededAt = timestampOf(oldest.successor)
+  batch.put(rowKey, encodePointer(replaced, supersededAt))
+  garbage.superseded('pointer', entry, replaced.at, supersededAt)
+  return others
 }
 
 /** Removes every row of a keyspace. */
 function purge(batch: WriteBatch, state: ShardState, keyspace: KeyspaceId): void {
   const { segment, shard, descriptor } = state
   for (const { gte, lt } of [
-    keyspaceBounds('heads', segment, keyspace, descriptor.range),
-    keyspaceBounds('history', segment, keyspace, descriptor.range),
+    ...versionRangesOf(segment, [keyspace], descriptor.range),
     garbageBounds(segment, shard, keyspace, NEVER),
   ]) {
     batch.deleteRange(gte, lt)
@@ -82,7 +111,7 @@ function putHistory(
     const { value, next } = encodeHistoryRow(versions, first, incarnation)
     const at = timestampOf(versions[first]!.version)
     batch.put(historyKey(segment, keyspace, token, key, at), value)
-    garbage.superseded(entry, at, versions[next - 1]!.supersededAt)
+    garbage.superseded('history', entry, at, versions[next - 1]!.supersededAt)
     first = next
   }
 }

@@ -18,10 +18,11 @@ import type { Predecessor, Version } from '../../versions/version.ts'
 import { ClosedTimestamps } from './closed-timestamps.ts'
 import { ConflictLog } from './conflict-log.ts'
 import type { Descriptor, TokenRange } from '../descriptor.ts'
+import { pointerBy, type LargeRule } from '../rows/large-rows.ts'
 import { inKeyspaceRange, type DroppedKeyspaces, type KeyspaceRange } from './dropped-keyspaces.ts'
 import { Garbage } from './garbage.ts'
 import { HeadCache } from './head-cache.ts'
-import type { HeadEntry } from './head-entry.ts'
+import { UNSEALED, type HeadEntry } from './head-entry.ts'
 import type { HeadCacheBudget } from './head-cache-budget.ts'
 import type { MetaRow } from './meta-row.ts'
 import { OutcomeTable } from './outcomes.ts'
@@ -72,6 +73,8 @@ export class ShardState {
    * them.
    */
   inherits: readonly ShardId[]
+  /** See `MetaRow`. */
+  large: LargeRule | undefined
 
   /** @param parts of a shard that is split off; default: empty ones */
   constructor(meta: MetaRow, caches: HeadCacheBudget, parts?: SplitOffParts) {
@@ -93,6 +96,7 @@ export class ShardState {
     this.outcomes = parts?.outcomes ?? new OutcomeTable(meta.segment, meta.descriptor.shard)
     this.conflicts = parts?.conflicts ?? new ConflictLog(meta.segment, meta.descriptor.shard)
     this.inherits = meta.inherits
+    this.large = meta.large
     this.garbageLists = meta.garbageLists
     this.garbage = new Garbage(this)
     this.watcher = undefined
@@ -109,7 +113,7 @@ export class ShardState {
   meta(): MetaRow {
     const { segment, descriptor, confState, appliedIndex, appliedTerm } = this
     const { lastStamp, clockFloor, ceiling, beganAnewAt, gcPoints, garbageLists } = this
-    const { replaces, usage, dropped, inherits } = this
+    const { replaces, usage, dropped, inherits, large } = this
     const closed = this.closed.at(appliedIndex)
     return {
       segment,
@@ -128,6 +132,7 @@ export class ShardState {
       usage,
       dropped,
       inherits,
+      large,
     }
   }
 
@@ -168,6 +173,7 @@ export class ShardState {
       if (entry.valueBytes > 0) usage.valueGone(bytes, unusual?.expiry ?? NEVER)
       usage.superseded(version.timestamp, bytes, gcPoint)
     }
+    if (entry.sequence !== UNSEALED) entry.replaced = pointerBy(this.large, entry)
     this.heads.write(entry, version, keep)
     if (version.value !== undefined) {
       usage.valueWritten(keyBytes + entry.valueBytes, version.expiry, gcPoint)

@@ -22,6 +22,9 @@ import {
 import { Node } from '../../../src/server/node/node.ts'
 import type { Secrets } from '../../../src/security/secrets.ts'
 import { stateDigest, VersionsDigest, versionRanges } from '../../../src/shard/digest.ts'
+import { joinedEngine } from '../../../src/server/node/joined-engine.ts'
+import type { EngineSnapshot, Row } from '../../../src/storage/engine.ts'
+import { assertPointersMatch } from '../../shard/pointers.ts'
 import { metaKey } from '../../../src/shard/rows/keys.ts'
 import { decodeMeta } from '../../../src/shard/state/meta-row.ts'
 import { openDataDirectory, type DataDirectory } from '../../../src/storage/data-directory.ts'
@@ -252,9 +255,16 @@ export class RigNode {
     const { machine } = node.host.replica(shard)!
     await node.driver.pump.caughtUp()
     const state = stateDigest(machine)
-    const meta = decodeMeta((await directory.engine.get(metaKey(shard)))!)
+    const [stored, whole] = [directory.engine.snapshot(), joinedEngine(directory.engine).snapshot()]
+    const meta = decodeMeta((await stored.get(metaKey(shard)))!)
+    const rowsOf = async (reader: EngineSnapshot): Promise<Row[]> => {
+      const pages = await Promise.all(versionRanges(meta).map((range) => reader.iterate(range)))
+      await reader.close()
+      return pages.flat()
+    }
+    assertPointersMatch(await rowsOf(stored))
     const versions = new VersionsDigest(meta)
-    for (const range of versionRanges(meta)) versions.add(await directory.engine.iterate(range))
+    versions.add(await rowsOf(whole))
     return `${state}/${versions.value()}`
   }
 

@@ -55,8 +55,8 @@ export const GARBAGE_GROUP: MutantGroup = {
       name: 'row-goes-with-its-first-version',
       rule: 'a row of history stays until its last version is collected',
       where: 'src/shard/state/seal.ts',
-      find: 'garbage.superseded(entry, at, versions[next - 1]!.supersededAt)',
-      put: 'garbage.superseded(entry, at, versions[first]!.supersededAt)',
+      find: 'entry, at, versions[next - 1]!.supersededAt)',
+      put: 'entry, at, versions[first]!.supersededAt)',
       caughtBy: { tests: [GARBAGE] },
     },
     {

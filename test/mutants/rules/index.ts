@@ -10,6 +10,7 @@ import { CONSENSUS } from './consensus.ts'
 import { GARBAGE_GROUP } from './garbage.ts'
 import { GUESTS } from './guests.ts'
 import { KEYSPACES } from './keyspaces.ts'
+import { LARGE_VALUES_GROUP } from './large-values.ts'
 import { LOST_SHARDS } from './lost-shards.ts'
 import { MEMBERS } from './members.ts'
 import { MEMBERSHIP } from './membership.ts'
@@ -32,6 +33,7 @@ export const GROUPS: readonly MutantGroup[] = [
   CONFLICTS,
   READS_GROUP,
   GARBAGE_GROUP,
+  LARGE_VALUES_GROUP,
   KEYSPACES,
   WATCHES_GROUP,
   SPLITS,

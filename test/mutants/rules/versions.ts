@@ -11,8 +11,8 @@ export const VERSIONS: MutantGroup = {
       name: 'new-rules-at-once',
       rule: 'leaders have entries evaluated by rules that every node knows',
       where: 'src/server/cluster/cluster-state.ts',
-      find: 'evaluationAt(this.release, this.view.clusterVersion.number)',
-      put: 'evaluationAt(this.release, this.release.speaks.newest)',
+      find: 'stepAt(this.release, this.view.clusterVersion.number).evaluation',
+      put: 'stepAt(this.release, this.release.speaks.newest).evaluation',
       caughtBy: { tests: [CLUSTER] },
     },
     {

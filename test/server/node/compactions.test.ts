@@ -58,7 +58,7 @@ describe('compactions', () => {
     assert.deepEqual(compacted, [])
     await minutes(5)
     // Two ranges of a segment: heads and history.
-    assert.deepEqual(compacted, [7, 7])
+    assert.deepEqual(compacted, [7, 7, 7])
     shards[0]!.collectedBytes += 20 * MIB
     await minutes(5)
     assert.deepEqual(compacted, [7, 7, 7, 7])
@@ -71,13 +71,13 @@ describe('compactions', () => {
     assert.deepEqual(compacted, [])
     shards[0]!.garbage.isDue = false
     await minutes(1)
-    assert.deepEqual(compacted, [7, 7])
+    assert.deepEqual(compacted, [7, 7, 7])
   })
 
   it('leave a shard alone that has much more than was collected', async () => {
     shards = [shard(1, 20 * MIB, 100 * MIB), shard(2, 20 * MIB, 0)]
     await minutes(5)
-    assert.deepEqual(compacted, [2, 2])
+    assert.deepEqual(compacted, [2, 2, 2])
   })
 
   it('wait until all shards together have enough to give back', async () => {
@@ -86,6 +86,6 @@ describe('compactions', () => {
     assert.deepEqual(compacted, [])
     for (const machine of shards) machine.collectedBytes += MIB
     await minutes(5)
-    assert.deepEqual(compacted, [1, 1, 2, 2, 3, 3])
+    assert.deepEqual(compacted, [1, 1, 1, 2, 2, 2, 3, 3, 3])
   })
 })

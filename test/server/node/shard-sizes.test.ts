@@ -22,14 +22,14 @@ describe('shard sizes', () => {
       {
         approximateSize: () => {
           asked++
-          return Promise.resolve(bytes / 2)
+          return Promise.resolve(bytes / 3)
         },
       },
       (shard) => (serving.has(shard) ? replica(shard) : undefined),
     )
   })
 
-  /** A replica with one keyspace: two ranges of rows. */
+  /** A replica with one keyspace: three ranges of rows. */
   function replica(shard: number): KvReplica {
     const meta = {
       segment: 1,
@@ -88,6 +88,19 @@ describe('shard sizes', () => {
     )
   })
 
+  it('count values that the engine leaves out, and find the middle of their rows', async () => {
+    const tokenIn = (bound: Buffer): number => bound.readUInt32BE(bound.length - 4) || 2 ** 32
+    const ofRows = new ShardSizes(
+      { approximateSize: (_gte, lt) => Promise.resolve(tokenIn(lt) / 2 ** 20) },
+      replica,
+    )
+    bytes = 900 * MIB
+    serving.set(1, true)
+    ofRows.note(replica(1))
+    await ofRows.look()
+    assert.deepEqual([ofRows.bytesOf(shardId(1)), ofRows.middleOf(shardId(1))], [bytes, 2 ** 31])
+  })
+
   it('are measured where something happened, once each, and told once', async () => {
     note(1)
     note(1)
@@ -95,7 +108,7 @@ describe('shard sizes', () => {
     assert.equal(sizes.bytesOf(shardId(1)), MIB)
     assert.deepEqual(news(), [1])
     await sizes.look()
-    assert.deepEqual([asked, news()], [2, []])
+    assert.deepEqual([asked, news()], [3, []])
   })
 
   it('are no news when they changed little', async () => {

@@ -1,0 +1,93 @@
+/**
+ * The engine as readers of versions see it: where a row points to a large one, they get the two
+ * joined (shard/rows/large-rows.ts). Rows without pointers cost no further trip.
+ *
+ * A large row never changes, but it may be deleted between the two reads. Then both are made again,
+ * in a snapshot. If it is missing there too, the engine is damaged. The reader gets the pointer,
+ * which does not decode, and treats it like any other damaged row.
+ */
+import { joined, targetOf } from '../../shard/rows/large-rows.ts'
+import {
+  rowBytes,
+  type Engine,
+  type EngineReader,
+  type Row,
+  type ScanRange,
+} from '../../storage/engine.ts'
+
+/** Makes a read again in a snapshot. */
+type Again = <Result>(read: (reader: EngineReader) => Promise<Result>) => Promise<Result>
+
+/** Keeps the contract of `Engine`. Limits of pages count joined rows. */
+export function joinedEngine(engine: Engine): Engine {
+  const snapshot: Engine['snapshot'] = () => {
+    const frozen = engine.snapshot()
+    return { ...joinedReader(frozen, undefined), close: () => frozen.close() }
+  }
+  const again: Again = (read) => {
+    const frozen = snapshot()
+    return read(frozen).finally(() => frozen.close())
+  }
+  return {
+    ...joinedReader(engine, again),
+    snapshot,
+    write: (batch) => engine.write(batch),
+    flush: () => engine.flush(),
+    approximateSize: (gte, lt) => engine.approximateSize(gte, lt),
+    compact: (gte, lt) => engine.compact(gte, lt),
+    property: (name) => engine.property(name),
+    close: () => engine.close(),
+  }
+}
+
+/** @param again undefined if the reader is a snapshot */
+function joinedReader(reader: EngineReader, again: Again | undefined): EngineReader {
+  async function multiGet(keys: readonly Buffer[]): Promise<(Buffer | undefined)[]> {
+    const values = await reader.multiGet(keys)
+    if (!values.some((value, i) => value && targetOf(keys[i]!, value))) return values
+    const isWhole = await join(reader, keys, values)
+    return isWhole || again === undefined ? values : again((frozen) => frozen.multiGet(keys))
+  }
+
+  async function iterate(range: ScanRange): Promise<Row[]> {
+    const stored = await reader.iterate(range)
+    if (!stored.some(({ key, value }) => targetOf(key, value))) return stored
+    const rows = pageOf(stored, range)
+    const keys = rows.map(({ key }) => key)
+    const values = rows.map(({ value }) => value)
+    const isWhole = await join(reader, keys, values)
+    if (!isWhole && again !== undefined) return again((frozen) => frozen.iterate(range))
+    const whole = keys.map((key, i) => ({ key, value: values[i]! }))
+    return pageOf(whole, range)
+  }
+
+  return { multiGet, iterate, get: async (key) => (await multiGet([key]))[0] }
+}
+
+/** Joins `values` in place. Returns whether every target was there. */
+async function join(
+  reader: EngineReader,
+  keys: readonly Buffer[],
+  values: (Buffer | undefined)[],
+): Promise<boolean> {
+  const wanted = values.flatMap((value, place) => {
+    const target = value && targetOf(keys[place]!, value)
+    return target === undefined ? [] : [{ place, key: target.key }]
+  })
+  const found = await reader.multiGet(wanted.map(({ key }) => key))
+  wanted.forEach(({ place }, i) => {
+    const large = found[i]
+    if (large !== undefined) values[place] = joined(values[place]!, large)
+  })
+  return !found.includes(undefined)
+}
+
+/** The rows up to the one that reaches `maxBytes`. A pointer counts as what it points to. */
+function pageOf(rows: Row[], { maxBytes = Infinity }: ScanRange): Row[] {
+  let bytes = 0
+  const last = rows.findIndex((row) => {
+    bytes += targetOf(row.key, row.value)?.bytes ?? rowBytes(row)
+    return bytes >= maxBytes
+  })
+  return last < 0 ? rows : rows.slice(0, last + 1)
+}
