@@ -1,10 +1,6 @@
 #!/usr/bin/env node
-/**
- * kvctl: the command line of RingKV. This file only has Node.js keep compiled code from run to run,
- * where it can (from 22.1 on). That counts for modules that are loaded afterwards.
- */
-import * as module from 'node:module'
+/** kvctl: the command line of RingKV. */
+import { loadBundle } from './kvctl/bundle.ts'
 
-const { enableCompileCache } = module as { readonly enableCompileCache?: () => unknown }
-enableCompileCache?.()
-await import('./kvctl/main.ts')
+const { main } = import.meta.url.endsWith('.js') ? loadBundle() : await import('./kvctl/main.ts')
+await main()

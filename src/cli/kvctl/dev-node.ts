@@ -37,7 +37,7 @@ const LOG_TAIL_LINES = 8
 
 /** The command that runs kvd: compiled when this file is, else through the TypeScript loader. */
 function kvdCommand(): string[] {
-  const compiled = import.meta.url.endsWith('.js')
+  const compiled = !import.meta.url.endsWith('.ts')
   const path = fileURLToPath(new URL(compiled ? '../kvd.js' : '../kvd.ts', import.meta.url))
   const loader = compiled ? [] : ['--import', import.meta.resolve('tsx')]
   return [process.execPath, ...loader, path]

@@ -7,40 +7,42 @@ import { endWith } from './failure.ts'
 import { buildProgram } from './program.ts'
 import { checkArguments } from './strict-text.ts'
 
-/** A reader that has seen enough (`kvctl scan | head`) is no failure; a full disk is one. */
-process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-  if (error.code === 'EPIPE') process.exit(EXIT_OK)
-  process.stderr.write(`error: the output cannot be written: ${error.message}\n`)
-  process.exit(EXIT_FAILED)
-})
+export async function main(): Promise<void> {
+  // A reader that has seen enough (`kvctl scan | head`) is no failure; a full disk is one.
+  process.stdout.on('error', (error: NodeJS.ErrnoException) => {
+    if (error.code === 'EPIPE') process.exit(EXIT_OK)
+    process.stderr.write(`error: the output cannot be written: ${error.message}\n`)
+    process.exit(EXIT_FAILED)
+  })
 
-const program = await buildProgram(
-  {
-    variables: process.env,
-    isTerminal: process.stdout.isTTY,
-    isColored: process.stdout.isTTY && process.env['NO_COLOR'] === undefined,
-    write: (content) => process.stdout.write(content),
-    ask,
-  },
-  VERSION,
-  process.argv.slice(2),
-)
+  const program = await buildProgram(
+    {
+      variables: process.env,
+      isTerminal: process.stdout.isTTY,
+      isColored: process.stdout.isTTY && process.env['NO_COLOR'] === undefined,
+      write: (content) => process.stdout.write(content),
+      ask,
+    },
+    VERSION,
+    process.argv.slice(2),
+  )
+
+  throwInsteadOfExit(program)
+  try {
+    checkArguments(process.argv)
+    await program.parseAsync()
+  } catch (error) {
+    await endWith(error)
+  }
+
+  // A connection to a node that hangs would keep this process alive after its work is done. What is
+  // written has to go out first; if it cannot, the handler above ends the process.
+  process.stdout.write('', (error) => {
+    if (!error) process.exit()
+  })
+}
 
 function throwInsteadOfExit(command: Command): void {
   command.exitOverride()
   for (const child of command.commands) throwInsteadOfExit(child)
 }
-
-throwInsteadOfExit(program)
-try {
-  checkArguments(process.argv)
-  await program.parseAsync()
-} catch (error) {
-  await endWith(error)
-}
-
-// A connection to a node that hangs would keep this process alive after its work is done. What is
-// written has to go out first; if it cannot, the handler above ends the process.
-process.stdout.write('', (error) => {
-  if (!error) process.exit()
-})
