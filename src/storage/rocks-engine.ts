@@ -12,9 +12,11 @@
  * Memory is bounded: block cache 32 MiB (RocksDB's default; the binding cannot set it), index and
  * filter blocks inside it, and two write buffers.
  */
+import { readdir, stat, statfs } from 'node:fs/promises'
+import { join } from 'node:path'
 import RocksDB, { type CompactOptions } from 'rocksdb-native'
 import { FatalError, RingKvError } from '../base/errors.ts'
-import { freeBlobSpace, type BlobDatabase } from './blob-space.ts'
+import { freeBlobSpace, type BlobDatabase, type BlobFile } from './blob-space.ts'
 import type { Engine, EngineSnapshot, Row, ScanRange } from './engine.ts'
 import { rowBytes } from './engine.ts'
 import type { WriteBatch } from './write-batch.ts'
@@ -254,14 +256,17 @@ function compactRange(
 
 function blobsOf(database: RocksDB, gate: CallGate): BlobDatabase {
   const { garbageCollectionPolicy, bottommostLevelCompaction } = RocksDB.constants
-  const bytesOf = async (name: string): Promise<number> =>
+  const figure = async (name: string): Promise<number> =>
     Number(await gate.run('property', () => database.getProperty(`rocksdb.${name}`)))
   return {
     sizes: async () => ({
-      tables: await bytesOf('live-sst-files-size'),
-      blobs: await bytesOf('live-blob-file-size'),
-      dead: await bytesOf('live-blob-file-garbage-size'),
+      tables: await figure('live-sst-files-size'),
+      blobs: await figure('live-blob-file-size'),
+      dead: await figure('live-blob-file-garbage-size'),
+      blobFiles: await figure('num-blob-files'),
     }),
+    files: () => blobFilesIn(database.path),
+    freeBytes: () => statfs(database.path).then(({ bavail, bsize }) => bavail * bsize),
     tableBytes: (gte, lt) => gate.run('approximate size', () => database.approximateSize(gte, lt)),
     moveValues: (gte, lt, share) =>
       gate.run('compact', () =>
@@ -272,6 +277,17 @@ function blobsOf(database: RocksDB, gate: CallGate): BlobDatabase {
         }),
       ),
   }
+}
+
+async function blobFilesIn(path: string): Promise<BlobFile[]> {
+  const files: BlobFile[] = []
+  for (const name of await readdir(path)) {
+    if (!name.endsWith('.blob')) continue
+    // RocksDB may have deleted it since.
+    const found = await stat(join(path, name)).catch(() => undefined)
+    if (found !== undefined) files.push({ number: Number.parseInt(name), bytes: found.size })
+  }
+  return files.sort((a, b) => a.number - b.number)
 }
 
 class RocksEngine extends RocksReader implements Engine {
@@ -319,7 +335,7 @@ class RocksEngine extends RocksReader implements Engine {
     await this.freeSpace()
   }
 
-  /** Never rejects: the gate keeps a failure for the next call, and `close` ends the work. */
+  /** Never rejects: the gate keeps RocksDB's failures for the next call. `close` ends the work. */
   private freeSpace(): Promise<void> {
     this.freeing ??= freeBlobSpace(blobsOf(this.database, this.gate))
       .catch(() => undefined)

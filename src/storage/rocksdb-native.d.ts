@@ -55,6 +55,7 @@ declare module 'rocksdb-native' {
   }
 
   export default class RocksDB {
+    readonly path: string
     readonly _state: {
       /** An empty key leaves its end open. */
       compactRange(of: RocksDB, start: Buffer, end: Buffer, options: CompactOptions): Promise<void>

@@ -120,7 +120,8 @@ describe('garbage', () => {
         shard.replica.flush()
         shard.replica.budget.enforce()
       }
-      garbage.finish(sweep, values)
+      garbage.fill(sweep, values)
+      garbage.finish(sweep)
       if (moment === 'before the seal') again()
       shard.restart()
       assert.equal(shard.value('a'), 'again', moment)
@@ -143,7 +144,7 @@ describe('garbage', () => {
     shard.replica.flush()
     for (const list of lists) garbage.take(sweep, list)
     garbage.takenAll(sweep)
-    garbage.finish(sweep, [])
+    garbage.finish(sweep)
     shard.replica.flush()
     assert.deepEqual(rows(shard), { heads: 1, history: 1, lists: 1 })
     shard.collect()
@@ -161,7 +162,7 @@ describe('garbage', () => {
     const sweep = garbage.begin()!
     assert.equal(shard.replica.engine.read(sweep.bounds).length, 0)
     garbage.takenAll(sweep)
-    garbage.finish(sweep, [])
+    garbage.finish(sweep)
     shard.replica.written(batch)
     shard.replica.sweep()
     assert.deepEqual(rows(shard), { heads: 1, history: 0, lists: 0 })

@@ -275,8 +275,8 @@ export class TestReplica {
       const rows = this.engine.read(sweep.bounds, lists)
       const end = rows.findIndex((row) => !garbage.take(sweep, row))
       if (end < 0 && rows.length < lists) garbage.takenAll(sweep)
-      const values = garbage.ask(sweep).map((key) => this.engine.get(key))
-      garbage.finish(sweep, values)
+      for (const key of garbage.ask(sweep)) garbage.fill(sweep, [this.engine.get(key)])
+      garbage.finish(sweep)
       this.flush()
       if (lists !== Infinity) break
     }

@@ -1,47 +1,88 @@
 import assert from 'node:assert/strict'
-import { freeBlobSpace } from '../../src/storage/blob-space.ts'
+import { freeBlobSpace, type BlobDatabase } from '../../src/storage/blob-space.ts'
 
 const MIB = 2 ** 20
 
-/** What is moved in a database of so many MiB whose tables lie evenly over all keys. */
+interface File {
+  readonly mib: number
+  readonly dead: number
+}
+
+const some = (count: number, mib: number, dead: number): File[] =>
+  Array.from({ length: count }, () => ({ mib, dead }))
+const sum = (files: readonly File[], of: keyof File): number =>
+  files.reduce((all, file) => all + file[of], 0)
+
+/** The compactions of a database whose tables lie evenly over all keys. Sizes are in MiB. */
 async function movesIn(
-  tables: number,
-  blobs: number,
-  dead: number,
-  freedByMove = 0,
+  given: readonly File[],
+  { tables = 1, free = 1e6, isStuck = false } = {},
 ): Promise<string[]> {
+  let numbers = 0
+  const numbered = (file: File) => ({ ...file, number: ++numbers, bytes: file.mib * MIB })
+  let files = given.map(numbered)
   const moves: string[] = []
   const placeOf = (key: Buffer, ofEmpty: number): number => (key[0] ?? ofEmpty) / 256
-  await freeBlobSpace({
-    sizes: () => {
-      const left = dead - freedByMove * moves.length
-      return Promise.resolve({ tables: tables * MIB, blobs: blobs * MIB, dead: left * MIB })
-    },
+  const database: BlobDatabase = {
+    sizes: () =>
+      Promise.resolve({
+        tables: tables * MIB,
+        blobs: sum(files, 'mib') * MIB,
+        dead: sum(files, 'dead') * MIB,
+        blobFiles: files.length,
+      }),
+    files: () => Promise.resolve(files),
+    freeBytes: () => Promise.resolve(free * MIB),
     tableBytes: (gte, lt) => Promise.resolve((placeOf(lt, 256) - placeOf(gte, 0)) * tables * MIB),
     moveValues: (gte, lt, share) => {
-      moves.push(`${placeOf(gte, 0)} to ${placeOf(lt, 256)}: ${share}`)
+      const oldest = files.slice(0, Math.floor(share * files.length))
+      moves.push(`${placeOf(gte, 0)} to ${placeOf(lt, 256)}: ${oldest.length} files`)
+      const moved = numbered({ mib: sum(oldest, 'mib') - sum(oldest, 'dead'), dead: 0 })
+      if (lt.length === 0 && !isStuck) files = [...files.slice(oldest.length), moved]
       return Promise.resolve()
     },
-  })
+  }
+  await freeBlobSpace(database)
   return moves
 }
 
 describe('the space of dead values in blob files', () => {
+  const HALF_DEAD = some(32, 16, 8)
+
   it('is left alone while it is little, or little beside the rest', async () => {
-    assert.deepEqual(await movesIn(0, 3, 3), [])
-    assert.deepEqual(await movesIn(1, 1024, 300), [])
-    assert.deepEqual(await movesIn(5000, 1024, 1000), [])
+    assert.deepEqual(await movesIn(some(1, 3, 3)), [])
+    assert.deepEqual(await movesIn(some(32, 16, 5)), [])
+    assert.deepEqual(await movesIn(HALF_DEAD, { tables: 5000 }), [])
   })
 
   it('is freed a few files at a time, until it is little', async () => {
-    assert.deepEqual(await movesIn(1, 1024, 600, 200), ['0 to 1: 0.25', '0 to 1: 0.25'])
+    assert.deepEqual(await movesIn(HALF_DEAD), ['0 to 1: 8 files', '0 to 1: 8 files'])
   })
 
-  it('is given up when every file has had its turn', async () => {
-    assert.equal((await movesIn(1, 1024, 600)).length, 4)
+  it('is freed by bytes, also where the oldest files are the largest', async () => {
+    assert.equal(
+      (await movesIn([...some(20, 64, 40), ...some(900, 0.01, 0)]))[0],
+      '0 to 1: 2 files',
+    )
+  })
+
+  it('takes no more than the disk has room for', async () => {
+    assert.equal((await movesIn(HALF_DEAD, { free: 88 }))[0], '0 to 1: 1 files')
+    assert.deepEqual(await movesIn(HALF_DEAD, { free: 40 }), [])
+  })
+
+  it('is given up when a pass frees nothing', async () => {
+    assert.equal((await movesIn(HALF_DEAD, { isStuck: true })).length, 1)
   })
 
   it('is freed in slices that leave no key out', async () => {
-    assert.deepEqual(await movesIn(512, 1024, 600, 200), ['0 to 0.5: 0.5', '0.5 to 1: 0.5'])
+    assert.deepEqual(await movesIn(some(32, 16, 12), { tables: 512 }), [
+      '0 to 0.5: 32 files',
+      '0.5 to 1: 32 files',
+    ])
+  })
+
+  it('is not the only reason: many small files are merged', async () => {
+    assert.deepEqual(await movesIn(some(1100, 0.01, 0)), ['0 to 1: 1100 files'])
   })
 })

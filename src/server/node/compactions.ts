@@ -13,7 +13,6 @@ import type { Clock } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
 import { segmentBounds } from '../../shard/rows/keys.ts'
 import type { ShardMachine } from '../../shard/machine.ts'
-import { bytesOfAll } from '../../shard/state/usage.ts'
 import type { Engine } from '../../storage/engine.ts'
 
 const LOOK_MS = 20_000
@@ -61,7 +60,7 @@ export class Compactions {
     let bytes = 0
     for (const { machine } of this.options.replicas()) {
       const deleted = this.look(machine)
-      if (deleted === 0 || deleted < bytesOfAll(machine.usage()) * LEFT_SHARE) continue
+      if (deleted === 0 || deleted < leftIn(machine) * LEFT_SHARE) continue
       due.push(machine)
       bytes += deleted
     }
@@ -102,4 +101,10 @@ export class Compactions {
       this.running = false
     }
   }
+}
+
+function leftIn(machine: Machine): number {
+  let left = 0
+  for (const { bytes, historyBytes } of machine.usage()) left += bytes + historyBytes
+  return left
 }

@@ -18,6 +18,7 @@ import { shardTableBounds, underShard } from '../../shard/rows/keys.ts'
 import type { Engine } from '../../storage/engine.ts'
 import { WriteBatch } from '../../storage/write-batch.ts'
 import { ByteRate } from '../snapshot/byte-rate.ts'
+import { KEYS_AT_ONCE } from '../replica/engine-rows.ts'
 import { GcPoints, type GcPointsOptions } from '../replica/gc-points.ts'
 import type { KvReplica } from '../replica/kv-replica.ts'
 
@@ -113,8 +114,10 @@ export class GarbageKeeper {
     if (taken === lists.length && taken < LISTS_MAX) garbage.takenAll(sweep)
     await this.rate.take(sweep.bytes + ROW_BYTES * sweep.rows)
     const keys = garbage.ask(sweep)
-    const heads = keys.length === 0 ? [] : await engine.multiGet(keys)
-    if (garbage.finish(sweep, heads) && this.isHere(replica)) unsealed(replica.shard)
+    for (let from = 0; from < keys.length; from += KEYS_AT_ONCE) {
+      garbage.fill(sweep, await engine.multiGet(keys.slice(from, from + KEYS_AT_ONCE)))
+    }
+    if (garbage.finish(sweep) && this.isHere(replica)) unsealed(replica.shard)
   }
 
   /**

@@ -4,12 +4,12 @@
  * something to do are measured, a few with each heartbeat. Small changes are not reported.
  *
  * RocksDB leaves the values in its blob files out of its answer. So a shard has at least the bytes
- * that apply has counted, and among such values the middle is that of their rows.
+ * that apply has counted in its heads, and the middle of such values is that of their rows. Their
+ * history does not count: it may all be of one key, and no split would help.
  */
 import type { ShardId } from '../../base/ids.ts'
 import { versionRanges } from '../../shard/digest.ts'
 import { versionRangesOf, type KeyBounds } from '../../shard/rows/keys.ts'
-import { bytesOfAll } from '../../shard/state/usage.ts'
 import type { Engine } from '../../storage/engine.ts'
 import type { KvReplica } from '../replica/kv-replica.ts'
 
@@ -96,11 +96,14 @@ export class ShardSizes {
 
   private async measure(replica: KvReplica): Promise<void> {
     const { shard, machine } = replica
-    const ofRows = await this.sizeOf(versionRanges(machine.internals.meta()))
-    const bytes = Math.max(ofRows, bytesOfAll(machine.usage()))
+    const meta = machine.internals.meta()
+    const ofRows = await this.sizeOf(versionRanges(meta))
+    const counted = [...machine.usage()].reduce((sum, use) => sum + use.bytes, 0)
+    const bytes = Math.max(ofRows, counted)
     const known = this.bytes.get(shard)
     const threshold = Math.max(NEWS_BYTES, (known ?? 0) * NEWS_SHARE)
-    if (known !== undefined && Math.abs(bytes - known) < threshold) return
+    const wasSplit = this.middleOf(shard) >= meta.descriptor.range.end
+    if (known !== undefined && !wasSplit && Math.abs(bytes - known) < threshold) return
     const middle = bytes < DIVIDED_FROM ? 0 : await this.findMiddle(replica, ofRows)
     this.middles.set(shard, middle)
     this.bytes.set(shard, bytes)

@@ -4,7 +4,7 @@ import type { ShardMachine } from '../../shard/machine.ts'
 import type { EngineReader, Row } from '../../storage/engine.ts'
 
 /** Point keys that are read at once: values have up to 1 MiB each. */
-const KEYS_AT_ONCE = 64
+export const KEYS_AT_ONCE = 64
 const NO_RANGES: readonly (readonly Row[])[] = []
 
 /**

@@ -11,11 +11,10 @@
 import type { KeyspaceId, Timestamp } from '../../base/ids.ts'
 import { encodeCommand } from '../../shard/entries/command-codec.ts'
 import type { Command, KeyspaceShare } from '../../shard/messages/command.ts'
-import { keyspaceBounds } from '../../shard/rows/keys.ts'
-import type { Engine } from '../../storage/engine.ts'
 import { refused, type CommandCall, type Refused } from '../calls/calls.ts'
 import type { LedReplica } from './led-replica.ts'
 import type { Proposals } from './proposals.ts'
+import { shareAbove } from './split-share.ts'
 
 /** Prepares are held back for so long. */
 const HOLD_MS = 1_000
@@ -124,33 +123,18 @@ export class SplitProposal {
     for (const call of calls) this.goOn(call)
   }
 
-  /** Estimates which part of each keyspace lies above the token, by the engine's sizes. */
+  /** Estimates which part of each keyspace lies above the token. */
   private async findShares(waiting: Waiting): Promise<void> {
     const { machine, environment } = this.replica
-    const { engine } = environment
-    const { range } = machine.descriptor
-    const { token } = waiting.command
+    const { segment, descriptor } = machine
+    const cut = { segment, range: descriptor.range, token: waiting.command.token }
     const shares: KeyspaceShare[] = []
-    const ofRing = (range.end - token) / (range.end - range.start)
-    for (const keyspace of machine.keyspaces()) {
-      const [below, above] = await Promise.all([
-        this.sizeOf(engine, keyspace, { start: range.start, end: token }),
-        this.sizeOf(engine, keyspace, { start: token, end: range.end }),
-      ])
-      const share = below + above === 0 ? ofRing : above / (below + above)
-      shares.push({ keyspace, millionths: Math.round(share * MILLION) })
+    for (const use of machine.usage()) {
+      const share = await shareAbove(environment.engine, cut, use)
+      shares.push({ keyspace: use.keyspace, millionths: Math.round(share * MILLION) })
     }
     waiting.shares = shares
     this.look()
-  }
-
-  private async sizeOf(
-    engine: Engine,
-    keyspace: KeyspaceId,
-    range: { readonly start: number; readonly end: number },
-  ): Promise<number> {
-    const { gte, lt } = keyspaceBounds('heads', this.replica.machine.segment, keyspace, range)
-    return engine.approximateSize(gte, lt)
   }
 }
 

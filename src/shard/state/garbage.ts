@@ -24,6 +24,7 @@ import {
 import type { Row } from '../../storage/engine.ts'
 import type { WriteBatch } from '../../storage/write-batch.ts'
 import { valueBytes } from '../../versions/value-codec.ts'
+import type { Value } from '../../versions/value.ts'
 import type { Version } from '../../versions/version.ts'
 import { rangeContains, type Descriptor } from '../descriptor.ts'
 import type { HeadCache } from './head-cache.ts'
@@ -74,8 +75,17 @@ interface NamedHead {
   /** The cache did not have it when the sweep looked, so the engine had its newest state. */
   asked: boolean
   /** As its row said; undefined if there was none. */
-  version: Version | undefined
+  found: HeadOutline | undefined
 }
+
+/** A head without the bytes of its value: a sweep may name thousands of large ones. */
+interface HeadOutline {
+  readonly version: Version | undefined
+  readonly timestamp: Timestamp | undefined
+  readonly valueBytes: number
+}
+
+const SOME_VALUE: Value = { type: 'string', value: '' }
 
 /** A list that a read of the engine may not have seen. */
 interface RecentList {
@@ -92,6 +102,8 @@ export class Sweep {
   /** Rows of superseded versions and of lists, to be deleted. */
   readonly deletes: Buffer[] = []
   readonly heads: NamedHead[] = []
+  /** Heads that were asked for, and whose rows have not come yet. */
+  awaited: NamedHead[] = []
   /** The cache's change counter when it asked for heads. */
   askedAt = 0
   /** The greatest due of its lists. */
@@ -119,7 +131,7 @@ export class Sweep {
   }
 
   look(row: ListedRow, key: Buffer, due: Timestamp): void {
-    this.heads.push({ row, key, due, asked: false, version: undefined })
+    this.heads.push({ row, key, due, asked: false, found: undefined })
     this.keyBytes += key.length
   }
 }
@@ -255,25 +267,29 @@ export class Garbage {
     if (this.sweep === sweep) this.noneBefore(sweep.keyspace, NONE)
   }
 
-  /** Rows of heads to read, for `finish`. */
+  /** Rows of heads to read, for `fill`. */
   ask(sweep: Sweep): Buffer[] {
     const { heads } = this.state
     sweep.askedAt = heads.changeCounter
     for (const head of sweep.heads) head.asked = !heads.has(sweep.keyspace, head.row.key)
-    return sweep.heads.filter(({ asked }) => asked).map(({ key }) => key)
+    sweep.awaited = sweep.heads.filter(({ asked }) => asked)
+    return sweep.awaited.map(({ key }) => key)
   }
 
   /**
-   * The rows that were asked for were read: what was found goes with the next batch, if anything
-   * was.
+   * Takes the next of the rows that were asked for.
    * @throws MalformedBytes when a row is damaged
    */
-  finish(sweep: Sweep, values: readonly (Buffer | undefined)[]): boolean {
-    let next = 0
-    for (const head of sweep.heads) {
-      const value = head.asked ? values[next++] : undefined
-      head.version = value && decodeHead(value, this.state.incarnation)
-    }
+  fill(sweep: Sweep, values: readonly (Buffer | undefined)[]): void {
+    sweep.awaited.splice(0, values.length).forEach((head, i) => {
+      const value = values[i]
+      head.found = value && outlineOf(decodeHead(value, this.state.incarnation))
+    })
+  }
+
+  /** What was found goes with the next batch. Returns whether anything was. */
+  finish(sweep: Sweep): boolean {
+    assert(sweep.awaited.length === 0, 'a sweep ends before its heads were read')
     if (this.sweep !== sweep) return false
     this.sweptBy = Infinity
     if (sweep.rows === 0) this.abandon()
@@ -337,10 +353,13 @@ export class Garbage {
       writer.look(keyspace, row.token, row.key, row.timestamp, due)
       return
     }
-    const version = entry === undefined ? head.version : entry.version
+    const present = entry ?? head.found
+    const version = present?.version
     if (version?.timestamp !== row.timestamp) return
     if (state.isCollected(keyspace, version)) {
-      deleteHead(batch, head.key, version, state.large)
+      batch.delete(head.key)
+      const pointer = pointerBy(state.large, present!)
+      if (pointer !== undefined) batch.delete(largeKeyFor(head.key, pointer.at))
       if (entry !== undefined) state.heads.drop(entry)
       return
     }
@@ -368,15 +387,12 @@ export class Garbage {
   }
 }
 
-function deleteHead(
-  batch: WriteBatch,
-  key: Buffer,
-  { value, timestamp }: Version,
-  rule: LargeRule | undefined,
-): void {
-  batch.delete(key)
-  const pointer = value && pointerBy(rule, { timestamp, valueBytes: valueBytes(value) })
-  if (pointer !== undefined) batch.delete(largeKeyFor(key, pointer.at))
+function outlineOf({ value, ...rest }: Version): HeadOutline {
+  return {
+    version: { ...rest, value: value && SOME_VALUE },
+    timestamp: rest.timestamp,
+    valueBytes: value === undefined ? 0 : valueBytes(value),
+  }
 }
 
 function lesser(a: Timestamp, b: Timestamp): Timestamp {

@@ -37,13 +37,6 @@ export interface KeyspaceUse {
   readonly historyBytes: number
 }
 
-/** Of heads and history together. */
-export function bytesOfAll(uses: Iterable<KeyspaceUse>): number {
-  let all = 0
-  for (const { bytes, historyBytes } of uses) all += bytes + historyBytes
-  return all
-}
-
 /** From cell `start` up to cell `end`, exclusive. */
 interface Span {
   readonly start: number

@@ -61,7 +61,7 @@ describe('compactions', () => {
     assert.deepEqual(compacted, [7, 7, 7])
     shards[0]!.collectedBytes += 20 * MIB
     await minutes(5)
-    assert.deepEqual(compacted, [7, 7, 7, 7])
+    assert.deepEqual(compacted, [7, 7, 7, 7, 7, 7])
   })
 
   it('wait until the rows of what was collected are deleted', async () => {

@@ -9,12 +9,14 @@ const MIB = 2 ** 20
 describe('shard sizes', () => {
   let asked: number
   let keys: number
+  let end: number
   let bytes: number
   let serving: Map<number, boolean>
   let sizes: ShardSizes
 
   beforeEach(() => {
     asked = 0
+    end = 2 ** 32
     keys = 1
     bytes = MIB
     serving = new Map()
@@ -33,7 +35,7 @@ describe('shard sizes', () => {
   function replica(shard: number): KvReplica {
     const meta = {
       segment: 1,
-      descriptor: { shard, range: { start: 0, end: 2 ** 32 } },
+      descriptor: { shard, range: { start: 0, end } },
       gcPoints: new Map([[1, 0]]),
     }
     return {
@@ -99,6 +101,10 @@ describe('shard sizes', () => {
     ofRows.note(replica(1))
     await ofRows.look()
     assert.deepEqual([ofRows.bytesOf(shardId(1)), ofRows.middleOf(shardId(1))], [bytes, 2 ** 31])
+    end = 2 ** 31
+    ofRows.note(replica(1))
+    await ofRows.look()
+    assert.equal(ofRows.middleOf(shardId(1)), 2 ** 30, 'after a split that left it the counts')
   })
 
   it('are measured where something happened, once each, and told once', async () => {

@@ -90,6 +90,7 @@ describe('a large value', () => {
         apply(put('k', large('a'), { expiry: timestamp(shard.now + SECOND) }))
         flush()
         assert.equal(largeRows(), 1)
+        shard.restart()
         shard.pass(5 * SECOND)
         shard.collect()
         for (let i = 0; i < puts; i++) apply(put('k', 'small'))

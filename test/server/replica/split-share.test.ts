@@ -1,0 +1,35 @@
+import assert from 'node:assert/strict'
+import { keyOfText, keyspaceId, segment } from '../../../src/base/ids.ts'
+import { shareAbove } from '../../../src/server/replica/split-share.ts'
+import { headKey } from '../../../src/shard/rows/keys.ts'
+import { openRocksEngine } from '../../../src/storage/rocks-engine.ts'
+import { WriteBatch } from '../../../src/storage/write-batch.ts'
+import { TemporaryDirectory } from '../../storage/temporary-directory.ts'
+
+const directories = new TemporaryDirectory()
+after(() => directories.removeAll())
+
+describe('the share of large values that a split gives away', () => {
+  const cut = { segment: segment(1), range: { start: 0, end: 100 }, token: 70 }
+  const use = { keyspace: keyspaceId(1), bytes: 100 * 5000 }
+
+  for (const [where, tokenOf, share] of [
+    ['all over the range', (i: number) => i, 0.3],
+    ['on one token below', () => 5, 0],
+    ['on one token above', () => 80, 1],
+  ] as const) {
+    it(`is ${share} if they lie ${where}`, async () => {
+      const engine = await openRocksEngine({ path: directories.make(), createIfMissing: true })
+      const batch = new WriteBatch()
+      for (let i = 0; i < 100; i++) {
+        batch.put(
+          headKey(cut.segment, use.keyspace, tokenOf(i), keyOfText(`k${i}`)),
+          Buffer.alloc(5000),
+        )
+      }
+      await engine.write(batch)
+      await engine.flush()
+      assert.equal(await shareAbove(engine, cut, use).finally(() => engine.close()), share)
+    })
+  }
+})
