@@ -28,7 +28,7 @@ const { values } = parseArgs({
     'base-port': { type: 'string', default: '29500' },
     data: { type: 'string', default: '' },
     idle: { type: 'string', default: '60' },
-    // After this leaders are spread, everything sleeps, and V8 has given back what a start needed.
+    // After this leaders are spread, and everything sleeps.
     settle: { type: 'string', default: '240' },
     rivals: { type: 'string', default: '0' },
     'node-flags': { type: 'string', default: '' },
@@ -151,6 +151,8 @@ try {
   const rivals = Array.from({ length: Number(values.rivals) }, () => {
     return new Worker('for (;;);', { eval: true })
   })
+  // They shall not keep this process alive if the elections fail.
+  for (const rival of rivals) rival.unref()
   const count = await ledBy(1)
   const killedMs = performance.now()
   await end(1, 'SIGKILL')

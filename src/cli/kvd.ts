@@ -1,10 +1,12 @@
 #!/usr/bin/env node
 /**
- * kvd: a node of RingKV. This file only has Node.js keep compiled code from run to run, where it
- * can (from 22.1 on). That counts for modules that are loaded afterwards.
+ * kvd: a node of RingKV. This file does what must come before the other modules are loaded. It sets
+ * V8 up, and has Node.js keep compiled code from run to run, where it can (from 22.1 on).
  */
 import * as module from 'node:module'
+import { setUpCollector } from '../server/process/collector.ts'
 
+setUpCollector()
 const { enableCompileCache } = module as { readonly enableCompileCache?: () => unknown }
 enableCompileCache?.()
 await import('./kvd/main.ts')

@@ -15,7 +15,7 @@ import { SETTINGS } from '../../config/names.ts'
 import { settingsOfDirectory } from '../../config/own-certificate.ts'
 import { printedConfig, printedConfigJson } from '../../config/print.ts'
 import { StartCancelled } from '../../server/node/admission.ts'
-import { leaveRoomForGarbage, setUpCollector } from '../../server/process/collector.ts'
+import { leaveRoomForGarbage } from '../../server/process/collector.ts'
 import { FORMATS } from '../../server/process/formats.ts'
 import { startNode, type RunningNode } from '../../server/process/node-process.ts'
 import type { NodeLog } from '../../server/node/environment.ts'
@@ -34,8 +34,6 @@ const HEAP_LOOK_MS = 5_000
 // The log's writes must not wait behind the engine's reads: libuv's four threads are too few for
 // both. libuv reads this variable when it starts its first thread, which is later.
 process.env.UV_THREADPOOL_SIZE ??= '8'
-
-setUpCollector()
 
 interface Flags {
   readonly config?: string

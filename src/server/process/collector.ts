@@ -14,6 +14,9 @@ const FLAGS = [
   '--semi-space-growth-factor=16',
   // Shapes of objects stay known while no request has one: optimised code would go with them.
   '--retain-maps-for-n-gc=1000000',
+  // The collections that shrink a quiet heap drop the shapes all the same. They cannot be switched
+  // off in a running process, only be put off: by 24 days at most (docs/decisions/0049).
+  '--gc-memory-reducer-start-delay-ms=2147483647',
 ]
 
 /** Old garbage may take about this share of the node's memory before it is collected. */
@@ -22,7 +25,7 @@ const GARBAGE_SHARE = 0.2
 const PERCENT_MIN = 30
 const PERCENT_MAX = 200
 
-/** Call once, when the process starts. */
+/** Call once, before the heap has grown. */
 export function setUpCollector(): void {
   for (const flag of FLAGS) setFlagsFromString(flag)
 }
