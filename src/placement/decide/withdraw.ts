@@ -28,6 +28,9 @@ export function withdrawal(
   const voters = (descriptor?.replicas ?? []).filter(({ role }) => role === 'voter')
   const lost = voters.filter(({ node }) => hosts.hasLost(node))
   if (lost.length > 0 && lost.length * 2 >= voters.length) return 'the shard has lost its majority'
+  // The larger shard may need the lost one for its majority: then its growth could only time out.
+  if (lost.length > 0 && reason === 'repair' && remove === 0)
+    return 'a lost replica is replaced first'
   const leaving = descriptor?.replicas.find(({ replica }) => replica === remove)
   if (leaving === undefined || broken?.get(shard)?.includes(leaving.replica) === true) {
     return undefined

@@ -151,6 +151,20 @@ describe('deciding', () => {
     assert.ok(commands.every(({ kind }) => kind === 'operator-cancel'))
   })
 
+  it('gives up the growth of a shard that loses a replica, and replaces that first', () => {
+    const machine = cluster(6)
+    const toFive = (second: number) => decide(machine, second, {}, new Deciding(), 5)
+    const growth = toFive(1).adds[0]!
+    send(machine, growth)
+    const [lost] = machine.view.shards.byShard(growth.shard)!.replicas
+    dies(machine, lost!.node)
+    const cancels = toFive(2).commands.filter(({ kind }) => kind === 'operator-cancel')
+    assert.equal(cancels.length, 1)
+    send(machine, cancels[0]!)
+    const next = toFive(3).adds.find(({ shard }) => shard === growth.shard)?.request
+    assert.equal(next?.kind === 'replace' && next.remove, lost!.replica)
+  })
+
   it('takes the place that a less urgent change has filled, where no other is left', () => {
     const machine = cluster(4)
     const descriptor = machine.view.shards.byShard(shardId(1))!
