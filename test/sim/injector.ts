@@ -676,6 +676,11 @@ export class Injector {
     return this.options.cluster.running.find((node) => node !== care.node)
   }
 
+  /** A node that will still be there to answer. One that is removed ends without a word. */
+  get lastingNode(): RigNode {
+    return this.staying.find(({ node }) => node.isUp)!.node
+  }
+
   /** Nodes that are there to stay, and have an id. */
   private get staying(): readonly NodeCare[] {
     return this.nodes.filter(({ lost, leaves }) => !lost && !leaves)

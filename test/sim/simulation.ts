@@ -39,6 +39,8 @@ export interface SimulationOptions {
   readonly settings?: Settings | undefined
   /** How many times longer workers pause than they say. */
   readonly pace?: number | undefined
+  /** Whether most values are stored like large ones. Default: for every third seed. */
+  readonly largeValues?: boolean | undefined
   /** Fault kinds that may be drawn. Default: a random selection of all. */
   readonly kinds?: readonly FaultKind[] | undefined
   /** This plan instead of one drawn from the seed. */
@@ -80,7 +82,7 @@ const SHOWN_EVENTS = 1_000
 /** Forgets are sent once a second. */
 const SETTLE_MS = 3_000
 const DIGEST_EVERY = 32
-/** The workloads' values are small. In every third run most of them are stored like large ones. */
+/** The workloads' values are small. */
 const MOSTLY_LARGE = withLargeFrom(4)
 const LOOK_EVERY_MS = 100
 /** Within this after healing, the longest deadline of a request included. */
@@ -103,6 +105,7 @@ interface Setup {
   readonly workloads: readonly WorkloadName[]
   /** Pauses of workers are so many times longer. */
   readonly pace: number
+  readonly largeValues: boolean
 }
 
 export async function simulate(options: SimulationOptions): Promise<SimulationResult> {
@@ -131,7 +134,7 @@ class Simulation implements World {
     const random = new SeededRandom(options.seed)
     this.setup = setUp(random.fork(), options)
     const { nodes, settings } = this.setup
-    const release = options.seed % 3 === 2 ? MOSTLY_LARGE : RELEASE
+    const release = this.setup.largeValues ? MOSTLY_LARGE : RELEASE
     this.cluster = new RigCluster({ nodes, seed: options.seed, settings, release })
     const { time, network } = this.cluster
     this.trace = new Trace(() => time.nowMs)
@@ -230,7 +233,7 @@ class Simulation implements World {
     this.trace.note('healed')
     await this.until(() => running === 0, 'every request answered')
     await this.until(() => injector.allUp, 'every node up')
-    await this.stopBalancing()
+    await this.stopBalancing(injector)
     const workWithinMs = QUIET_WITHIN_MS + cluster.shards.length * REPAIRED_WITHIN_MS
     await this.until(() => this.workIsOver(), 'no task or operator under way', workWithinMs)
     await this.until(() => this.shardsAreWhole(), 'every shard with all its replicas')
@@ -266,8 +269,8 @@ class Simulation implements World {
   }
 
   /** An even load could have replicas moved at any time, also while they are compared. */
-  private async stopBalancing(): Promise<void> {
-    const { node } = this.cluster.running[0]!
+  private async stopBalancing(injector: Injector): Promise<void> {
+    const { node } = injector.lastingNode
     const settings = [{ name: 'balance', value: 0 }]
     const request = new wire.ChangeSettingsRequest({ settings })
     await this.cluster.time.settled(changeSettings(node, request), 'an end of balancing')
@@ -498,7 +501,8 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
   const names = Object.keys(WORKLOADS) as WorkloadName[]
   const workloads = shuffled(forWorkloads, names).slice(0, forWorkloads.integer(1, 3))
   const pace = options.pace ?? choose(forPace, [1, 2, 4])
-  return { nodes, shards, settings, plan, workloads, pace }
+  const largeValues = options.largeValues ?? options.seed % 3 === 2
+  return { nodes, shards, settings, plan, workloads, pace, largeValues }
 }
 
 function showMessages(

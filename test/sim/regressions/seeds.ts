@@ -60,6 +60,10 @@ export const REGRESSIONS: readonly Regression[] = [
     name: 'the placement group lost a voter while it grew, and the growth held up the repair for a minute',
     options: recorded(270),
   },
+  {
+    name: 'the simulator waited for the answer of a node that was being removed',
+    options: recorded(332),
+  },
 ]
 
 function recorded(seed: number): SimulationOptions {
@@ -68,5 +72,5 @@ function recorded(seed: number): SimulationOptions {
     .trim()
     .split('\n')
     .map((line) => JSON.parse(line) as unknown)
-  return { ...(options as SimulationOptions), plan: plan as Fault[] }
+  return { largeValues: false, ...(options as SimulationOptions), plan: plan as Fault[] }
 }
