@@ -19,3 +19,4 @@ export {
   type ConfChangeSingle,
   type ConfChangeTransition,
 } from './conf-change.ts'
+export { quorumVote } from './quorum.ts'

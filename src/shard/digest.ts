@@ -61,7 +61,7 @@ export function stateDigest(machine: ShardMachine): string {
   return hex(xxh64(writer.view()))
 }
 
-/** Engine ranges of all versions of a replica, in the order in which `VersionsDigest` wants them. */
+/** Engine ranges of all versions of a replica, in the order that `VersionsDigest` wants. */
 export function versionRanges(meta: MetaRow): KeyBounds[] {
   const { segment: own, descriptor } = meta
   const keyspaces = [...meta.gcPoints.keys()].sort((a, b) => a - b)

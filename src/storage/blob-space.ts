@@ -34,7 +34,7 @@ export interface BlobDatabase {
   freeBytes(): Promise<number>
   /** Bytes of the tables in [gte, lt). */
   tableBytes(gte: Buffer, lt: Buffer): Promise<number>
-  /** Compacts [gte, lt), and moves its values out of the oldest files: this share of their number. */
+  /** Compacts [gte, lt), and moves its values out of this share of the files, the oldest. */
   moveValues(gte: Buffer, lt: Buffer, share: number): Promise<void>
 }
 
@@ -97,7 +97,7 @@ async function pass(database: BlobDatabase, last: number): Promise<void> {
   }
 }
 
-/** The first place behind `start` by which the tables have a step's bytes, or the end of all keys. */
+/** Where the tables have a step's bytes behind `start`, or the end of all keys. */
 async function sliceEnd(database: BlobDatabase, start: bigint): Promise<bigint> {
   let [low, high] = [start, KEYS_END]
   while (high - low > 1n) {

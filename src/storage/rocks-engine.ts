@@ -242,8 +242,8 @@ function collectRows(database: RocksDB, range: ScanRange): Promise<Row[]> {
 }
 
 /**
- * The binding's public method takes a `Buffer` in the place of the end for its options, and compacts
- * up to the last key. test/storage/rocks-engine.test.ts fails when this way around it changes.
+ * The binding's public method takes a `Buffer` in the place of the end for its options, and
+ * compacts up to the last key. test/storage/rocks-engine.test.ts fails when `_state` changes.
  */
 function compactRange(
   database: RocksDB,

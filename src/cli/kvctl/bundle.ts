@@ -3,8 +3,8 @@
  * scripts/build.mjs puts main.ts and its packages into one file.
  *
  * From 22.1 on Node.js keeps compiled code by itself. For older ones the build runs a command, and
- * keeps what V8 has compiled beside the bundle. V8 ignores code of another version of itself. But it
- * would run damaged code, or that of another bundle of the same length: hence the checksum.
+ * keeps what V8 has compiled beside the bundle. V8 ignores code of another version of itself. But
+ * it would run damaged code, or that of another bundle of the same length: hence the checksum.
  */
 import { createHash } from 'node:crypto'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'

@@ -9,7 +9,7 @@
  * - A node that has restarted wakes all leaders of its replicas, which wait to hear from them.
  */
 import type { NodeId, ReplicaId, ShardId } from '../../base/ids.ts'
-import { NONE } from '../../raft/index.ts'
+import { NONE, quorumVote } from '../../raft/index.ts'
 import type { PeerLiveness } from './peer-liveness.ts'
 import type { Replica } from './raft-group.ts'
 
@@ -66,11 +66,7 @@ export class Absences<Group extends SleepingGroup> {
 
   /** Whether the nodes of a majority of the group's voters are heard. */
   hearsQuorum({ replica }: Group): boolean {
-    const { voters, votersOutgoing } = replica.node.confState
-    return [voters, votersOutgoing].every((ids) => {
-      const heard = ids.filter((id) => this.hears(replica, id))
-      return ids.length === 0 || heard.length > ids.length / 2
-    })
+    return quorumVote(replica.node.confState, (id) => this.hears(replica, id)) === 'won'
   }
 
   /** Members of the replica's group on nodes that are not heard. */

@@ -413,8 +413,8 @@ export class ShardHeartbeats<Group extends HeartbeatGroup> implements HeartbeatS
   /** Counts quiet beats of a group that is led here, and lets it sleep when its followers do. */
   private restsNow(group: Group): boolean {
     const { replica, rest } = group
-    const away = this.absences.awayOf(replica)
-    if (!replica.mayRest() || !group.isSettled || !replica.node.leaderMayRest(away)) {
+    const away = replica.mayRest() && group.isSettled ? this.absences.awayOf(replica) : undefined
+    if (away === undefined || !replica.node.leaderMayRest(away)) {
       this.disturb(rest)
       return false
     }

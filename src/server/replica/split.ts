@@ -8,7 +8,7 @@
  * Between proposing and applying nothing else is proposed, and nothing is answered
  * (replica/proposals.ts, replica/reads.ts).
  */
-import type { KeyspaceId, Timestamp } from '../../base/ids.ts'
+import type { Timestamp } from '../../base/ids.ts'
 import { encodeCommand } from '../../shard/entries/command-codec.ts'
 import type { Command, KeyspaceShare } from '../../shard/messages/command.ts'
 import { refused, type CommandCall, type Refused } from '../calls/calls.ts'

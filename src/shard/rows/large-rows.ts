@@ -16,7 +16,7 @@ import { isHeadKey, isHistoryKey, largeKeyFor } from './keys.ts'
  * stored, however it came into memory.
  */
 export interface LargeRule {
-  /** Their values have at least so many encoded bytes: 4 or more, so that joining shortens no row. */
+  /** The least encoded size of their values: 4 or more, so that joining shortens no row. */
   readonly bytes: number
   /** Their timestamps are above this. Older heads may have been written before there was a rule. */
   readonly since: Timestamp
