@@ -21,6 +21,8 @@ const BUNDLED = {
   target: 'node20',
   minifySyntax: true,
   minifyWhitespace: true,
+  // Node.js prints the line of an error that nobody catches.
+  lineLimit: 200,
   sourcemap: true,
   logLevel: 'warning',
 }

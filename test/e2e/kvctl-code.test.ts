@@ -37,8 +37,10 @@ describe('the compiled code that the build keeps for kvctl', () => {
   })
 
   it('is not taken for a bundle that has changed', () => {
-    const other = VERSION.replaceAll(/\d/g, '9')
-    writeFileSync(bundle, readFileSync(bundle, 'utf8').replaceAll(`"${VERSION}"`, `"${other}"`))
-    assert.equal(version(), other)
+    // It keeps its length, which is all that V8 looks at.
+    const changed = 'console.log("changed");process.exit();//'
+    const text = readFileSync(bundle, 'utf8')
+    writeFileSync(bundle, changed.padEnd(text.length))
+    assert.equal(version(), 'changed')
   })
 })
