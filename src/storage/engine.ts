@@ -17,6 +17,12 @@
  */
 import type { WriteBatch } from './write-batch.ts'
 
+/**
+ * Values of at least this size go into blob files, so that compaction need not copy them
+ * (docs/design/03-storage.md).
+ */
+export const BLOB_MIN_BYTES = 4096
+
 export interface Row {
   readonly key: Buffer
   readonly value: Buffer
@@ -69,7 +75,7 @@ export interface Engine extends EngineReader {
   flush(): Promise<void>
   /**
    * Bytes on disk and in memory of the rows in [gte, lt): an estimate, for balancing and split
-   * points. Values of 4 KiB and more may be left out of it.
+   * points. Values in blob files are left out of it.
    */
   approximateSize(gte: Buffer, lt: Buffer): Promise<number>
   /**

@@ -18,15 +18,10 @@ import RocksDB, { type CompactOptions } from 'rocksdb-native'
 import { FatalError, RingKvError } from '../base/errors.ts'
 import { freeBlobSpace, type BlobDatabase, type BlobFile } from './blob-space.ts'
 import type { Engine, EngineSnapshot, Row, ScanRange } from './engine.ts'
-import { rowBytes } from './engine.ts'
+import { BLOB_MIN_BYTES, rowBytes } from './engine.ts'
 import type { WriteBatch } from './write-batch.ts'
 
 const MIB = 1024 * 1024
-/**
- * Values of at least this size go into blob files, so that compaction need not copy them
- * (docs/design/03-storage.md).
- */
-const BLOB_MIN_BYTES = 4096
 const BLOB_FILE_BYTES = 64 * MIB
 const WRITE_BUFFER_BYTES = 16 * MIB
 const WRITE_BUFFERS_MAX = 2

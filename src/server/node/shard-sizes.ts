@@ -4,14 +4,15 @@
  * something to do are measured, a few with each heartbeat. Small changes are not reported.
  *
  * RocksDB leaves the values in its blob files out of its answer. So a shard has at least the bytes
- * that apply has counted in its heads, and the middle of such values is that of their rows. Their
- * history does not count: it may all be of one key, and no split would help.
+ * that apply has counted in its heads. The history of such values does not count: it may all be of
+ * one key, and no split would help.
  */
 import type { ShardId } from '../../base/ids.ts'
+import type { TokenRange } from '../../shard/descriptor.ts'
 import { versionRanges } from '../../shard/digest.ts'
 import { versionRangesOf, type KeyBounds } from '../../shard/rows/keys.ts'
-import type { Engine } from '../../storage/engine.ts'
 import type { KvReplica } from '../replica/kv-replica.ts'
+import { hasLargeValues, partAbove, spanOf, type SizeReader } from '../replica/split-share.ts'
 
 /** The most shards that one round measures; the others follow in the next rounds. */
 const LOOKS_PER_ROUND = 16
@@ -26,7 +27,7 @@ const NEWS_BYTES = 1 << 16
 const NEWS_SHARE = 1 / 16
 
 export class ShardSizes {
-  private readonly engine: Pick<Engine, 'approximateSize'>
+  private readonly engine: SizeReader
   private readonly replicaOf: (shard: ShardId) => KvReplica | undefined
   /** Shards to measure, in this order. */
   private readonly due = new Set<ShardId>()
@@ -35,10 +36,7 @@ export class ShardSizes {
   private news: KvReplica[] = []
   private looking = false
 
-  constructor(
-    engine: Pick<Engine, 'approximateSize'>,
-    replicaOf: (shard: ShardId) => KvReplica | undefined,
-  ) {
+  constructor(engine: SizeReader, replicaOf: (shard: ShardId) => KvReplica | undefined) {
     this.engine = engine
     this.replicaOf = replicaOf
   }
@@ -104,24 +102,43 @@ export class ShardSizes {
     const threshold = Math.max(NEWS_BYTES, (known ?? 0) * NEWS_SHARE)
     const wasSplit = this.middleOf(shard) >= meta.descriptor.range.end
     if (known !== undefined && !wasSplit && Math.abs(bytes - known) < threshold) return
-    const middle = bytes < DIVIDED_FROM ? 0 : await this.findMiddle(replica, ofRows)
+    const middle = bytes < DIVIDED_FROM ? 0 : await this.findMiddle(replica)
     this.middles.set(shard, middle)
     this.bytes.set(shard, bytes)
     this.news.push(replica)
   }
 
-  private async findMiddle({ machine }: KvReplica, bytes: number): Promise<number> {
-    const { segment, descriptor, gcPoints } = machine.internals.meta()
-    const { start, end } = descriptor.range
+  private async findMiddle(replica: KvReplica): Promise<number> {
+    const { start, end } = replica.machine.internals.meta().descriptor.range
+    const bytesBelow = await this.estimateOf(replica)
+    const bytes = await bytesBelow(end)
     let [low, high, below] = [start, end, 0]
     for (let halving = 0; halving < HALVINGS && high - low > 1; halving++) {
       const middle = Math.floor((low + high) / 2)
-      const ranges = versionRangesOf(segment, [...gcPoints.keys()], { start, end: middle })
-      const size = await this.sizeOf(ranges)
+      const size = await bytesBelow(middle)
       if (size > bytes / 2) high = middle
       else [low, below] = [middle, size]
     }
     return below === 0 || below < bytes * LEAST_SHARE ? 0 : low
+  }
+
+  /** How many bytes of the shard lie below a token. */
+  private async estimateOf({ machine }: KvReplica): Promise<(token: number) => Promise<number>> {
+    const { segment, descriptor } = machine.internals.meta()
+    const { range } = descriptor
+    const uses = [...machine.usage()]
+    const small = uses.filter((use) => !hasLargeValues(use)).map(({ keyspace }) => keyspace)
+    const large: { readonly bytes: number; readonly span: TokenRange }[] = []
+    for (const use of uses.filter(hasLargeValues)) {
+      large.push({ bytes: use.bytes, span: await spanOf(this.engine, { segment, range }, use) })
+    }
+    return async (end) => {
+      const ofSmall = await this.sizeOf(versionRangesOf(segment, small, { ...range, end }))
+      return large.reduce(
+        (sum, { bytes, span }) => sum + bytes * (1 - partAbove(span, end)),
+        ofSmall,
+      )
+    }
   }
 
   private async sizeOf(ranges: readonly KeyBounds[]): Promise<number> {

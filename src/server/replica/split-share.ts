@@ -1,33 +1,60 @@
-/** Estimates which part of a keyspace a split gives to the upper half (docs/decisions/0017). */
+/**
+ * Estimates how the bytes of a keyspace lie over the tokens of a shard (docs/decisions/0017).
+ *
+ * The engine's sizes say that of small values. Large ones it counts only while they are in memory,
+ * so a few new values would outweigh all others. Those are taken to lie evenly between their first
+ * and their last token, as hashing puts them.
+ */
 import type { Segment } from '../../base/ids.ts'
 import type { TokenRange } from '../../shard/descriptor.ts'
-import { keyspaceBounds } from '../../shard/rows/keys.ts'
+import { decodeHeadKey, keyspaceBounds } from '../../shard/rows/keys.ts'
 import type { KeyspaceUse } from '../../shard/state/usage.ts'
-import type { Engine } from '../../storage/engine.ts'
+import { BLOB_MIN_BYTES, type Engine } from '../../storage/engine.ts'
 
-/** The engine measures in blocks of 8 KiB. The heads of large values fill too few of them. */
-const MEASURABLE_BYTES = 128 * 1024
+export type SizeReader = Pick<Engine, 'approximateSize' | 'iterate'>
 
-/** From 0 to 1. */
+interface Place {
+  readonly segment: Segment
+  readonly range: TokenRange
+}
+
+/** Whether the engine's sizes say nothing of it. */
+export function hasLargeValues({ keys, bytes }: KeyspaceUse): boolean {
+  return keys > 0 && bytes >= keys * BLOB_MIN_BYTES
+}
+
+/** The least range that has all heads of the keyspace; the shard's range if there are none. */
+export async function spanOf(
+  engine: SizeReader,
+  { segment, range }: Place,
+  { keyspace }: KeyspaceUse,
+): Promise<TokenRange> {
+  const bounds = { ...keyspaceBounds('heads', segment, keyspace, range), limit: 1 }
+  const [first] = await engine.iterate(bounds)
+  const [last] = await engine.iterate({ ...bounds, reverse: true })
+  if (first === undefined || last === undefined) return range
+  const tokens = [first, last].map(({ key }) => decodeHeadKey(key).token)
+  return { start: Math.min(...tokens), end: Math.max(...tokens) + 1 }
+}
+
+/** Which part of a range lies at or above the token, from 0 to 1. */
+export function partAbove({ start, end }: TokenRange, token: number): number {
+  return Math.max(0, Math.min(1, (end - token) / (end - start)))
+}
+
+/** Which part of the keyspace a split at the token gives to the upper half, from 0 to 1. */
 export async function shareAbove(
-  engine: Pick<Engine, 'approximateSize' | 'iterate'>,
-  { segment, range, token }: { segment: Segment; range: TokenRange; token: number },
-  { keyspace, bytes }: Pick<KeyspaceUse, 'keyspace' | 'bytes'>,
+  engine: SizeReader,
+  place: Place,
+  use: KeyspaceUse,
+  token: number,
 ): Promise<number> {
-  const halves = [
-    { ...range, end: token },
-    { ...range, start: token },
-  ].map((half) => keyspaceBounds('heads', segment, keyspace, half))
-  const ofRing = (range.end - token) / (range.end - range.start)
-  const [below = 0, above = 0] = await Promise.all(
-    halves.map(({ gte, lt }) => engine.approximateSize(gte, lt)),
-  )
-  if (below + above >= MEASURABLE_BYTES || bytes < MEASURABLE_BYTES) {
-    return below + above === 0 ? ofRing : above / (below + above)
+  if (hasLargeValues(use)) return partAbove(await spanOf(engine, place, use), token)
+  const { segment, range } = place
+  const sizeOf = (start: number, end: number): Promise<number> => {
+    const { gte, lt } = keyspaceBounds('heads', segment, use.keyspace, { start, end })
+    return engine.approximateSize(gte, lt)
   }
-  // Keys lie evenly on the ring, unless they are one partition.
-  const [hasBelow, hasAbove] = await Promise.all(
-    halves.map(async (half) => (await engine.iterate({ ...half, limit: 1 })).length > 0),
-  )
-  return hasBelow === hasAbove ? ofRing : Number(hasAbove)
+  const [below, above] = await Promise.all([sizeOf(range.start, token), sizeOf(token, range.end)])
+  return below + above === 0 ? partAbove(range, token) : above / (below + above)
 }

@@ -127,10 +127,10 @@ export class SplitProposal {
   private async findShares(waiting: Waiting): Promise<void> {
     const { machine, environment } = this.replica
     const { segment, descriptor } = machine
-    const cut = { segment, range: descriptor.range, token: waiting.command.token }
+    const place = { segment, range: descriptor.range }
     const shares: KeyspaceShare[] = []
     for (const use of machine.usage()) {
-      const share = await shareAbove(environment.engine, cut, use)
+      const share = await shareAbove(environment.engine, place, use, waiting.command.token)
       shares.push({ keyspace: use.keyspace, millionths: Math.round(share * MILLION) })
     }
     waiting.shares = shares

@@ -5,6 +5,7 @@ import { ShardSizes } from '../../../src/server/node/shard-sizes.ts'
 import { RigCluster } from '../../cluster/rig/rig-cluster.ts'
 
 const MIB = 2 ** 20
+const iterate = () => Promise.resolve([])
 
 describe('shard sizes', () => {
   let asked: number
@@ -22,6 +23,7 @@ describe('shard sizes', () => {
     serving = new Map()
     sizes = new ShardSizes(
       {
+        iterate,
         approximateSize: () => {
           asked++
           return Promise.resolve(bytes / 3)
@@ -41,7 +43,10 @@ describe('shard sizes', () => {
     return {
       shard: shardId(shard),
       serving: serving.get(shard),
-      machine: { internals: { meta: () => meta }, usage: () => [{ keys, bytes, historyBytes: 0 }] },
+      machine: {
+        internals: { meta: () => meta },
+        usage: () => [{ keyspace: 1, keys, bytes, historyBytes: 0 }],
+      },
     } as unknown as KvReplica
   }
 
@@ -71,6 +76,7 @@ describe('shard sizes', () => {
     const tokenIn = (bound: Buffer): number => bound.readUInt32BE(bound.length - 4)
     const large = new ShardSizes(
       {
+        iterate,
         approximateSize: (gte, lt) => {
           // The end of the ring is the first token of the next keyspace.
           const [low, high] = [tokenIn(gte), tokenIn(lt) || 2 ** 32]
@@ -81,6 +87,7 @@ describe('shard sizes', () => {
       replica,
     )
     serving.set(1, true)
+    keys = 10_000
     large.note(replica(1))
     await large.look()
     const middle = (from + to) / 2
@@ -90,12 +97,8 @@ describe('shard sizes', () => {
     )
   })
 
-  it('count values that the engine leaves out, and find the middle of their rows', async () => {
-    const tokenIn = (bound: Buffer): number => bound.readUInt32BE(bound.length - 4) || 2 ** 32
-    const ofRows = new ShardSizes(
-      { approximateSize: (_gte, lt) => Promise.resolve(tokenIn(lt) / 2 ** 20) },
-      replica,
-    )
+  it('count values that the engine leaves out, and take them to lie evenly', async () => {
+    const ofRows = new ShardSizes({ iterate, approximateSize: () => Promise.resolve(MIB) }, replica)
     bytes = 900 * MIB
     serving.set(1, true)
     ofRows.note(replica(1))
@@ -155,7 +158,7 @@ describe('shard sizes', () => {
 
   it('do not fail with the engine', async () => {
     const failing = new ShardSizes(
-      { approximateSize: () => Promise.reject(new Error('closed')) },
+      { iterate, approximateSize: () => Promise.reject(new Error('closed')) },
       replica,
     )
     note(1)

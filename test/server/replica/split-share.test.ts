@@ -10,8 +10,8 @@ const directories = new TemporaryDirectory()
 after(() => directories.removeAll())
 
 describe('the share of large values that a split gives away', () => {
-  const cut = { segment: segment(1), range: { start: 0, end: 100 }, token: 70 }
-  const use = { keyspace: keyspaceId(1), bytes: 100 * 5000 }
+  const place = { segment: segment(1), range: { start: 0, end: 100 } }
+  const use = { keyspace: keyspaceId(1), keys: 100, bytes: 100 * 5000, historyBytes: 0 }
 
   for (const [where, tokenOf, share] of [
     ['all over the range', (i: number) => i, 0.3],
@@ -23,13 +23,16 @@ describe('the share of large values that a split gives away', () => {
       const batch = new WriteBatch()
       for (let i = 0; i < 100; i++) {
         batch.put(
-          headKey(cut.segment, use.keyspace, tokenOf(i), keyOfText(`k${i}`)),
+          headKey(place.segment, use.keyspace, tokenOf(i), keyOfText(`k${i}`)),
           Buffer.alloc(5000),
         )
       }
       await engine.write(batch)
       await engine.flush()
-      assert.equal(await shareAbove(engine, cut, use).finally(() => engine.close()), share)
+      // The engine's sizes have this one, and none of the others.
+      const newest = headKey(place.segment, use.keyspace, tokenOf(99), keyOfText('k99'))
+      await engine.write(new WriteBatch().put(newest, Buffer.alloc(200_000)))
+      assert.equal(await shareAbove(engine, place, use, 70).finally(() => engine.close()), share)
     })
   }
 })
