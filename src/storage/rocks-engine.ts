@@ -12,13 +12,14 @@
  * Memory is bounded: block cache 32 MiB (RocksDB's default; the binding cannot set it), index and
  * filter blocks inside it, and two write buffers.
  */
-import { readdir, stat, statfs } from 'node:fs/promises'
+import { readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import RocksDB, { type CompactOptions } from 'rocksdb-native'
 import { FatalError, RingKvError } from '../base/errors.ts'
 import { freeBlobSpace, type BlobDatabase, type BlobFile } from './blob-space.ts'
 import type { Engine, EngineSnapshot, Row, ScanRange } from './engine.ts'
 import { BLOB_MIN_BYTES, rowBytes } from './engine.ts'
+import { nodeFileSystem } from './node-files.ts'
 import type { WriteBatch } from './write-batch.ts'
 
 const MIB = 1024 * 1024
@@ -261,7 +262,7 @@ function blobsOf(database: RocksDB, gate: CallGate): BlobDatabase {
       blobFiles: await figure('num-blob-files'),
     }),
     files: () => blobFilesIn(database.path),
-    freeBytes: () => statfs(database.path).then(({ bavail, bsize }) => bavail * bsize),
+    freeBytes: () => nodeFileSystem.freeBytes(database.path),
     tableBytes: (gte, lt) => gate.run('approximate size', () => database.approximateSize(gte, lt)),
     moveValues: (gte, lt, share) =>
       gate.run('compact', () =>

@@ -18,7 +18,7 @@ interface Place {
   readonly range: TokenRange
 }
 
-/** Whether the engine's sizes say nothing of it. */
+/** Whether the keyspace's mean value lies in a blob file, which the engine's sizes leave out. */
 export function hasLargeValues({ keys, bytes }: KeyspaceUse): boolean {
   return keys > 0 && bytes >= keys * BLOB_MIN_BYTES
 }

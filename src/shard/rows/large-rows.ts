@@ -2,9 +2,9 @@
  * Large versions are written once (docs/FORMATS.md, "Rows"; docs/decisions/0048). A small version
  * is written twice: as a head, and into history when it is superseded. A large one gets a row of
  * its own, which never changes. The head's row holds a *pointer* to it, and later a row of history
- * does. Whoever deletes the last pointer deletes the large row in the same batch.
+ * does. The batch that deletes the last pointer also deletes the large row.
  *
- * Only those who write rows know of this. Readers get each row *joined*: with the version in the
+ * Only seals and sweeps know of this. Readers get each row *joined*: with the version in the
  * place of its pointer (server/node/joined-engine.ts).
  */
 import { ByteReader, ByteWriter } from '../../base/bytes.ts'
