@@ -15,7 +15,7 @@ import { SETTINGS } from '../../config/names.ts'
 import { settingsOfDirectory } from '../../config/own-certificate.ts'
 import { printedConfig, printedConfigJson } from '../../config/print.ts'
 import { StartCancelled } from '../../server/node/admission.ts'
-import { leaveRoomForGarbage } from '../../server/process/collector.ts'
+import { tendHeap } from '../../server/process/collector.ts'
 import { FORMATS } from '../../server/process/formats.ts'
 import { startNode, type RunningNode } from '../../server/process/node-process.ts'
 import type { NodeLog } from '../../server/node/environment.ts'
@@ -29,7 +29,6 @@ const NOT_TOLD =
 
 /** Exit code for a bug. Failures of the environment have other codes. */
 const EXIT_BUG = 99
-const HEAP_LOOK_MS = 5_000
 
 // The log's writes must not wait behind the engine's reads: libuv's four threads are too few for
 // both. libuv reads this variable when it starts its first thread, which is later.
@@ -112,8 +111,7 @@ async function serve(config: Config): Promise<void> {
   }
   process.on('uncaughtException', fatal)
   process.on('unhandledRejection', fatal)
-  leaveRoomForGarbage(config.memory)
-  systemScheduler.every(HEAP_LOOK_MS, () => leaveRoomForGarbage(config.memory))
+  tendHeap(systemScheduler, config.memory)
   const cancelled = new AbortController()
   const running = startNode(config, log, fatal, cancelled.signal)
   let node: RunningNode | undefined

@@ -6,6 +6,9 @@
  * V8 reads these flags each time that it needs them, so they may be set while it runs.
  */
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
+import { measureMemory } from 'node:vm'
+import type { Scheduler } from '../../base/clock.ts'
+import { QuietHeap } from './quiet-heap.ts'
 
 const FLAGS = [
   // Parallel threads cost more than they save on few cores (docs/decisions/0024).
@@ -24,14 +27,45 @@ const GARBAGE_SHARE = 0.2
 /** Bounds of how much the heap grows between two full collections. */
 const PERCENT_MIN = 30
 const PERCENT_MAX = 200
+const LOOK_MS = 5_000
 
 /** Call once, before the heap has grown. */
 export function setUpCollector(): void {
   for (const flag of FLAGS) setFlagsFromString(flag)
 }
 
-/** Call now and then: V8 takes the room as a share of the heap, and the heap changes. */
-export function leaveRoomForGarbage(memoryBytes: number): void {
+/** Looks after the heap for as long as the process runs. */
+export function tendHeap(scheduler: Scheduler, memoryBytes: number): void {
+  const quiet = new QuietHeap({ bytes: heapBytes, collect: collectInSteps })
+  let last = performance.eventLoopUtilization()
+  leaveRoomForGarbage(memoryBytes)
+  scheduler.every(LOOK_MS, () => {
+    leaveRoomForGarbage(memoryBytes)
+    void quiet.look(performance.eventLoopUtilization(last).utilization)
+    last = performance.eventLoopUtilization()
+  })
+}
+
+function heapBytes(): number {
+  const { total_physical_size: pages, external_memory: buffers } = getHeapStatistics()
+  return pages + buffers
+}
+
+/**
+ * To measure memory, V8 begins a collection within 20 s, and marks in steps. No other call asks for
+ * that: `gc()` stops a large node for 200 ms. Node.js warns that this one is experimental, in a
+ * line that is no JSON and would break readers of the log.
+ */
+export async function collectInSteps(): Promise<void> {
+  const emitWarning = process.emitWarning.bind(process)
+  process.emitWarning = () => undefined
+  const measured = measureMemory()
+  process.emitWarning = emitWarning
+  await measured
+}
+
+/** V8 takes the room as a share of the heap, and the heap changes. */
+function leaveRoomForGarbage(memoryBytes: number): void {
   const percent = growthPercent(getHeapStatistics().used_heap_size, memoryBytes)
   setFlagsFromString(`--heap-growing-percent=${percent}`)
 }
@@ -40,7 +74,7 @@ export function leaveRoomForGarbage(memoryBytes: number): void {
  * It is no less while memory is tight. V8 counts new buffers against the same room, so large values
  * would then cause several full collections a second.
  */
-export function growthPercent(heapBytes: number, memoryBytes: number): number {
-  const percent = Math.round((100 * GARBAGE_SHARE * memoryBytes) / heapBytes)
+export function growthPercent(usedBytes: number, memoryBytes: number): number {
+  const percent = Math.round((100 * GARBAGE_SHARE * memoryBytes) / usedBytes)
   return Math.max(PERCENT_MIN, Math.min(PERCENT_MAX, percent))
 }
