@@ -41,6 +41,11 @@ export interface ScanRange {
    * reaches it. A page has at least one row, if the range has any.
    */
   readonly maxBytes?: number | undefined
+  /**
+   * A hint: whether the caller will look at the value of this row. If not, the row still comes, but
+   * may have another value that is cheaper to read.
+   */
+  readonly needsValue?: ((key: Buffer) => boolean) | undefined
 }
 
 /** The reads that the engine and its snapshots offer. */

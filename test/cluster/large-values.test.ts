@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import sinon from 'sinon'
 import { RELEASE } from '../../src/base/release.ts'
 import { tableBounds } from '../../src/shard/rows/keys.ts'
 import { BEFORE } from './rig/releases.ts'
@@ -22,5 +23,57 @@ describe('large values in a cluster that is upgraded', () => {
     assert((await largeRowsAfterPuts()) >= 2, 'from the second batch on')
     await cluster.assertEqualReplicas(cluster.node(1).shardOf('key'))
     cluster.assertHealthy()
+  })
+})
+
+describe('large values beside a prefix', () => {
+  const prefix = Buffer.from('wanted')
+  const value = 'v'.repeat(70_000)
+  let cluster: RigCluster
+  let from: number
+  let rowsRead: number
+
+  beforeEach(async () => {
+    cluster = await RigCluster.started({ nodes: 1, settings: { replicas: 1, initialShards: 1 } })
+    const client = cluster.client(1)
+    from = await cluster.settled(client.put('first', 'small'))
+    await cluster.time.pass(5_000)
+    for (let i = 0; i < 40; i++) await cluster.settled(client.put(`other-${i}`, value))
+    await cluster.settled(client.put('wanted', value))
+    await cluster.time.pass(5_000)
+    rowsRead = 0
+    const { engine } = cluster.node(1).directory
+    const snapshot = engine.snapshot.bind(engine)
+    sinon.stub(engine, 'snapshot').callsFake(() => {
+      const frozen = snapshot()
+      const multiGet = frozen.multiGet.bind(frozen)
+      frozen.multiGet = (keys) => {
+        rowsRead += keys.length
+        return multiGet(keys)
+      }
+      return frozen
+    })
+  })
+  afterEach(() => sinon.restore())
+
+  it('are not read by a scan', async () => {
+    const { scan } = await cluster.settled(cluster.client(1).ask({ scan: { prefix } }))
+    assert.deepEqual(
+      scan!.rows!.map((row) => row.value!.string === value),
+      [true],
+    )
+    assert.equal(rowsRead, 1)
+  })
+
+  it('are not read by a watch that catches up', async () => {
+    const client = cluster.client(1)
+    const first = await cluster.settled(client.ask({ watch: { watch: 1, prefix, from } }))
+    const token = first.watch!.token!
+    const { watch } = await cluster.settled(client.ask({ watch: { watch: 1, prefix, token } }))
+    assert.deepEqual(
+      watch!.events!.map((row) => row.value!.string === value),
+      [true],
+    )
+    assert.equal(rowsRead, 1)
   })
 })

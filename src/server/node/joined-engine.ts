@@ -1,12 +1,13 @@
 /**
  * The engine as readers of versions see it: where a row points to a large one, they get the two
- * joined (shard/rows/large-rows.ts). Rows without pointers cost no further trip.
+ * joined (shard/rows/large-rows.ts). Rows without pointers cost no further trip, and neither do
+ * those whose values a scan does not need.
  *
  * A large row never changes, but it may be deleted between the two reads. Then both are made again,
  * in a snapshot. If it is missing there too, the engine is damaged. The reader gets the pointer,
  * which does not decode, and treats it like any other damaged row.
  */
-import { joined, targetOf } from '../../shard/rows/large-rows.ts'
+import { joined, targetOf, type Target } from '../../shard/rows/large-rows.ts'
 import {
   rowBytes,
   type Engine,
@@ -45,35 +46,38 @@ function joinedReader(reader: EngineReader, again: Again | undefined): EngineRea
   async function multiGet(keys: readonly Buffer[]): Promise<(Buffer | undefined)[]> {
     const values = await reader.multiGet(keys)
     if (!values.some((value, i) => value && targetOf(keys[i]!, value))) return values
-    const isWhole = await join(reader, keys, values)
+    const targets = values.map((value, i) => value && targetOf(keys[i]!, value))
+    const isWhole = await join(reader, targets, values)
     return isWhole || again === undefined ? values : again((frozen) => frozen.multiGet(keys))
   }
 
   async function iterate(range: ScanRange): Promise<Row[]> {
     const stored = await reader.iterate(range)
-    if (!stored.some(({ key, value }) => targetOf(key, value))) return stored
+    if (!stored.some((row) => neededTarget(row, range))) return stored
     const rows = pageOf(stored, range)
-    const keys = rows.map(({ key }) => key)
+    const targets = rows.map((row) => neededTarget(row, range))
     const values = rows.map(({ value }) => value)
-    const isWhole = await join(reader, keys, values)
+    const isWhole = await join(reader, targets, values)
     if (!isWhole && again !== undefined) return again((frozen) => frozen.iterate(range))
-    const whole = keys.map((key, i) => ({ key, value: values[i]! }))
+    const whole = rows.map(({ key }, i) => ({ key, value: values[i]! }))
     return pageOf(whole, range)
   }
 
   return { multiGet, iterate, get: async (key) => (await multiGet([key]))[0] }
 }
 
+function neededTarget({ key, value }: Row, { needsValue }: ScanRange): Target | undefined {
+  const target = targetOf(key, value)
+  return target !== undefined && (needsValue?.(key) ?? true) ? target : undefined
+}
+
 /** Joins `values` in place. Returns whether every target was there. */
 async function join(
   reader: EngineReader,
-  keys: readonly Buffer[],
+  targets: readonly (Target | undefined)[],
   values: (Buffer | undefined)[],
 ): Promise<boolean> {
-  const wanted = values.flatMap((value, place) => {
-    const target = value && targetOf(keys[place]!, value)
-    return target === undefined ? [] : [{ place, key: target.key }]
-  })
+  const wanted = targets.flatMap((target, place) => (target ? [{ place, key: target.key }] : []))
   const found = await reader.multiGet(wanted.map(({ key }) => key))
   wanted.forEach(({ place }, i) => {
     const large = found[i]
@@ -82,11 +86,12 @@ async function join(
   return !found.includes(undefined)
 }
 
-/** The rows up to the one that reaches `maxBytes`. A pointer counts as what it points to. */
-function pageOf(rows: Row[], { maxBytes = Infinity }: ScanRange): Row[] {
+/** The rows up to the one that reaches `maxBytes`. A needed pointer counts as its target. */
+function pageOf(rows: Row[], range: ScanRange): Row[] {
+  const { maxBytes = Infinity } = range
   let bytes = 0
   const last = rows.findIndex((row) => {
-    bytes += targetOf(row.key, row.value)?.bytes ?? rowBytes(row)
+    bytes += neededTarget(row, range)?.bytes ?? rowBytes(row)
     return bytes >= maxBytes
   })
   return last < 0 ? rows : rows.slice(0, last + 1)

@@ -36,7 +36,8 @@ async function pageOf(
   bytesWanted: number,
 ): Promise<ReadReply> {
   const maxBytes = bytesWanted + SCAN_SLACK_BYTES
-  const range = { ...plan.bounds, limit: rowsWanted + SCAN_SLACK_ROWS, maxBytes }
+  const needsValue = (key: Buffer): boolean => plan.needsValue(key)
+  const range = { ...plan.bounds, limit: rowsWanted + SCAN_SLACK_ROWS, maxBytes, needsValue }
   const rows = await snapshot.iterate(range)
   const exhausted = reachedEnd(range, rows)
   const page = plan.page(rows, exhausted)

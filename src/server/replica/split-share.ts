@@ -29,7 +29,8 @@ export async function spanOf(
   { segment, range }: Place,
   { keyspace }: KeyspaceUse,
 ): Promise<TokenRange> {
-  const bounds = { ...keyspaceBounds('heads', segment, keyspace, range), limit: 1 }
+  const heads = keyspaceBounds('heads', segment, keyspace, range)
+  const bounds = { ...heads, limit: 1, needsValue: () => false }
   const [first] = await engine.iterate(bounds)
   const [last] = await engine.iterate({ ...bounds, reverse: true })
   if (first === undefined || last === undefined) return range

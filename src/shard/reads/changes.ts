@@ -157,7 +157,11 @@ export class ChangesPlan {
 
   /** Heads to read from the engine's snapshot. */
   get heads(): ScanRange {
-    return { ...this.bounds(), ...HEADS_LOOK }
+    const needsValue = (rowKey: Buffer): boolean => {
+      const { token, key } = decodeHeadKey(rowKey)
+      return isWatched(this.filter, token, key)
+    }
+    return { ...this.bounds(), ...HEADS_LOOK, needsValue }
   }
 
   /**

@@ -99,6 +99,11 @@ export class ScanPlan {
     this.bounds = boundsOf(this.segment, read, this.range)
   }
 
+  /** Whether `page` looks at the value of this row. Keys of a prefix lie among all others. */
+  needsValue(rowKey: Buffer): boolean {
+    return covers(this.read, this.range, decodeHeadKey(rowKey))
+  }
+
   /**
    * The page that the engine's rows make. `exhausted`: they reach the end of `bounds`; otherwise
    * the page ends with the last of them at the latest. `needs`: read these ranges of the snapshot

@@ -6,7 +6,7 @@ import { joinedEngine } from '../../../src/server/node/joined-engine.ts'
 import { headKey, largeKeyFor, tableBounds } from '../../../src/shard/rows/keys.ts'
 import { encodePointer } from '../../../src/shard/rows/large-rows.ts'
 import { decodeHead } from '../../../src/shard/rows/rows.ts'
-import { scanPages, type Engine } from '../../../src/storage/engine.ts'
+import { scanPages, type Engine, type Row } from '../../../src/storage/engine.ts'
 import { openRocksEngine } from '../../../src/storage/rocks-engine.ts'
 import { WriteBatch } from '../../../src/storage/write-batch.ts'
 import { describeEngine } from '../../storage/engine-suite.ts'
@@ -54,6 +54,21 @@ describe('rows that point to large ones', () => {
       gets.args.map(([keys]) => keys.length),
       [2, 2, 1],
     )
+  })
+
+  it('are neither read nor counted for a page where their values are not needed', async () => {
+    for (let at = 1; at <= 5; at++) await engine.write(pointing(`k${at}`, at))
+    const gets = sinon.spy(stored, 'multiGet')
+    const needsValue = (key: Buffer): boolean => key.equals(keyOf('k4'))
+    const range = { ...tableBounds('heads'), maxBytes: BYTES, needsValue }
+    const pages: Row[][] = []
+    for await (const rows of scanPages(engine, range)) pages.push(rows)
+    assert.deepEqual(
+      pages.map(({ length }) => length),
+      [4, 1],
+    )
+    assert.deepEqual(pages[0]![3]!.value, valueAt(4))
+    assert.deepEqual(gets.args, [[[largeKeyFor(keyOf('k4'), timestamp(4))]]])
   })
 
   for (const [name, read] of Object.entries({
