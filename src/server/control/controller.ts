@@ -27,7 +27,7 @@ import { commandProblem } from '../../placement/command-check.ts'
 import { fullBytesOf } from '../../placement/keyspaces.ts'
 import type { Waiting } from '../../placement/decide/waiting.ts'
 import { DEFAULT_LIVENESS, Liveness } from '../../placement/liveness.ts'
-import type { KeyspaceUse } from '../../shard/state/usage.ts'
+import { usesNothing, type KeyspaceUse } from '../../shard/state/usage.ts'
 import type { LeaderHint } from '../cluster/leader-table.ts'
 import { Decisions, type ShardLoadReport } from './decisions.ts'
 import type { Secrets } from '../../security/secrets.ts'
@@ -367,11 +367,12 @@ export class PlacementController {
     for (const report of shards) {
       const { shard, leading, term, approximateBytes, usage } = report
       if (!leading) continue
-      // 0 comes from a new leader that has not measured yet.
-      if (approximateBytes > 0) this.shardBytes.set(shard, approximateBytes)
       // A deposed leader may still report.
       const known = this.usage.get(shard)
       if (term < (known?.term ?? 0)) continue
+      // Unless the shard is empty, 0 comes from a new leader that has not measured yet.
+      if (approximateBytes > 0) this.shardBytes.set(shard, approximateBytes)
+      else if (usesNothing(usage)) this.shardBytes.delete(shard)
       this.shardLoads.set(shard, report)
       if (known !== undefined) this.growth.note(known.usage, usage, nowMs)
       this.usage.set(shard, { term, usage })

@@ -11,6 +11,7 @@ import type { ShardId } from '../../base/ids.ts'
 import type { TokenRange } from '../../shard/descriptor.ts'
 import { versionRanges } from '../../shard/digest.ts'
 import { versionRangesOf, type KeyBounds } from '../../shard/rows/keys.ts'
+import { usesNothing } from '../../shard/state/usage.ts'
 import type { KvReplica } from '../replica/kv-replica.ts'
 import { hasLargeValues, partAbove, spanOf, type SizeReader } from '../replica/split-share.ts'
 
@@ -78,7 +79,7 @@ export class ShardSizes {
         }
         if (replica?.serving !== true) continue
         // A node that starts may have thousands of these: the engine is not asked.
-        if (!this.bytes.has(shard) && isEmpty(replica)) {
+        if (!this.bytes.has(shard) && usesNothing(replica.machine.usage())) {
           this.bytes.set(shard, 0)
           continue
         }
@@ -147,11 +148,4 @@ export class ShardSizes {
     )
     return sizes.reduce((sum, size) => sum + size, 0)
   }
-}
-
-function isEmpty({ machine }: KvReplica): boolean {
-  for (const { keys, bytes, historyBytes } of machine.usage()) {
-    if (keys + bytes + historyBytes > 0) return false
-  }
-  return true
 }

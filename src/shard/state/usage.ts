@@ -268,3 +268,11 @@ export class KeyspaceUsage {
     )
   }
 }
+
+/** Whether a shard has neither heads nor history. */
+export function usesNothing(usage: Iterable<KeyspaceUse>): boolean {
+  for (const { keys, bytes, historyBytes } of usage) {
+    if (keys + bytes + historyBytes > 0) return false
+  }
+  return true
+}

@@ -2,6 +2,8 @@ import assert from 'node:assert/strict'
 import { shardId } from '../../../src/base/ids.ts'
 import type { KvReplica } from '../../../src/server/replica/kv-replica.ts'
 import { ShardSizes } from '../../../src/server/node/shard-sizes.ts'
+import { wire } from '../../../src/net/wire/protobuf.ts'
+import { createKeyspace, dropKeyspace } from '../../../src/server/admin/keyspaces.ts'
 import { RigCluster } from '../../cluster/rig/rig-cluster.ts'
 
 const MIB = 2 ** 20
@@ -169,6 +171,22 @@ describe('shard sizes', () => {
 })
 
 describe('what nodes and shards report', () => {
+  it('has no bytes any more for a shard that was emptied', async () => {
+    const cluster = await RigCluster.started({ nodes: 3 })
+    const [{ node }, client, name] = [cluster.node(1), cluster.client(1), 'files']
+    const total = async (): Promise<number> => {
+      await cluster.time.pass(60_000)
+      const { shards } = await cluster.settled(node.placement.reports())
+      return shards.reduce((sum, { approximateBytes }) => sum + approximateBytes, 0)
+    }
+    await cluster.settled(createKeyspace(node, new wire.CreateKeyspaceRequest({ name })))
+    const put = { keyspace: name, key: Buffer.from('k'), value: { string: 'x'.repeat(200_000) } }
+    await cluster.settled(client.ask({ put: { ...put, header: client.header() } }))
+    assert((await total()) >= 200_000, 'the value counts')
+    await cluster.settled(dropKeyspace(node, new wire.DropKeyspaceRequest({ name })))
+    assert.equal(await total(), 0)
+  })
+
   it('is known at every node, whoever leads placement', async () => {
     const cluster = await RigCluster.started({ nodes: 4, settings: { replicas: 3 } })
     const client = cluster.client(4)
