@@ -113,6 +113,12 @@ describe('client: watches', () => {
 
   it('refuse contradictions', async () => {
     assert.match(String((await take(1, { key: 'a', prefix: 'b' }, 10)).error), /a key, a prefix/)
-    assert.match(String((await take(1, { from: -1 }, 10)).error), /timestamp/)
+  })
+
+  it('refuse a beginning that is neither token nor timestamp: they would begin now', async () => {
+    for (const from of [-1, 1.5, 5n, 'AQL9', new Date(5), null, { type: 'Buffer', data: [1] }]) {
+      const { error } = await take(1, { from: from as never }, 10)
+      assert.match(String(error), /from must be a token/)
+    }
   })
 })

@@ -1,6 +1,8 @@
 /** The versions of a key that history still has. */
+import { RingKvError } from '../../base/errors.ts'
 import { keyBytes } from '../../base/ids.ts'
 import type { ClientCore } from './core.ts'
+import type { WireResponse } from '../dispatch/session.ts'
 import { toKey, type KeyInput } from '../wire/keys.ts'
 import { invalid, readTime, type KeyspaceOptions } from './options.ts'
 import { decodeValue, type Value } from '../wire/values.ts'
@@ -46,19 +48,34 @@ export async function readHistory(
   if (!(Number.isInteger(limit) && limit > 0 && limit <= VERSIONS_MAX)) {
     throw invalid(`limit must be from 1 to ${VERSIONS_MAX}, not ${limit}`)
   }
-  const history = { keyspace, key: keyBytes(key), limit, at: readTime(options.at) }
-  return core.invoke(
-    { kind: 'read', request: { history }, keyspace, key },
-    core.deadline(options),
-    options.signal,
-    ({ history: found }) => ({
-      versions: (found?.rows ?? []).map((row) => ({
-        timestamp: row.timestamp ?? 0,
-        value: decodeValue(row.value),
-        author: row.author ?? '',
-        expiry: row.expiry ?? 0,
-      })),
-      complete: found?.complete ?? false,
-    }),
-  )
+  const deadline = core.deadline(options)
+  const ask = (at: number, most: number): Promise<KeyHistory> => {
+    const request = { history: { keyspace, key: keyBytes(key), limit: most, at } }
+    return core.invoke({ kind: 'read', request, keyspace, key }, deadline, options.signal, decode)
+  }
+  let page = await ask(readTime(options.at), limit)
+  const versions = [...page.versions]
+  // An answer has only a few large values.
+  while (!page.complete && page.versions.length > 0 && versions.length < limit) {
+    page = await ask(versions.at(-1)!.timestamp - 1, limit - versions.length).catch(endOfHistory)
+    versions.push(...page.versions)
+  }
+  return { versions, complete: page.complete }
+}
+
+function endOfHistory(error: unknown): KeyHistory {
+  if (!(error instanceof RingKvError && error.code === 'SNAPSHOT_TOO_OLD')) throw error
+  return { versions: [], complete: true }
+}
+
+function decode({ history }: WireResponse): KeyHistory {
+  return {
+    versions: (history?.rows ?? []).map((row) => ({
+      timestamp: row.timestamp ?? 0,
+      value: decodeValue(row.value),
+      author: row.author ?? '',
+      expiry: row.expiry ?? 0,
+    })),
+    complete: history?.complete ?? false,
+  }
 }

@@ -1,4 +1,5 @@
 /** Options of the client and its calls, with defaults and checks in one place. */
+import { inspect, types } from 'node:util'
 import { RingKvError } from '../../base/errors.ts'
 import { wire } from '../../net/wire/protobuf.ts'
 import { actorProblem } from '../../versions/actor.ts'
@@ -132,10 +133,10 @@ export function checkTimeout(timeoutMs: number): number {
  */
 export function readTime(at: ReadOptions['at']): number {
   if (at === undefined) return 0
-  const micros = typeof at === 'object' ? at.getTime() * 1000 : at
+  const micros = types.isDate(at) ? at.getTime() * 1000 : at
   if (Number.isSafeInteger(micros) && micros > 0) return micros
   throw invalid(
-    `at must be a date after 1970, or a timestamp in whole microseconds, not ${String(at)}`,
+    `at must be a Date after 1970, or a number of whole microseconds, not ${inspect(at)}`,
   )
 }
 

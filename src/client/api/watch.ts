@@ -6,6 +6,7 @@
  * reached, the client keeps the time of its first try: later tries begin there, not at their own
  * "now".
  */
+import { inspect } from 'node:util'
 import { backoffMs } from '../../base/backoff.ts'
 import { RingKvError } from '../../base/errors.ts'
 import { keyBytes } from '../../base/ids.ts'
@@ -143,8 +144,11 @@ function watchRequest(core: ClientCore, options: WatchOptions): Request {
   const { key, prefix, start, end, from } = options
   const chosen = [key, prefix, start ?? end].filter((one) => one !== undefined)
   if (chosen.length > 1) throw invalid('give a watch a key, a prefix, or start and end')
-  if (typeof from === 'number' && !(Number.isSafeInteger(from) && from > 0)) {
-    throw invalid(`a watch begins at a timestamp in microseconds, not at ${from}`)
+  const isTimestamp = typeof from === 'number' && Number.isSafeInteger(from) && from > 0
+  if (from !== undefined && !isTimestamp && !(from instanceof Uint8Array)) {
+    throw invalid(
+      `from must be a token (bytes), or a number of whole microseconds, not ${inspect(from)}`,
+    )
   }
   // On the wire an empty token means none at all, and the watch would begin now.
   if (from instanceof Uint8Array && from.length === 0) {

@@ -82,6 +82,10 @@ describe('client: options and texts', () => {
     for (const at of [0, -5, 1.5, NaN, Infinity, 2 ** 60, new Date(NaN), new Date(-1)]) {
       assert.throws(() => readTime(at), { code: 'INVALID_ARGUMENT' })
     }
+    for (const at of [5n, '5', null, {}]) {
+      assert.throws(() => readTime(at as never), { code: 'INVALID_ARGUMENT' })
+    }
+    assert.throws(() => readTime(5n as never), /not 5n/)
   })
 
   it('say why a node cannot be reached in few words', () => {
