@@ -12,7 +12,7 @@ const SECOND = 1_000_000
 const MINUTE_MS = 60_000
 const HOUR = 3600 * SECOND
 const DAY = 24 * HOUR
-/** `clock.max-ahead`, and what a beat takes. */
+/** `clockMaxAheadMs`, and what a beat takes. */
 const BOUND = 600_000
 
 describe('one wrong clock', () => {

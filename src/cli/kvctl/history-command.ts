@@ -6,7 +6,7 @@ import type { Output } from './output.ts'
 import { AT_FLAG, readOptions, type ReadFlags } from './read-flags.ts'
 import type { RunCommand } from './session.ts'
 import { formatTimestamp } from './times.ts'
-import { displayValue, jsonOfValue } from './values.ts'
+import { jsonOfValue, valueCell } from './values.ts'
 import { parseCount } from './units.ts'
 
 interface HistoryFlags extends ReadFlags {
@@ -63,6 +63,6 @@ function printHistory(output: Output, key: string, { versions, complete }: KeyHi
 }
 
 function shownValue({ value, expiry }: KeyVersion): string {
-  if (value !== undefined) return displayValue(value)
+  if (value !== undefined) return valueCell(value)
   return expiry === 0 ? '(deleted)' : `(expired ${formatTimestamp(expiry)})`
 }

@@ -7,7 +7,7 @@ import type { Column, Output } from './output.ts'
 import { AT_FLAG, readOptions, STALE_FLAG, type ReadFlags } from './read-flags.ts'
 import type { RunCommand } from './session.ts'
 import { formatTimestamp } from './times.ts'
-import { displayValue, jsonOfValue } from './values.ts'
+import { jsonOfValue, valueCell } from './values.ts'
 import { parseCount } from './units.ts'
 
 interface ScanFlags extends ReadFlags {
@@ -20,7 +20,6 @@ interface ScanFlags extends ReadFlags {
 
 /** Tables are drawn in pieces of this many rows, since widths need all rows of a piece. */
 const TABLE_ROWS = 500
-const VALUE_WIDTH = 60
 
 export function addScanCommand(program: Command, run: RunCommand): void {
   program
@@ -37,6 +36,7 @@ export function addScanCommand(program: Command, run: RunCommand): void {
       'after',
       `
 Rows come in ring order; inside one partition in key order. All rows are as of one moment.
+Keys of a prefix lie among all others, so the whole keyspace is read, unless you give --partition-of.
 With -o json every row is one line that "kvctl load" reads back.
 
 Examples:
@@ -104,7 +104,7 @@ async function printRows(
 function printTable(output: Output, rows: readonly KeyedEntry[], keysOnly: boolean): void {
   const value: Column<KeyedEntry> = {
     title: 'value',
-    text: (row) => shorten(displayValue(row.value)),
+    text: (row) => valueCell(row.value),
   }
   output.list({
     rows,
@@ -120,8 +120,4 @@ function printTable(output: Output, rows: readonly KeyedEntry[], keysOnly: boole
     name: (row) => nameOfKey(row.keyBytes),
     empty: 'no keys',
   })
-}
-
-function shorten(text: string): string {
-  return text.length <= VALUE_WIDTH ? text : `${text.slice(0, VALUE_WIDTH - 1)}…`
 }

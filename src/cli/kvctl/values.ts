@@ -64,6 +64,14 @@ export function displayValue(value: Value): string {
   return printableJson(JSON.stringify(jsonOfValue(value)))
 }
 
+const CELL_WIDTH = 60
+
+/** For a table: a long value is cut. */
+export function valueCell(value: Value): string {
+  const text = displayValue(value)
+  return text.length <= CELL_WIDTH ? text : `${text.slice(0, CELL_WIDTH - 1)}…`
+}
+
 // ---- JSON ---------------------------------------------------------------------------------------
 
 /**

@@ -34,7 +34,8 @@ export function addWatchCommand(program: Command, run: RunCommand): void {
       `
 Versions of one key come in the order in which they were written. When the connection breaks, or a node dies, the watch goes
 on; some events may then come again. With -o json each line has a token: --from TOKEN goes on after that line, on any node, without
-a gap. If history does not go back so far, the error is SNAPSHOT_TOO_OLD: watch from now on, and scan for the present values.
+a gap; events that came together with that line come again.
+If history does not go back so far, the error is SNAPSHOT_TOO_OLD: watch from now on, and scan for the present values.
 There is no event when a value expires: the line of its put says when it will.
 
 Examples:

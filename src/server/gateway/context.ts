@@ -134,7 +134,7 @@ export class GatewayContext {
     const { clock, cluster } = this.options
     if (!clock.isNear(at, cluster.limits.clockMaxAheadMicros)) {
       throw this.aheadOfTime(
-        `time ${at} is further ahead of this node than clock.max-ahead allows; read at a time the cluster gave out`,
+        `time ${at} is more than ${cluster.limits.clockMaxAheadMicros / 1000} ms ahead of this node; read at a time the cluster gave out`,
       )
     }
   }

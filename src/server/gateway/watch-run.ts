@@ -361,7 +361,7 @@ function isUncovered({ answered, askedMs }: Lane, nowMs: number): boolean {
 }
 
 /**
- * Every node's wall clock is within `clock.max-ahead` of the others, behind as well as ahead. A
+ * Every node's wall clock is within `clockMaxAheadMs` of the others, behind as well as ahead. A
  * leader never stamps below its wall clock.
  */
 function beginningOf({ options, cluster }: GatewayContext): Timestamp {

@@ -28,7 +28,7 @@ export interface AgreedClockOptions {
   readonly self: NodeId
   /** All other nodes of the cluster, also those that are down. */
   readonly others: () => Iterable<NodeId>
-  /** How far two clocks may be apart: `clock.max-ahead`. */
+  /** How far two clocks may be apart: `clockMaxAheadMs`. */
   readonly boundMicros: () => number
   /**
    * How far cluster time is ahead of true time, because an administrator moved it

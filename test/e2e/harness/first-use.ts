@@ -160,6 +160,13 @@ export function firstUse(findNode: () => string): void {
     }
   })
 
+  it('lists as many large versions as were asked for, and cuts their values', async () => {
+    const put = JSON.stringify({ key: 'large', value: 'v'.repeat(1_000_000) })
+    assert.equal((await run(['load'], Array<string>(5).fill(put).join('\n'))).code, 0)
+    const table = await kvctl('history', 'large', '--limit', '4')
+    assert.equal(table.match(/"v{58}…/g)?.length, 4)
+  })
+
   it('scans', async () => {
     await kvctl('put', 'user:1', 'Ada')
     await kvctl('put', 'user:2', 'Grace')

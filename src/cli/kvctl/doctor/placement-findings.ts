@@ -138,7 +138,8 @@ function crowdedLeaders({ nodes, shards }: Cluster): Finding[] {
     return finding('note', 'leaders-crowded', {
       nodes: [id ?? 0],
       problem: `node ${id ?? 0} leads ${led} of ${shards.length} shards`,
-      advice: 'After a restart leaders spread again by themselves, within some seconds.',
+      advice:
+        'After a restart leaders spread again by themselves, within some seconds. Where nodes share too few processors, one leads all busy shards on purpose.',
       next: 'kvctl placement show --watch',
     })
   })
