@@ -392,8 +392,9 @@ export class ShardMachine {
   /**
    * Applies one committed entry; `batch` undefined = an entry without commands (a new leader's
    * first). All or nothing. Effects stay in memory until `seal`.
+   * @param answers false = nobody gets the replies, so they lack the rows that were read
    */
-  apply(index: number, term: number, batch: Batch | undefined): ApplyResult {
+  apply(index: number, term: number, batch: Batch | undefined, answers = true): ApplyResult {
     const { state } = this
     this.checkPosition(index, term)
     if (batch === undefined) {
@@ -410,6 +411,7 @@ export class ShardMachine {
     }
     this.checkBatch(batch)
     const context = new EntryContext(state, batch, index, this.fetch)
+    context.answers = answers
     const replies: CommandReply[] = []
     for (let i = 0; i < batch.commands.length; i++) {
       const stamp = timestamp(batch.stamp + i)

@@ -394,6 +394,21 @@ describe('shard machine', () => {
       return reply.results.map(({ value }) => plain(value))
     }
 
+    it('do the same on a follower, which makes no rows for their reads', () => {
+      const [leader, follower] = [new TestShard(), new TestShard()]
+      follower.replica.answers = false
+      const replies = [leader, follower].map((shard) => {
+        shard.run(write(operationId(1), put('a', 'old')), prepare(operationId(2), [put('b', 'x')]))
+        const locked = shard.one(transact(3, { then: [get('b'), put('c', 'never')] }))
+        assert.equal(locked.kind, 'locked')
+        const reply = shard.one(transact(4, { then: [get('a'), put('a', 'new'), get('a')] }))
+        shard.replica.flush()
+        return values(reply)
+      })
+      assert.deepEqual(replies, [['old', undefined, 'new'], [undefined]])
+      assert.deepEqual(follower.replica.engine.stored(), leader.replica.engine.stored())
+    })
+
     it('choose the branch by conditions', () => {
       const shard = new TestShard()
       shard.one(write(operationId(1), put('n', int(5))))

@@ -180,6 +180,8 @@ export class TestReplica {
   engine = new SyncEngine()
   budget: HeadCacheBudget
   released: readonly ReleasedLocks[] = []
+  /** False on a follower. */
+  answers = true
   /** What the last entry split off. */
   child: ShardMachine | undefined
   private sequence = 0
@@ -204,7 +206,7 @@ export class TestReplica {
     const index = this.machine.appliedIndex + 1
     for (let tries = 0; tries < 4; tries++) {
       const batch = entry && decodeBatch(entry)
-      const result = this.machine.apply(index, term, batch)
+      const result = this.machine.apply(index, term, batch, this.answers)
       if (result.kind === 'applied') {
         this.released = result.released
         this.child = result.child

@@ -122,9 +122,11 @@ export class ClusterState implements RequestContext {
   }
 
   private settingsWith(keyspaces: ShardSettings['keyspaces']): ShardSettings {
+    const step = stepAt(this.release, this.view.clusterVersion.number)
     return {
       limits: this.limits,
-      evaluationVersion: stepAt(this.release, this.view.clusterVersion.number).evaluation,
+      evaluationVersion: step.evaluation,
+      largeBytes: step.largeBytes,
       keyspaces,
       wasDropped: (id) => this.view.isDropped(id),
     }

@@ -12,6 +12,8 @@ export interface ShardSettings {
   readonly limits: Limits
   /** The newest rules of evaluation that every node knows. */
   readonly evaluationVersion: number
+  /** Values of so many bytes get rows of their own; undefined = some node could not read those. */
+  readonly largeBytes?: number | undefined
   /** Rules of every keyspace, by id. */
   readonly keyspaces: ReadonlyMap<KeyspaceId, KeyspaceRules>
   /**

@@ -74,8 +74,6 @@ export class ReplicaHost extends Replicas {
       readMode: config.reads,
       batchBytesMax: config.raftMaxMessage,
       newestEvaluation: stepAt(options.release, options.release.speaks.newest).evaluation,
-      largeBytes: () =>
-        stepAt(options.release, options.cluster.view.clusterVersion.number).largeBytes,
       wake: (shard: ShardId) => driver.touch(shard),
       splitOff: (...split: Parameters<Births['splitOff']>) => this.births.splitOff(...split),
     }

@@ -22,8 +22,6 @@ export interface ReplicaEnvironment {
   readonly conditions: Conditions
   readonly keeper: Pick<LogKeeper, 'durablyApplied'>
   readonly watched: WatchedShards
-  /** Values of so many bytes get rows of their own; undefined = some node could not read those. */
-  largeBytes(): number | undefined
   /** Asks for a turn of the driver for this shard. */
   wake(shard: ShardId): void
   tell(news: ReplicaNews): void

@@ -304,10 +304,10 @@ export class KvReplica implements Replica, ReplicatedState, LedReplica {
     const { index, term } = entry
     const batch = entry.data.length === 0 ? undefined : this.batchOf(entry)
     const { config } = this.descriptor.epoch
-    const result = this.machine.apply(index, term, batch)
+    const { leader } = this
+    const result = this.machine.apply(index, term, batch, leader !== undefined)
     if (result.kind === 'needs') return this.pending(result.fetch)
     this.foreseen.delete(index)
-    const { leader } = this
     // With the first entry of its term a leader begins to serve.
     if (leader !== undefined && !this.told.serving) this.tellLeader()
     if (batch !== undefined) this.follow(batch)
@@ -354,7 +354,7 @@ export class KvReplica implements Replica, ReplicatedState, LedReplica {
   }
 
   seal(sequence: number, batch: WriteBatch): void {
-    const largeBytes = this.environment.largeBytes()
+    const { largeBytes } = this.environment.conditions.settings
     if (largeBytes !== undefined) this.machine.storeLargeFrom(largeBytes)
     this.machine.seal(sequence, batch)
     for (const child of this.unborn.splice(0)) child.seal(sequence, batch)

@@ -42,6 +42,8 @@ export class EntryContext {
   readonly index: number
   readonly fetched: RowFetch | undefined
   readonly released: ReleasedLocks[] = []
+  /** Whether anybody gets the replies. No state may depend on it: it differs between replicas. */
+  answers = true
   /** Set once a command has split the shard. */
   split: PlannedSplit | undefined = undefined
   /** The stamp of the present command. */

@@ -65,7 +65,7 @@ export function stopReply(
 
 /** One transaction on its way through: reads validated, writes staged. */
 export class TransactionWork {
-  /** One per operation, in order. */
+  /** One per operation, in order. Rows are left out where nobody gets the reply. */
   readonly results: (WriteResult | ReadRow)[] = []
   writeResults: WriteResult[] = []
   /**
@@ -143,7 +143,7 @@ export class TransactionWork {
       if (operation.op === 'get') {
         const entry = this.readable(operation.keyspace, operation.key)
         if (isStop(entry)) return entry
-        this.results.push(this.rowOf(entry))
+        if (this.context.answers) this.results.push(this.rowOf(entry))
         continue
       }
       const outcome = this.write(operation)

@@ -115,5 +115,13 @@ export const CONFLICTS: MutantGroup = {
       put: 'return firstDate === undefined ? date : date',
       caughtBy: { tests: [OFFLINE] },
     },
+    {
+      name: 'follower-skips-reads',
+      rule: 'a read of a locked key stops its transaction also where nobody gets the reply',
+      where: 'src/shard/evaluation/transaction-work.ts',
+      find: "if (operation.op === 'get') {",
+      put: "if (operation.op === 'get') { if (!this.context.answers) continue",
+      caughtBy: { tests: ['test/shard/machine.test.ts'] },
+    },
   ],
 }

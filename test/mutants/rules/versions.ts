@@ -11,7 +11,7 @@ export const VERSIONS: MutantGroup = {
       name: 'new-rules-at-once',
       rule: 'leaders have entries evaluated by rules that every node knows',
       where: 'src/server/cluster/cluster-state.ts',
-      find: 'stepAt(this.release, this.view.clusterVersion.number).evaluation',
+      find: 'step.evaluation',
       put: 'stepAt(this.release, this.release.speaks.newest).evaluation',
       caughtBy: { tests: [CLUSTER] },
     },

@@ -163,7 +163,6 @@ export class TestLedReplica implements LedReplica {
       monotonic: this.time,
       readMode: 'lease',
       batchBytesMax: 1_000,
-      largeBytes: () => undefined,
       newestEvaluation: EVALUATION_VERSION,
       conditions: this.conditions,
       keeper: { durablyApplied: () => undefined },
