@@ -6,6 +6,8 @@
  *   npm run bench:compare -- --rounds 6 --seconds 4
  *   npm run bench:compare -- --write          also writes docs/BENCHMARKS.md
  *   npm run bench:compare -- --html report.html
+ *   npm run bench:compare -- --against ../before --only put     beside another built checkout
+ *   npm run bench:compare -- --only get --reads read-index      without leases, as etcd reads
  *
  * Stores that are not installed are left out: `apt-get install etcd-server redis-server`.
  */
@@ -29,13 +31,15 @@ import {
   titleOf,
   type Found,
 } from './compare/report.ts'
-import { startRingKv } from './compare/ringkv.ts'
+import { startOtherBuild, startRingKv } from './compare/ringkv.ts'
 import type { System } from './compare/system.ts'
 
 const { values } = parseArgs({
   options: {
     rounds: { type: 'string', default: '6' },
     seconds: { type: 'string', default: '4' },
+    against: { type: 'string' },
+    reads: { type: 'string' },
     only: { type: 'string' },
     write: { type: 'boolean', default: false },
     html: { type: 'string' },
@@ -57,6 +61,12 @@ const ALL: readonly Measure[] = [
   { workload: 'txn2', inFlight: 256 },
 ]
 const MEASURES = ALL.filter((measure) => titleOf(measure).startsWith(values.only ?? ''))
+const { against, only, reads } = values
+if (values.write && (against ?? only ?? reads) !== undefined) {
+  throw new Error('--write is for a whole run: leave out --against, --only and --reads')
+}
+const FLAGS = reads === undefined ? [] : ['--reads', reads]
+const OTHERS = against === undefined ? [startEtcd, startRedis] : [() => startOtherBuild(against)]
 
 /** This process runs the client: what is cold shall be the store. */
 async function warmUpClient(): Promise<void> {
@@ -70,7 +80,7 @@ async function main(): Promise<void> {
   const systems: System[] = []
   const cold = new Map<string, number>()
   try {
-    for (const start of [() => startRingKv(), startEtcd, startRedis]) {
+    for (const start of [() => startRingKv({ flags: FLAGS }), ...OTHERS]) {
       const system = await start()
       if (system === undefined) continue
       systems.push(system)
@@ -87,11 +97,10 @@ async function compare(systems: readonly System[]): Promise<readonly Found[]> {
   const found = MEASURES.map((measure) => ({ measure, blocks: new Map<string, Block[]>() }))
   for (let round = 0; round < ROUNDS; round++) {
     for (const { measure, blocks } of found) {
-      // Who comes first changes, as the first one finds another machine than the last.
-      const turn = [
-        ...systems.slice(round % systems.length),
-        ...systems.slice(0, round % systems.length),
-      ]
+      // A store finds another machine when it comes first, or after another one. So both change.
+      const first = round % systems.length
+      const turn = [...systems.slice(first), ...systems.slice(0, first)]
+      if (round % 2 === 1) turn.reverse()
       for (const system of turn) {
         if (system.begin(measure.workload) === undefined) continue
         const block = await runBlock(system, measure, BLOCK_MS)
@@ -163,12 +172,14 @@ Written by \`npm run bench:compare -- --write\`. ${about}.
 
 All stores ran on this one machine, with the client, in turns. Values have 256 bytes, and there are
 10 000 keys. RingKV and etcd have three nodes and answer a put when most of them have it on disk;
-gets are linearizable. Redis is one server that syncs every write: no cluster, but a scale.
+gets are linearizable, and go to the leader. RingKV's leader has a lease, and answers alone; etcd's
+asks a majority first. Page 16 has figures of RingKV without leases. Both keep all old versions
+during a run. Redis is one server that syncs every write: no cluster, but a scale.
 With fewer processors than nodes, one node of RingKV leads all busy shards, as one member leads etcd
 ([why](decisions/0045-leaders-gather-on-a-crowded-machine.md)).
 
 _Servers_ and _client_ are processor time. _Waited_ is how long threads of the servers were ready to
-run, but all processors were busy. _txn_ reads two keys and writes two, in one shard; _txn2_ writes
+run, but all processors were busy. _txn_ reads two keys and writes them, in one request to one shard; _txn2_ writes
 one key in each of two shards.
 
 ${ratesTable(found)}

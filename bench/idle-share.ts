@@ -38,6 +38,11 @@ export function residentMib(pid: number): number {
   return Number(/^VmRSS:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1]) / 1024
 }
 
+/** The most memory that a process has had, MiB. */
+export function peakMib(pid: number): number {
+  return Number(/^VmHWM:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1]) / 1024
+}
+
 /** Mean share of a core that each of them uses. */
 export async function idleShare(pids: readonly number[], seconds = 20): Promise<number> {
   const before = pids.map(spent)

@@ -53,6 +53,11 @@ async function load(...flags: readonly string[]): Promise<Summary> {
   return JSON.parse(readFileSync(join(out, 'load.json'), 'utf8')) as Summary
 }
 
+/** Of each shard. They change when Raft starves. */
+async function leaders(): Promise<number[]> {
+  return (await cluster.nodes[0]!.admin.listShards()).map(({ leader }) => leader ?? 0)
+}
+
 function show(title: string, { operationsPerSecond, latencyMs, errors }: Summary): void {
   const rate = Math.round(operationsPerSecond).toLocaleString('en')
   const ends = Object.entries(errors).map(
@@ -64,13 +69,17 @@ function show(title: string, { operationsPerSecond, latencyMs, errors }: Summary
 
 try {
   for (const node of cluster.nodes) await pin(node.process!.pid)
+  // Nodes on one core need long to warm up, and a cold peak would be easy to keep.
+  await load('--in-flight', '1024', '--warm-up', '20s')
   const peak = await load('--in-flight', '1024')
   show('peak', peak)
   const offered = Math.round(peak.operationsPerSecond * Number(values.times))
+  const before = await leaders()
   const overloaded = await load('--rate', String(offered), '--timeout', '2s')
   show(`${offered.toLocaleString('en')} offered a second`, overloaded)
+  const moved = (await leaders()).filter((leader, at) => leader !== before[at]).length
   const share = overloaded.operationsPerSecond / peak.operationsPerSecond
-  console.log(`${(share * 100).toFixed(0)} % of the peak went through`)
+  console.log(`${(share * 100).toFixed(0)} % of the peak went through; ${moved} leaders changed`)
   if (share < GOAL) process.exitCode = 1
 } finally {
   await cluster.destroy()

@@ -57,7 +57,7 @@ const runs: Run[] = []
 const rows: string[][] = []
 const idle: string[] = []
 for (const shards of SHARDS) {
-  const system = await startRingKv(shards)
+  const system = await startRingKv({ shards })
   try {
     await pause(SETTLE_MS)
     const share = system.pids.length * (await idleShare(system.pids))

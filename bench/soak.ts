@@ -5,7 +5,8 @@
  *
  *   npm run soak -- --minutes 20 --rate 300 --memory 512MiB
  *
- * Exit code 1 when a node used more than it may, or grew by more than a tenth in the last third.
+ * Exit code 1 when a node used more than it may, or grew by more than a tenth in the last third,
+ * or when a request was not served.
  */
 import { spawn, type ChildProcess } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -13,8 +14,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
+import { SeededRandom } from '../src/base/random.ts'
 import { RingKv, RingKvError, type RingKvClient } from '../src/client/index.ts'
 import { bytes } from '../src/config/units.ts'
+import { peakMib } from './idle-share.ts'
 
 const { values } = parseArgs({
   options: {
@@ -84,12 +87,13 @@ async function useOf(id: number): Promise<Use> {
   }
 }
 
-const counts = { done: 0, refused: 0, failed: 0 }
+const random = new SeededRandom(1)
+const counts = { done: 0, found: 0, refused: 0, failed: 0 }
 
 function operation(kv: RingKvClient, number: number): Promise<unknown> {
-  const key = `key-${(number * 104_729) % KEYS}`
+  const key = `key-${random.integer(0, KEYS - 1)}`
   if (number % 8 === 7) return kv.delete(key)
-  if (number % 8 === 6) return kv.get(key)
+  if (number % 8 === 6) return kv.get(key).then((entry) => entry && counts.found++)
   return kv.put(key, VALUE)
 }
 
@@ -128,14 +132,16 @@ try {
   }
   await loading
   await kv.close()
-  const most = Math.max(...seen.flat().map(({ all }) => all))
+  const most = Math.round(Math.max(...children.map(({ pid }) => peakMib(pid!))))
   const before = Math.max(...(seen[Math.floor((MINUTES * 2) / 3) - 1] ?? []).map(({ all }) => all))
   const last = Math.max(...seen.at(-1)!.map(({ all }) => all))
   const isFlat = last <= before * GROWTH_MAX
   console.log(
     `at most ${most} MiB; ${before} after two thirds, ${last} at the end; ${counts.failed} failed`,
   )
-  if (most > LIMIT_BYTES / MIB || !isFlat || counts.failed > 0) process.exitCode = 1
+  console.log(`${counts.found} gets found a value`)
+  if (most > LIMIT_BYTES / MIB || !isFlat || counts.failed + counts.refused > 0)
+    process.exitCode = 1
 } finally {
   for (const child of children) child.kill()
   await Promise.all(children.map((child) => new Promise((resolve) => child.once('exit', resolve))))

@@ -46,7 +46,6 @@ async function observe(
 ): Promise<void> {
   const histogram = newHistogram()
   let [sent, open, failed] = [0, 0, 0]
-  const beganMs = performance.now()
   const put = (dueMs: number): void => {
     open++
     const done = (): void => {
@@ -59,6 +58,7 @@ async function observe(
     })
   }
   const lateBefore = await lateness()
+  const beganMs = performance.now()
   const state = { isOver: false }
   const ended = trouble().finally(() => {
     state.isOver = true

@@ -1,4 +1,4 @@
-/** etcd with three members and its default durability. Writes go straight to the leader. */
+/** etcd with three members and its default durability. Requests go straight to the leader. */
 import { spawn, spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -76,6 +76,7 @@ export async function startEtcd(): Promise<System | undefined> {
         ],
         ...['--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer],
         ...['--initial-cluster', cluster, '--initial-cluster-state', 'new'],
+        ...['--quota-backend-bytes', String(8 * 2 ** 30)],
       ],
       { stdio: 'ignore' },
     ),
@@ -92,10 +93,7 @@ export async function startEtcd(): Promise<System | undefined> {
     throw error
   })
   const puts = await GrpcUnary.connect(leader, '/etcdserverpb.KV/Put')
-  const ranges = await Promise.all(
-    addresses.map((address) => GrpcUnary.connect(address, '/etcdserverpb.KV/Range')),
-  )
-  let turn = 0
+  const ranges = await GrpcUnary.connect(leader, '/etcdserverpb.KV/Range')
   const ended = (done: (error?: Error) => void) => (message: Buffer | undefined) => {
     done(message === undefined ? new Error('etcd has refused') : undefined)
   }
@@ -103,10 +101,9 @@ export async function startEtcd(): Promise<System | undefined> {
     const request = Put!.encode({ key: Buffer.from(anyKey()), value: anyValue() }).finish()
     puts.call(request, ended(done))
   }
-  // Every member answers linearizable reads.
   const get: Begin = (done) => {
     const request = Range!.encode({ key: Buffer.from(anyKey()) }).finish()
-    ranges[turn++ % ranges.length]!.call(request, ended(done))
+    ranges.call(request, ended(done))
   }
   return {
     name: 'etcd',
@@ -114,7 +111,7 @@ export async function startEtcd(): Promise<System | undefined> {
     pids: processes.map(({ pid }) => pid!),
     begin: (workload) => ({ put, get })[workload as 'put' | 'get'],
     stop: async () => {
-      for (const method of [puts, ...ranges]) method.close()
+      for (const method of [puts, ranges]) method.close()
       await end()
     },
   }

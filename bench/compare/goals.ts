@@ -48,7 +48,7 @@ function goalsOf(found: readonly Found[], coldRate: number): readonly Goal[] {
     ['rate, 256 in flight: txn2 / put', toPut('txn2', 256, rate), 0.4, 0.33],
     ['p50, 1 in flight: txn2 / put', toPut('txn2', 1, p50), 1.6, 2],
     ['puts/s: first 10 s / later', load && coldRate / spreadOf(load.map(rate)).median, 0.9, 0.8],
-    ['MiB of a node, at most', Math.max(...all.map((block) => block.residentMib)), 300, 400],
+    ['MiB of a node, at most', Math.max(...all.map((block) => block.peakMib)), 300, 400],
     ['event loop, 256 puts: p99 below ms', load && p99Of(load.flatMap((b) => b.lateness)), 10, 15],
   ]
 }

@@ -2,7 +2,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Histogram } from 'hdr-histogram-js'
 import { newHistogram, recordMicros } from '../../src/cli/kvbench/histogram.ts'
-import { residentMib, spent, waited } from '../idle-share.ts'
+import { peakMib, spent, waited } from '../idle-share.ts'
 import { since, type Lateness } from '../lateness.ts'
 import type { System, Workload } from './system.ts'
 
@@ -21,16 +21,19 @@ export interface Block {
   readonly clientMicros: number
   /** For so long threads of the servers were ready to run and had no processor. */
   readonly waitedMicros: number
-  /** Of the largest server at the end. */
-  readonly residentMib: number
+  /** The most that a server has had so far. */
+  readonly peakMib: number
   /** Of each server, also while nothing was counted. */
   readonly lateness: readonly Lateness[]
   /** From the first to the last, also those that were not measured. */
   readonly operations: number
 }
 
-/** What the block before has left behind (disk writes, compactions) is done then. */
-const UNCOUNTED_MS = 700
+/**
+ * RingKV gathers its engine's writes for two seconds. After that, those of the block before take
+ * nothing from this one, and this one's own have begun.
+ */
+const UNCOUNTED_MS = 2500
 
 /** @throws Error when an operation fails: a benchmark of refusals says nothing */
 export async function runBlock(
@@ -83,7 +86,7 @@ export async function runBlock(
     rate: totalCount / seconds,
     latencies: measured,
     operations,
-    residentMib: Math.max(...system.pids.map(residentMib)),
+    peakMib: Math.max(...system.pids.map(peakMib)),
     lateness: late.map((now, at) => since(lateBefore[at], now)),
     serverMicros: (after.servers - before.servers) / totalCount,
     clientMicros: (after.client - before.client) / totalCount,

@@ -1,4 +1,5 @@
 /** RingKV with three nodes and three replicas, through its client, as kvbench uses it. */
+import { resolve } from 'node:path'
 import { SeededRandom } from '../../src/base/random.ts'
 import { VERSION } from '../../src/base/version.ts'
 import { defaultInitialShards } from '../../src/config/initial-shards.ts'
@@ -6,7 +7,7 @@ import { submit } from '../../src/cli/kvbench/runner.ts'
 import type { BenchPlan } from '../../src/cli/kvbench/plan.ts'
 import { TaskSource } from '../../src/cli/kvbench/workloads.ts'
 import { pauseAfterLossMs } from '../../src/client/api/pace.ts'
-import { Cluster } from '../../test/e2e/harness/real-cluster.ts'
+import { Cluster, type ClusterOptions } from '../../test/e2e/harness/real-cluster.ts'
 import { latenessAt } from '../lateness.ts'
 import { KEYS, VALUE_BYTES, type Begin, type System, type Workload } from './system.ts'
 
@@ -25,8 +26,14 @@ const PLAN: BenchPlan = {
   ...{ connections: 1, timeoutMs: TIMEOUT_MS, seed: 1 },
 }
 
-export async function startRingKv(shards = SHARDS): Promise<RingKvSystem> {
-  const cluster = await Cluster.start({ shards, metrics: true })
+/** The nodes of another checkout, in which `npm run build` has run. The client is this one's. */
+export async function startOtherBuild(checkout: string): Promise<System> {
+  const system = await startRingKv({ program: resolve(checkout, 'dist', 'cli', 'kvd.js') })
+  return { ...system, name: 'other build', version: `in ${checkout}` }
+}
+
+export async function startRingKv(options: ClusterOptions = {}): Promise<RingKvSystem> {
+  const cluster = await Cluster.start({ shards: SHARDS, metrics: true, ...options })
   const { dispatcher } = await cluster.connect()
   const random = new SeededRandom(1)
 

@@ -19,6 +19,7 @@ async function fill(plan: BenchPlan): Promise<void> {
   const line = new ProgressLine(process.stderr, (elapsedMs) => {
     return `putting keys ${renderProgress({ rows, fraction: rows / plan.keys }, elapsedMs)}`
   })
+  line.note(`putting the ${plan.keys.toLocaleString('en-US')} keys to read; --no-fill skips this`)
   try {
     await fillKeys(plan, () => rows++)
   } catch (error) {
@@ -54,7 +55,7 @@ async function main(): Promise<void> {
   const workers = workersOf(plan, flags)
   // Before the run: a bad path shall not cost its results.
   if (flags.out !== undefined) mkdirSync(dirname(flags.out), { recursive: true })
-  const reads = ['get', 'mixed', 'scan'].includes(plan.workload) || isYcsb(plan.workload)
+  const reads = ['get', 'mixed', 'scan', 'txn'].includes(plan.workload) || isYcsb(plan.workload)
   if (flags.fill && reads) await fill(plan)
   const results = await measure(plan, workers)
   const report = summarize(results)

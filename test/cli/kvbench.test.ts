@@ -38,6 +38,7 @@ function measured(
     histogram: encodeHistogram(histogram),
     errors,
     retries: 0,
+    misses: 0,
   }
 }
 
@@ -122,6 +123,7 @@ describe('kvbench', () => {
     const uniform = counts(0)
     assert.ok(uniform[0]! < 200, `uniform: ${uniform[0]!}`)
     const skewed = counts(0.99)
+    assert.ok(skewed.at(-1)! > 0, 'every key has its turn')
     assert.ok(skewed[0]! > 5000, `zipfian: ${skewed[0]!}`)
   })
 })

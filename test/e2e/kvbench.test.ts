@@ -15,7 +15,7 @@ describe('kvbench against a cluster', () => {
 
   /** The run is so short that its operations outlast it. They count all the same. */
   async function kvbench(line: string): Promise<Summary & { readonly stderr: string }> {
-    const words = `${line} --duration 1ms --warm-up 0s --in-flight 2 -o json`.split(' ')
+    const words = `--duration 1ms --warm-up 0s --in-flight 2 -o json ${line}`.split(' ')
     const environment = { RINGKV_ENDPOINTS: cluster.endpoints.join(',') }
     const child = new Child(kvbenchProgram(), words, { environment })
     await child.exit(60_000)
@@ -26,12 +26,27 @@ describe('kvbench against a cluster', () => {
   for (const [line, key] of [
     ['get --hot --value-bytes 1MiB', 'bench:hot'],
     ['scan --keys 3 --workers 2', '{bench:0}:2'],
+    ['txn --keys 500', 'bench:{t499}:b'],
   ] as const) {
     it(`puts what it reads: ${line}`, async () => {
-      const { errors, latencyMs } = await kvbench(line)
-      assert.deepEqual(errors, {})
+      const { errors, misses, latencyMs } = await kvbench(line)
+      assert.deepEqual([errors, misses], [{}, 0])
       assert.ok(latencyMs['max']! > 0)
       assert.notEqual(await (await cluster.connect()).get(key), undefined)
+    })
+  }
+
+  for (const workload of ['ycsb-d', 'ycsb-e', 'ycsb-f']) {
+    it(`finds all that ${workload} reads`, async () => {
+      const { errors, misses } = await kvbench(`${workload} --keys 200 --in-flight 200`)
+      assert.deepEqual([errors, misses], [{}, 0])
+    })
+  }
+
+  for (const workload of ['get', 'scan', 'txn']) {
+    it(`counts the reads of ${workload} that find nothing`, async () => {
+      const { misses } = await kvbench(`${workload} --keys 1000000000 --no-fill`)
+      assert.ok(misses >= 2, `${misses} misses`)
     })
   }
 

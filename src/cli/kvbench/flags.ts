@@ -9,6 +9,7 @@ import {
 } from '../kvctl/session.ts'
 import { parseBytes, parseCount, parseDuration } from '../kvctl/units.ts'
 import type { BenchPlan, Workload } from './plan.ts'
+import { isYcsb, YCSB_ZIPF } from './ycsb.ts'
 
 export interface Flags extends CertificateFlags {
   readonly keyspace: string
@@ -51,7 +52,7 @@ export function planOf(workload: Workload, flags: Flags): BenchPlan {
     warmUpMs: parseDuration(flags.warmUp),
     valueBytes: valueBytes === MIB ? MIB - VALUE_HEAD_BYTES : valueBytes,
     keys: hot ? 1 : parseCount(flags.keys, '--keys'),
-    zipf: parseAmount(flags.zipf, '--zipf'),
+    zipf: parseAmount(flags.zipf, '--zipf') || (isYcsb(workload) ? YCSB_ZIPF : 0),
     readFraction: parseAmount(flags.readFraction, '--read-fraction'),
     hot,
     connections: parseCount(flags.connections, '--connections'),

@@ -5,12 +5,16 @@ import type { Random } from '../../base/random.ts'
 
 export type PickKey = () => number
 
+const STRIDES = [104_729, 1_299_709]
+
 /** Numbers from 0 to `count − 1`. */
 export function keyPicker(count: number, zipf: number, random: Random): PickKey {
   if (zipf === 0) return () => random.integer(0, count - 1)
   const pickRank = rankPicker(count, zipf, random)
-  // Scattered over the keys, so that the hot ones do not share shards.
-  return () => scatter(pickRank(), count)
+  // Scattered over the keys, so that the hot ones do not share a partition. A prime stride meets
+  // every key once, unless it divides their number.
+  const stride = STRIDES.find((prime) => count % prime !== 0)!
+  return () => (pickRank() * stride) % count
 }
 
 /**
@@ -34,8 +38,4 @@ function zeta(count: number, theta: number): number {
   let sum = 0
   for (let rank = 1; rank <= count; rank++) sum += 1 / rank ** theta
   return sum
-}
-
-function scatter(rank: number, count: number): number {
-  return (Math.imul(rank, 0x9e3779b1) >>> 0) % count
 }

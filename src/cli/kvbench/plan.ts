@@ -63,4 +63,6 @@ export interface BenchResult {
    * Transactions that lost against another one and were run again (their latency includes that).
    */
   readonly retries: number
+  /** Operations with a read that found nothing. */
+  readonly misses: number
 }

@@ -10,7 +10,7 @@ Workloads:
   scan    100 keys of a partition
   merge   integers put on top of an old version of one key, each merged with all that came since
   ycsb-a … ycsb-f  the core workloads of YCSB: half updates, few updates, reads only, reads of what
-          is new, short scans, reads and changes; keys are zipfian
+          is new, short scans, reads and changes; keys are zipfian. A scan ends with its partition of about 100 keys
 
 Closed loop (--in-flight) measures throughput; open loop (--rate) measures latency at a given load, from the moment
 each operation was due (no coordinated omission). Exit code 1 if any operation failed.
@@ -42,7 +42,7 @@ export function buildProgram(): Command {
       '256',
     )
     .option('--keys <count>', 'different keys', '10000')
-    .option('--zipf <exponent>', 'zipfian keys, e.g. 0.99 (0 = uniform)', '0')
+    .option('--zipf <exponent>', 'zipfian keys, e.g. 0.99 (0 = uniform; in YCSB 0.99)', '0')
     .option('--read-fraction <share>', 'share of reads in mixed', '0.5')
     .option('--hot', 'put, get, incr: one key only')
     .option('--connections <count>', 'clients in each worker', '1')

@@ -18,6 +18,7 @@ export interface Summary {
   readonly latencyMs: Readonly<Record<string, number>>
   readonly errors: Readonly<Record<string, number>>
   readonly retries: number
+  readonly misses: number
 }
 
 export interface Report {
@@ -42,8 +43,12 @@ export function summarize(results: readonly BenchResult[]): Report {
   latencyMs['max'] = histogram.totalCount === 0 ? 0 : histogram.maxValue / 1000
   latencyMs['mean'] = histogram.totalCount === 0 ? 0 : histogram.mean / 1000
   const retries = results.reduce((sum, result) => sum + result.retries, 0)
+  const misses = results.reduce((sum, result) => sum + result.misses, 0)
   const operationsPerSecond = operations / seconds
-  return { summary: { operations, operationsPerSecond, latencyMs, errors, retries }, histogram }
+  return {
+    summary: { operations, operationsPerSecond, latencyMs, errors, retries, misses },
+    histogram,
+  }
 }
 
 /** A few lines for people. */
@@ -54,8 +59,8 @@ export function describeSummary(plan: BenchPlan, workers: number, summary: Summa
       : `${plan.inFlight} in flight`
   const shape = [
     plan.workload,
-    `${plan.valueBytes} B values`,
-    plan.hot
+    ['incr', 'merge'].includes(plan.workload) ? 'integers' : `${plan.valueBytes} B values`,
+    plan.hot || plan.workload === 'merge'
       ? 'one hot key'
       : `${plan.keys.toLocaleString('en-US')} keys${plan.zipf > 0 ? `, zipf ${plan.zipf}` : ''}`,
     load,
@@ -68,6 +73,7 @@ export function describeSummary(plan: BenchPlan, workers: number, summary: Summa
   const rate = Math.round(summary.operationsPerSecond).toLocaleString('en-US')
   const lines = [shape, `  ops/s       ${rate}`, `  latency ms  ${latency}`]
   if (summary.retries > 0) lines.push(`  retries     ${summary.retries.toLocaleString('en-US')}`)
+  if (summary.misses > 0) lines.push(`  not found   ${summary.misses.toLocaleString('en-US')}`)
   const errors = Object.entries(summary.errors)
   lines.push(
     errors.length === 0

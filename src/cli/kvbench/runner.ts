@@ -11,6 +11,8 @@ import type { Histogram } from 'hdr-histogram-js'
 import type { RingKvError } from '../../base/errors.ts'
 import { keyBytes } from '../../base/ids.ts'
 import { SeededRandom } from '../../base/random.ts'
+import type { Done } from '../../client/dispatch/call.ts'
+import type { WireResponse } from '../../client/dispatch/session.ts'
 import type { Dispatcher } from '../../client/dispatch/dispatcher.ts'
 import { pauseAfterLossMs } from '../../client/api/pace.ts'
 import { connect } from '../../client/api/connect.ts'
@@ -100,7 +102,7 @@ export function submit(
   plan: BenchPlan,
   dispatcher: Dispatcher,
   task: Task,
-  done: (error: RingKvError | undefined) => void,
+  done: Done,
   age = 0,
 ): void {
   const header = task.kind === 'read' ? undefined : dispatcher.newHeader(plan.timeoutMs)
@@ -119,6 +121,13 @@ export function submit(
   })
 }
 
+/** Whether a read has found nothing: that is cheaper than what it was to measure. */
+function isMiss({ get, scan, transact }: WireResponse): boolean {
+  if (get) return !get.row?.value
+  if (scan) return (scan.rows ?? []).length === 0
+  return transact?.results?.some(({ row }) => row && !row.value) ?? false
+}
+
 class Run {
   private readonly plan: BenchPlan
   private readonly lanes: readonly Lane[]
@@ -129,6 +138,7 @@ class Run {
   private firstError: string | undefined
   private operations = 0
   private retries = 0
+  private misses = 0
   private underWay = 0
   private turn = 0
   private recordFromMs = 0
@@ -159,15 +169,11 @@ class Run {
       errors: this.errors,
       firstError: this.firstError,
       retries: this.retries,
+      misses: this.misses,
     }
   }
 
-  submit(
-    lane: Lane,
-    task: Task,
-    done: (error: RingKvError | undefined) => void,
-    age: number,
-  ): void {
+  submit(lane: Lane, task: Task, done: Done, age: number): void {
     submit(this.plan, lane.dispatcher, task, done, age)
   }
 
@@ -188,6 +194,10 @@ class Run {
       } else this.countError(error.code, error.message)
     }
     if (nowMs >= this.endMs && this.underWay === 0) this.finished()
+  }
+
+  answered(response: WireResponse): void {
+    if (isMiss(response) && performance.now() >= this.recordFromMs) this.misses++
   }
 
   retried(): void {
@@ -251,7 +261,10 @@ class Slot {
   private losses = 0
   private attemptMs = 0
   private readonly again = (): void => this.attempt()
-  private readonly done = (error: RingKvError | undefined): void => this.ended(error)
+  private readonly done: Done = (error, response) => {
+    if (response === undefined) this.ended(error)
+    else this.answered(response)
+  }
 
   constructor(run: Run, lane: Lane, pool?: Slot[]) {
     this.run = run
@@ -275,6 +288,13 @@ class Slot {
   private attempt(): void {
     this.attemptMs = performance.now()
     this.run.submit(this.lane, this.task!, this.done, this.age)
+  }
+
+  private answered(response: WireResponse): void {
+    this.run.answered(response)
+    this.task = this.task!.after?.()
+    if (this.task === undefined) this.ended(undefined)
+    else this.attempt()
   }
 
   private ended(error: RingKvError | undefined): void {

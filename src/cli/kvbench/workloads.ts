@@ -3,14 +3,16 @@
  * shares the machine with what it measures: requests are built straight in wire form and values are
  * drawn from a few prepared ones.
  */
+import { randomUUID } from 'node:crypto'
 import { keyOfText, keyBytes, type Key } from '../../base/ids.ts'
 import type { Random } from '../../base/random.ts'
 import type { CallKind, Header } from '../../client/dispatch/call.ts'
 import type { Dispatcher } from '../../client/dispatch/dispatcher.ts'
 import type { WireRequest } from '../../client/dispatch/session.ts'
+import { usageError } from '../kvctl/exit.ts'
 import { keyPicker, rankPicker, type PickKey } from './keys.ts'
 import type { BenchPlan } from './plan.ts'
-import { isYcsb, stepOf, YCSB_ZIPF, type Step } from './ycsb.ts'
+import { stepOf, type Step } from './ycsb.ts'
 
 /** One operation to do. */
 export interface Task {
@@ -21,6 +23,8 @@ export interface Task {
    * attempt.
    */
   readonly build: (header: Header | undefined, age: number) => WireRequest
+  /** Called when it has succeeded. Returns the next request of the same operation, if any. */
+  readonly after?: () => Task | undefined
 }
 
 export type NextTask = () => Task
@@ -28,6 +32,8 @@ export type NextTask = () => Task
 const VALUES = 16
 /** A scan reads the keys of one partition: so many. */
 const PARTITION_KEYS = 100
+
+const ONE_SHARD = 'txn2 needs keys on two shards: raise --keys, or split the shard'
 
 const HOT_KEY = keyOfText('bench:hot')
 /** The key that `merge` writes. */
@@ -41,20 +47,24 @@ export class TaskSource {
   private readonly values: readonly { bytes: Buffer }[]
   /** What every merge starts from. */
   private readonly base: Uint8Array
-  /** Keys that this source has added. */
-  private inserted = 0
+  /** In the keys that this source adds: no other source has it, nor a later run. */
+  private readonly name = randomUUID().slice(0, 8)
+  private inserts = 0
+  /** The numbers of the inserts that were answered, in that order. */
+  private readonly inserted: number[] = []
 
   constructor(plan: BenchPlan, dispatcher: Dispatcher, random: Random, base: Uint8Array) {
     this.plan = plan
     this.dispatcher = dispatcher
     this.random = random
     this.base = base
-    this.pick = keyPicker(plan.keys, isYcsb(plan.workload) ? YCSB_ZIPF : plan.zipf, random)
+    this.pick = keyPicker(plan.keys, plan.zipf, random)
     this.values = Array.from({ length: VALUES }, () => ({ bytes: this.randomBytes() }))
   }
 
-  /** The put that fills in key number `index` before reads are measured. */
+  /** The write that fills in key number `index` before reads are measured. */
   fill(index: number): Task {
+    if (this.plan.workload === 'txn') return this.oneShard(index)
     return this.put(this.plan.hot ? HOT_KEY : this.keyOf(index))
   }
 
@@ -71,17 +81,18 @@ export class TaskSource {
           return this.random.float() < plan.readFraction ? this.get(key) : this.put(key)
         }
       case 'scan':
-        return () => this.scan(this.keyOf(this.pick()))
+        return () => this.scan(keyOfText(partitionOf(this.pick())), PARTITION_KEYS)
       case 'incr':
         return () => this.increment(keyOfText(plan.hot ? 'bench:hot:n' : `bench:n:${this.pick()}`))
       case 'txn':
-        return () => this.oneShard()
+        return () => this.oneShard(this.pick())
       case 'txn2':
+        if (!this.hasTwoShards()) throw usageError(ONE_SHARD)
         return () => this.twoShards()
       case 'merge':
         return () => this.merge()
       default: {
-        const pickRank = rankPicker(plan.keys, YCSB_ZIPF, this.random)
+        const pickRank = rankPicker(plan.keys, plan.zipf, this.random)
         return () => this.step(stepOf(plan.workload, this.random.float()), pickRank)
       }
     }
@@ -92,26 +103,35 @@ export class TaskSource {
       case 'read':
         return this.get(this.keyOf(this.pick()))
       case 'read-latest':
-        return this.get(this.keyOf(this.plan.keys + this.inserted - 1 - pickRank()))
+        return this.get(this.latest(pickRank()))
       case 'update':
         return this.put(this.keyOf(this.pick()))
       case 'insert':
-        return this.put(this.keyOf(this.plan.keys + this.inserted++))
+        return this.insert(this.plan.keys + this.inserts++)
       case 'scan':
-        return this.scan(this.keyOf(this.pick()))
+        return this.scan(this.keyOf(this.pick()), this.random.integer(1, PARTITION_KEYS))
       case 'modify':
         return this.modify(this.keyOf(this.pick()))
     }
   }
 
-  /** Keys from `plan.keys` on are new, and no other source has them. */
+  /** Keys from `plan.keys` on are new. Where keys are scanned, they lie among the others. */
   private keyOf(index: number): Key {
-    const { keys, seed, workload } = this.plan
-    const name = index < keys ? String(index) : `${seed}-${index}`
+    const { keys, workload } = this.plan
+    const old = index % keys
+    const name = index < keys ? String(index) : `${old}-${this.name}-${index}`
     const isScanned = workload === 'scan' || workload === 'ycsb-e'
-    return isScanned
-      ? keyOfText(`{bench:${Math.floor(index / PARTITION_KEYS)}}:${name}`)
-      : keyOfText(`bench:${name}`)
+    return keyOfText(`${isScanned ? partitionOf(old) : 'bench:'}${name}`)
+  }
+
+  private insert(index: number): Task {
+    return { ...this.put(this.keyOf(index)), after: () => void this.inserted.push(index) }
+  }
+
+  /** Rank 0 is the newest key that is known to be there. */
+  private latest(rank: number): Key {
+    const { inserted, plan } = this
+    return this.keyOf(inserted.at(-1 - rank) ?? plan.keys + inserted.length - 1 - rank)
   }
 
   private put(key: Key): Task {
@@ -129,27 +149,15 @@ export class TaskSource {
     return { kind: 'read', key, build: () => ({ get: { keyspace, key: keyBytes(key) } }) }
   }
 
-  private scan(key: Key): Task {
-    const { keyspace } = this.plan
-    const bytes = keyBytes(key)
-    const start = bytes.subarray(0, bytes.indexOf('}') + 1)
-    const scan = { keyspace, prefix: start, partitionOf: bytes, limit: PARTITION_KEYS }
+  /** From the key on, within its partition. */
+  private scan(key: Key, limit: number): Task {
+    const start = keyBytes(key)
+    const scan = { keyspace: this.plan.keyspace, start, partitionOf: start, limit }
     return { kind: 'read', key, build: () => ({ scan }) }
   }
 
-  /** Reads the key and writes it, in one transaction. */
   private modify(key: Key): Task {
-    const { keyspace } = this.plan
-    const bytes = keyBytes(key)
-    const then = [
-      { get: { keyspace, key: bytes } },
-      { put: { keyspace, key: bytes, value: this.value() } },
-    ]
-    return {
-      kind: 'transaction',
-      key,
-      build: (header, age) => ({ transact: { header: header!, then, age } }),
-    }
+    return { ...this.get(key), after: () => this.put(key) }
   }
 
   private increment(key: Key): Task {
@@ -169,17 +177,17 @@ export class TaskSource {
     return { kind: 'write', key, build: (header) => ({ put: { header: header!, ...put } }) }
   }
 
-  /** Two reads and two writes in one partition. */
-  private oneShard(): Task {
+  /** Reads two keys of one partition and writes them, in one request. */
+  private oneShard(index: number): Task {
     const { keyspace } = this.plan
-    const partition = `bench:{t${this.pick()}}:`
-    const [a, b, c, d] = ['a', 'b', 'c', 'd'].map((name) => keyOfText(partition + name))
+    const partition = `bench:{t${index}}:`
+    const [a, b] = ['a', 'b'].map((name) => keyOfText(partition + name))
     const value = this.value()
     const then = [
       { get: { keyspace, key: keyBytes(a!) } },
       { get: { keyspace, key: keyBytes(b!) } },
-      { put: { keyspace, key: keyBytes(c!), value } },
-      { put: { keyspace, key: keyBytes(d!), value } },
+      { put: { keyspace, key: keyBytes(a!), value } },
+      { put: { keyspace, key: keyBytes(b!), value } },
     ]
     return {
       kind: 'transaction',
@@ -209,6 +217,14 @@ export class TaskSource {
     }
   }
 
+  private hasTwoShards(): boolean {
+    const { keyspace, keys } = this.plan
+    const shard = this.dispatcher.routes.shardOf(keyspace, benchKey(0))
+    for (let index = 1; index < keys; index++) if (!this.isOn(benchKey(index), shard)) return true
+    // Without routes nothing is known yet.
+    return shard === undefined
+  }
+
   private isOn(key: Key, shard: number | undefined): boolean {
     return this.dispatcher.routes.shardOf(this.plan.keyspace, key) === shard
   }
@@ -222,6 +238,10 @@ export class TaskSource {
     for (let i = 0; i < bytes.length; i++) bytes[i] = this.random.integer(0, 255)
     return bytes
   }
+}
+
+function partitionOf(index: number): string {
+  return `{bench:${Math.floor(index / PARTITION_KEYS)}}:`
 }
 
 function benchKey(index: number): Key {

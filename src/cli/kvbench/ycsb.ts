@@ -4,7 +4,7 @@
  */
 import type { Workload } from './plan.ts'
 
-/** `modify`: read and write a key in one transaction. */
+/** `modify`: read a key, and write it when the answer has come. */
 export type Step = 'read' | 'update' | 'read-latest' | 'insert' | 'scan' | 'modify'
 
 const MIXES: Partial<Record<Workload, readonly (readonly [share: number, step: Step])[]>> = {
