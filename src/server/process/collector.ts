@@ -57,7 +57,7 @@ function heapBytes(): number {
  * line that is no JSON and would break readers of the log.
  */
 export async function collectInSteps(): Promise<void> {
-  const emitWarning = process.emitWarning.bind(process)
+  const emitWarning = Reflect.get(process, 'emitWarning')
   process.emitWarning = () => undefined
   const measured = measureMemory()
   process.emitWarning = emitWarning
