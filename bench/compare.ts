@@ -98,7 +98,7 @@ async function compare(systems: readonly System[]): Promise<readonly Found[]> {
   for (let round = 0; round < ROUNDS; round++) {
     for (const { measure, blocks } of found) {
       // A store finds another machine when it comes first, or after another one. So both change.
-      const first = round % systems.length
+      const first = Math.floor(round / 2) % systems.length
       const turn = [...systems.slice(first), ...systems.slice(0, first)]
       if (round % 2 === 1) turn.reverse()
       for (const system of turn) {
@@ -179,8 +179,8 @@ With fewer processors than nodes, one node of RingKV leads all busy shards, as o
 ([why](decisions/0045-leaders-gather-on-a-crowded-machine.md)).
 
 _Servers_ and _client_ are processor time. _Waited_ is how long threads of the servers were ready to
-run, but all processors were busy. _txn_ reads two keys and writes them, in one request to one shard; _txn2_ writes
-one key in each of two shards.
+run, but all processors were busy. _txn_ reads two keys and writes them, in one request
+to one shard; _txn2_ writes one key in each of two shards.
 
 ${ratesTable(found)}
 
