@@ -129,7 +129,7 @@ class ServerSession implements SessionRequester, Reader {
   private openBytes = 0
   private greeted = false
   private draining = false
-  /** True while the rest of a frame waits for the next turn. */
+  /** True while further requests wait for the next turn. */
   private yields = false
   private leaving = false
   private isCutOff = false
@@ -205,9 +205,11 @@ class ServerSession implements SessionRequester, Reader {
     if (!this.connected || this.draining) return
     const reader = wireReader(frame)
     try {
-      for (let i = 0; i < REQUESTS_PER_TURN && reader.pos < reader.len; i++) this.field(reader)
+      let taken = 0
+      for (; taken < REQUESTS_PER_TURN && reader.pos < reader.len; taken++) this.field(reader)
       if (!this.greeted) throw noHello()
-      if (reader.pos < reader.len) this.putOff(frame.subarray(reader.pos))
+      // Also at the end of a frame: the next one would hold back these answers.
+      if (taken >= REQUESTS_PER_TURN / 2) this.putOff(frame.subarray(reader.pos))
     } catch (error) {
       const reason = textOf(error)
       this.options.log({ kind: 'malformed-frame', peer: this.peer, reason })
@@ -221,7 +223,8 @@ class ServerSession implements SessionRequester, Reader {
   private putOff(rest: Buffer): void {
     const { scheduler } = this.options
     this.yields = true
-    this.call.pause().unshift(rest)
+    this.call.pause()
+    if (rest.length > 0) this.call.unshift(rest)
     scheduler.afterTurn(() => {
       scheduler.endOfTurn(() => {
         this.yields = false

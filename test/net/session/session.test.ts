@@ -220,6 +220,24 @@ describe('session', () => {
     )
   })
 
+  it('does not take the next frame in the turn that has ended a large one', async () => {
+    const call = rawCall()
+    const ids = Array.from({ length: 1000 }, (_, i) => i + 1)
+    let afterThatTurn = 0
+    handler.answer = (from, request) => {
+      if (request.id === 640) setImmediate(() => (afterThatTurn = handler.requests.length))
+      echo(from, request)
+    }
+    call.write(helloFrame)
+    for (const some of [ids.slice(0, 640), ids.slice(640)]) {
+      const requests = some.map((id) => ({ id, ...get('a') }))
+      call.write(encodeMessage(wire.ClientFrame, { requests }))
+    }
+    await new Promise((ended) => call.on('end', ended).end())
+    assert.equal(handler.requests.length, ids.length)
+    assert.equal(afterThatTurn, 640)
+  })
+
   it('answers thousands of requests, each by its own answer, in few frames', async () => {
     const events = new RecordingEvents()
     const session = await open(events)
