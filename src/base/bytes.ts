@@ -62,14 +62,17 @@ export class ByteWriter {
     return finished
   }
 
-  /** The bytes written so far, not copied: valid until the next write, `reset` or `finish`. */
-  view(): Buffer {
-    return this.buffer.subarray(this.start, this.end)
+  /**
+   * The bytes written so far, or those in [from, to). They are not copied: valid until the next
+   * write, `reset` or `finish`.
+   */
+  view(from = 0, to = this.size): Buffer {
+    return this.buffer.subarray(this.start + from, this.start + to)
   }
 
-  /** A copy of the bytes written so far, with one character for each. */
-  asLatin1(): string {
-    return this.buffer.toString('latin1', this.start, this.end)
+  /** A copy of `view`, with one character for each byte. */
+  asLatin1(from = 0, to = this.size): string {
+    return this.buffer.toString('latin1', this.start + from, this.start + to)
   }
 
   u8(value: number): this {

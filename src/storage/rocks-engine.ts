@@ -14,6 +14,7 @@
  */
 import { readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import RocksDB, { type CompactOptions } from 'rocksdb-native'
 import { FatalError, RingKvError } from '../base/errors.ts'
 import { freeBlobSpace, type BlobDatabase, type BlobFile } from './blob-space.ts'
@@ -35,6 +36,8 @@ const OPEN_FILES_MAX = 512
 const ROWS_PER_TRIP = 32
 /** A trip with so many keys takes no more: several threads keep a disk busier than one. */
 const KEYS_PER_TRIP = 64
+/** A batch with more rows lets the event loop have a turn before it goes to the binding. */
+const ROWS_AT_ONCE = 256
 
 interface RocksEngineOptions {
   /** Directory of the database. */
@@ -297,6 +300,8 @@ class RocksEngine extends RocksReader implements Engine {
   write(batch: WriteBatch): Promise<void> {
     return this.gate.run('write', async () => {
       if (batch.size === 0) return
+      // The binding needs as long to take the rows as the caller has just needed to make them.
+      if (batch.size > ROWS_AT_ONCE) await nextTurn()
       const native = this.database.write({ capacity: batch.size, autoDestroy: true })
       batch.forEach({
         put: (key, value) => native.tryPut(key, value),

@@ -11,7 +11,13 @@
 import { ByteReader, ByteWriter } from '../base/bytes.ts'
 import { timestamp, type Timestamp } from '../base/ids.ts'
 import { valueBytes, withOwnBytes } from './value-codec.ts'
-import { areUsualFlags, readVersion, TIMESTAMP_END, writeVersion } from './version-codec.ts'
+import {
+  areUsualFlags,
+  flagsOf,
+  readVersion,
+  TIMESTAMP_END,
+  writeVersion,
+} from './version-codec.ts'
 import type { Version } from './version.ts'
 
 export type PackedVersion = string | Version
@@ -69,7 +75,17 @@ export function isUsual(packed: PackedVersion): boolean {
   return typeof packed === 'string' && areUsualFlags(packed.charCodeAt(0))
 }
 
+/** Whether `isUsual` would say so of the packed version. */
+export function packsAsUsual(version: Version, incarnation: string): boolean {
+  return areUsualFlags(flagsOf(version, incarnation)) && !isLarge(version)
+}
+
+/** Estimated bytes in memory of a packed version that is a string of this length. */
+export function stringBytes(length: number): number {
+  return STRING_BYTES + length
+}
+
 /** Estimated bytes in memory. @param ofValue encoded size of its value */
 export function packedBytes(packed: PackedVersion, ofValue: number): number {
-  return typeof packed === 'string' ? STRING_BYTES + packed.length : DECODED_BYTES + ofValue
+  return typeof packed === 'string' ? stringBytes(packed.length) : DECODED_BYTES + ofValue
 }

@@ -44,20 +44,24 @@ export function areUsualFlags(flags: number): boolean {
   return (flags & ~FLAG_AUTHOR) === FLAG_PLAIN
 }
 
+/** The first byte of the version. */
+export function flagsOf(version: Version, incarnation: string): number {
+  return (
+    (version.value === undefined ? FLAG_TOMBSTONE : 0) |
+    (version.expiry === 0 ? 0 : FLAG_EXPIRY) |
+    (version.author === '' ? 0 : FLAG_AUTHOR) |
+    (isPlain(version, incarnation) ? FLAG_PLAIN : 0)
+  )
+}
+
 /** Appends `version`, of a shard whose history is `incarnation`. */
 export function writeVersion(writer: ByteWriter, version: Version, incarnation: string): void {
   const { clock, dot, author, expiry, value } = version
-  const plain = isPlain(version, incarnation)
-  writer.u8(
-    (value === undefined ? FLAG_TOMBSTONE : 0) |
-      (expiry === 0 ? 0 : FLAG_EXPIRY) |
-      (author === '' ? 0 : FLAG_AUTHOR) |
-      (plain ? FLAG_PLAIN : 0),
-  )
-  writer.u64be(version.timestamp)
+  const flags = flagsOf(version, incarnation)
+  writer.u8(flags).u64be(version.timestamp)
   if (expiry !== 0) writer.varint(expiry)
   if (author !== '') writer.utf8(author)
-  if (!plain) {
+  if ((flags & FLAG_PLAIN) === 0) {
     writeClock(writer, clock, incarnation)
     writeDot(writer, dot, clock, incarnation)
   }

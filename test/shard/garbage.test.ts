@@ -17,6 +17,7 @@ import {
   TestShard,
   write,
   commit,
+  version as lasting,
 } from './replica.ts'
 
 /** Rows of heads, history and garbage lists. */
@@ -199,8 +200,7 @@ describe('garbage', () => {
   })
 
   describe('values that expire', () => {
-    const version = (expiry: number): Version =>
-      ({ timestamp: timestamp(T0), expiry: timestamp(expiry), value: {} }) as never
+    const version = (expiry: number): Version => ({ ...lasting(T0), expiry: timestamp(expiry) })
 
     it('are looked at soon after they expire, and those far off on the way too', () => {
       const soon = dueOfHead(version(T0 + 60 * SECOND), timestamp(T0))!
@@ -240,7 +240,7 @@ describe('garbage', () => {
       for (let i = 0; i < 1000; i++) {
         const place = { keyspace: KEYSPACE, token: token(7), key: keyOfText(`key-${i}`) }
         const head = new HeadEntry(place, 'x')
-        head.packed = version(T0 + 60 * SECOND + i * 97_003)
+        head.setHead(version(T0 + 60 * SECOND + i * 97_003), false)
         writer.head(head)
       }
       const lists = [...writer.lists()]

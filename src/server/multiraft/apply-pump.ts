@@ -8,7 +8,8 @@
  *
  * On followers no caller waits for entries, so they gather first. The pump then applies some shards
  * at a time, a few entries of each. This costs less than applying each entry as it comes
- * (docs/decisions/0023).
+ * (docs/decisions/0023). What has gathered is divided among several turns, so that the leader's
+ * next entries are acknowledged in between.
  *
  * The effects stay in each machine's memory until engine-batches.ts writes them.
  */
@@ -64,6 +65,9 @@ const STRIDE_MS = 50
  */
 const GATHERED_BYTES_MAX = 128 * 1024
 
+/** A turn takes no further laggard after so many bytes: about a millisecond of work. */
+const TURN_BYTES = 64 * 1024
+
 function isNormal({ type }: Entry): boolean {
   return type === 'normal'
 }
@@ -76,7 +80,9 @@ export class ApplyPump {
   private runnable: Lane[] = []
   /** Lanes with entries that no caller waits for. */
   private laggards: Lane[] = []
-  /** Runs while there are laggards. */
+  /** So many of the first laggards have gathered for a whole stride. */
+  private dueLaggards = 0
+  /** Runs while there are laggards that are not due. */
   private strideTimer: Timer | undefined
   /** In this turn nothing gathers. */
   private inHaste = false
@@ -165,7 +171,7 @@ export class ApplyPump {
 
   /** Applies what can be applied now. Call at the end of a turn, and after `wake`. */
   run(): void {
-    if (this.inHaste) this.endStride()
+    this.takeLaggards()
     const lanes = this.runnable
     this.runnable = []
     for (const lane of lanes) this.runLane(lane)
@@ -194,14 +200,27 @@ export class ApplyPump {
   }
 
   private endStride(): void {
-    this.inHaste = false
     this.strideTimer?.cancel()
     this.strideTimer = undefined
-    for (const lane of this.laggards) {
+    this.dueLaggards = this.laggards.length
+  }
+
+  /** Makes laggards runnable: all in haste, else as many of those that are due as fit a turn. */
+  private takeLaggards(): void {
+    if (this.inHaste) this.endStride()
+    const bytesMax = this.inHaste ? Infinity : TURN_BYTES
+    this.inHaste = false
+    let taken = 0
+    for (let bytes = 0; taken < this.dueLaggards && bytes < bytesMax; taken++) {
+      const lane = this.laggards[taken]!
+      bytes += lane.gatheredBytes
       lane.lags = false
       this.runnable.push(lane)
     }
-    this.laggards = []
+    if (taken === 0) return
+    this.laggards.splice(0, taken)
+    this.dueLaggards -= taken
+    if (this.dueLaggards > 0) this.options.scheduler.endOfTurn(this.options.wake)
   }
 
   private runLane(lane: Lane): void {
@@ -274,7 +293,10 @@ export class ApplyPump {
     if (lane.lags) return
     lane.lags = true
     this.laggards.push(lane)
-    this.strideTimer ??= this.options.scheduler.after(STRIDE_MS, () => this.hurry())
+    this.strideTimer ??= this.options.scheduler.after(STRIDE_MS, () => {
+      this.endStride()
+      this.options.wake()
+    })
   }
 
   private goOn(lane: Lane): void {

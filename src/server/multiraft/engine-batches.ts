@@ -10,8 +10,7 @@
  * the event loop while they are made. Shards that became dirty together stay together.
  * So batches that no caller waits for are written one in each step: all at once would keep requests
  * waiting (docs/decisions/0018). Where more than one batch gathers, the oldest shards go before
- * their time, at the pace at which new effects come. From then on busy shards take turns
- * (docs/decisions/0043).
+ * their time, so that each has one turn in a delay (docs/decisions/0043, 0051).
  *
  * Invariants: a batch holds whole entries only, each shard's applied index with its effects, so the
  * engine always holds a consistent prefix per shard. An entry counts as durable only when the batch
@@ -87,13 +86,15 @@ interface EngineBatchesOptions extends BatchOptions {
 
 /** Steps of the write delay: in each, what became dirty one delay before is written. */
 const STEPS = 32
-/** A batch with so many rows takes no further shard, and a shard with so many is due. */
-const BATCH_ROWS = 2000
-/** The same in bytes. A batch is in memory three times while it is written. */
+/** A batch with so many rows takes no further shard: the event loop stands while it is made. */
+const BATCH_ROWS = 500
+/** A shard with so many rows is due. Its rows cannot be divided among batches. */
+const SHARD_ROWS = 4000
+/** Both bounds in bytes. A batch is in memory three times while it is written. */
 const BATCH_BYTES = 2 * 2 ** 20
 
-function isFull(rows: number, bytes: number): boolean {
-  return rows >= BATCH_ROWS || bytes >= BATCH_BYTES
+function isFull({ target, unsealedBytes }: BatchLane): boolean {
+  return target.state.unsealedRows >= SHARD_ROWS || unsealedBytes >= BATCH_BYTES
 }
 
 /** Waits for the lanes that had become dirty up to `dirtyOrder`, and for the write in flight. */
@@ -115,7 +116,7 @@ export class EngineBatches {
   private lastDirtyOrder = 0
   /** Some lane is due before its time. */
   private someFull = false
-  /** So many rows should have been written by now, and were not. */
+  /** So many lanes should have had their turn by now, and have not. */
   private owed = 0
   /** Runs while some lane is dirty. */
   private stepTimer: Timer | undefined
@@ -141,7 +142,7 @@ export class EngineBatches {
     const more = Math.max(bytes, lane.target.state.unsealedBytes - lane.unsealedBytes)
     lane.unsealedBytes += more
     this.unsealedBytes += more
-    if (isFull(lane.target.state.unsealedRows, lane.unsealedBytes)) this.someFull = true
+    if (isFull(lane)) this.someFull = true
   }
 
   /** The lane's state has something for the engine. */
@@ -164,7 +165,7 @@ export class EngineBatches {
 
   /** Writes the next batch now if it should not wait for its step. */
   writeIfPressed(): void {
-    if (this.isUrgent || this.someFull) this.write()
+    if (this.isUrgent || this.someFull || this.owed >= 1) this.write()
   }
 
   /**
@@ -217,16 +218,13 @@ export class EngineBatches {
     })
   }
 
-  /**
-   * If lanes are written in turns, half of what comes in one delay is unwritten at any time. So
-   * twice that is due in one delay.
-   */
+  /** Where more than one batch has gathered, each step is the turn of its share of the lanes. */
   private owe(): void {
     // A slow write is not followed by a rush.
     if (this.writing) return
-    let unsealed = 0
-    for (const { target } of this.dirtyLanes) unsealed += target.state.unsealedRows
-    this.owed = Math.min(unsealed, this.owed + (2 * unsealed) / STEPS)
+    let rows = 0
+    for (const { target } of this.dirtyLanes) rows += target.state.unsealedRows
+    this.owed = rows > BATCH_ROWS ? this.owed + this.dirtyLanes.length / STEPS : 0
   }
 
   /** A caller waits for the engine, much has gathered, or no timer will come. */
@@ -238,7 +236,6 @@ export class EngineBatches {
   /** Takes as many of the lanes that are due as make a batch. */
   private takeDueLanes(): BatchLane[] {
     const { isUrgent } = this
-    const isOwed = this.owed >= BATCH_ROWS
     const dueSince = this.step - STEPS
     const taken: BatchLane[] = []
     const left: BatchLane[] = []
@@ -246,12 +243,12 @@ export class EngineBatches {
     let bytes = 0
     this.someFull = false
     for (const lane of this.dirtyLanes) {
-      const { unsealedRows } = lane.target.state
-      const isLaneFull = isFull(unsealedRows, lane.unsealedBytes)
+      const isLaneFull = isFull(lane)
+      const isOwed = taken.length + 1 <= this.owed
       const isDue = isUrgent || isOwed || isLaneFull || lane.dirtySince <= dueSince
-      if (isDue && !isFull(rows, bytes)) {
+      if (isDue && rows < BATCH_ROWS && bytes < BATCH_BYTES) {
         taken.push(lane)
-        rows += unsealedRows
+        rows += lane.target.state.unsealedRows
         bytes += lane.unsealedBytes
       } else {
         left.push(lane)
@@ -259,7 +256,7 @@ export class EngineBatches {
       }
     }
     this.dirtyLanes = left
-    this.owed = Math.max(0, this.owed - rows)
+    this.owed = left.length === 0 ? 0 : Math.max(0, this.owed - taken.length)
     return taken
   }
 

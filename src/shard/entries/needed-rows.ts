@@ -137,7 +137,7 @@ class RowSearch implements CommandVisitor {
   private base({ keyspace, key, context }: WithContext): void {
     const entry = this.state.heads.get(keyspace, key)
     const at = decodeContext(keyspace, key, context)?.timestamp
-    if (entry?.packed === undefined || at === undefined || at === 0) return
+    if (entry?.hasHead !== true || at === undefined || at === 0) return
     if (entry.timestamp === at || versionInCache(entry, at) !== undefined) return
     this.wanted().wantVersion(keyspace, key, entry.token, at)
     const { fetched } = this

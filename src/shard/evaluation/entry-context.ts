@@ -74,11 +74,11 @@ export class EntryContext {
   }
 
   private fetchedVersion(entry: HeadEntry, at: Timestamp): HistoryVersion | undefined {
-    const { keyspace, key, packed: head, changed } = entry
+    const { keyspace, key, hasHead, changed } = entry
     const found = this.fetched === undefined ? 'missing' : this.fetched.found(keyspace, key, at)
     if (found !== 'missing') return found
     // The search for rows skips a key without a head: what lies in its history was collected.
-    const hadHead = head !== undefined && changed <= this.began
+    const hadHead = hasHead && changed <= this.began
     assert(!hadHead, () => `version ${at} of ${keyText(key)} was not fetched`)
     return undefined
   }

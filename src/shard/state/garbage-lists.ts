@@ -26,7 +26,6 @@ import {
   type Timestamp,
   type Token,
 } from '../../base/ids.ts'
-import { isUsual } from '../../versions/packed-version.ts'
 import type { Version } from '../../versions/version.ts'
 import { rangeContains, type TokenRange } from '../descriptor.ts'
 import type { HeadEntry } from './head-entry.ts'
@@ -153,8 +152,8 @@ export class ListWriter {
   }
 
   head(entry: HeadEntry): void {
-    const { keyspace, token: rowToken, key, packed } = entry
-    if (packed === undefined || isUsual(packed)) return
+    const { keyspace, token: rowToken, key } = entry
+    if (!entry.hasHead || entry.isUsual) return
     const version = entry.version!
     const due = dueOfHead(version, version.timestamp)
     if (due !== undefined) this.look(keyspace, rowToken, key, version.timestamp, due)

@@ -1,4 +1,5 @@
 /** One bound on the bytes of the head caches of all shards of a node, as estimated. */
+import { JournalPages } from './journal.ts'
 
 /** What the budget has to know of a cache. */
 interface Evictable {
@@ -11,6 +12,8 @@ interface Evictable {
 const PATIENCE = 0.02
 
 export class HeadCacheBudget {
+  /** The caches count their notes in these as if they were replayed. */
+  readonly pages = new JournalPages()
   private readonly bytesMax: number
   private limitBytes: number
   private readonly caches = new Set<Evictable>()

@@ -6,7 +6,7 @@
  * like any other state of it.
  *
  * Superseded versions travel the same way: they hang on their key's entry until the engine has
- * their history rows.
+ * their history rows. Until a batch is made, most writes are only notes in a journal (journal.ts).
  *
  * One `HeadCacheBudget` bounds the caches of all shards of a node, in bytes as estimated. Eviction
  * is second chance (Corbató's clock): a hand walks each cache in the order of insertion and drops
@@ -16,23 +16,22 @@
 import { RareMap } from '../../base/rare-map.ts'
 import { assert } from '../../base/assert.ts'
 import type { Key, KeyspaceId } from '../../base/ids.ts'
-import { packedBytes, packVersion } from '../../versions/packed-version.ts'
-import { valueBytes } from '../../versions/value-codec.ts'
+import { packsAsUsual } from '../../versions/packed-version.ts'
 import type { Version } from '../../versions/version.ts'
 import { HISTORY_ROW_BYTES } from '../rows/history-rows.ts'
 import type { HeadCacheBudget } from './head-cache-budget.ts'
 import {
   FROM_ENGINE,
   HeadEntry,
+  HISTORY_BYTES,
   UNSEALED,
   type DirtyHistory,
   type HeadPlace,
 } from './head-entry.ts'
+import { Journal } from './journal.ts'
 
 /** Estimated bytes of an entry and its map slot, besides key and versions. */
 const ENTRY_BYTES = 200
-/** The same of a superseded version's place in its entry. */
-const HISTORY_BYTES = 80
 
 /** Each use gives an entry a chance. With two, a key in steady use outlives keys read once. */
 const CHANCES_MAX = 2
@@ -58,6 +57,8 @@ export class HeadCache {
   private unsealedPast = 0
   /** Entries whose state the engine may lack, each once. */
   private dirtyEntries: HeadEntry[] = []
+  /** Made when it is needed: most shards sleep. */
+  private journal: Journal | undefined
   private pinnedEntries: HeadEntry[] = []
   private hands: IterableIterator<HeadEntry>[] = []
   private cleaned = FROM_ENGINE
@@ -129,23 +130,17 @@ export class HeadCache {
    * history.
    */
   write(entry: HeadEntry, version: Version, keepPrevious: boolean): void {
-    const previous = entry.packed
-    const previousBytes = previous === undefined ? 0 : packedBytes(previous, entry.valueBytes)
+    const { incarnation } = this
+    const { headBytes } = entry
+    const supersedes = keepPrevious && entry.hasHead
     this.changes += 1
     entry.changed = this.changes
-    this.grow(entry, -previousBytes)
-    if (keepPrevious && entry.sequence !== UNSEALED) this.unsealedBytes += entry.valueBytes
-    this.setHead(entry, version)
+    if (supersedes) this.countSuperseded(entry)
+    if (supersedes && entry.isUsual && packsAsUsual(version, incarnation)) {
+      entry.noteHead(version, (this.journal ??= new Journal(this.budget.pages, incarnation)))
+    } else entry.setHead(version, supersedes)
+    this.grow(entry, entry.headBytes - headBytes)
     this.unsealedBytes += entry.valueBytes
-    if (keepPrevious && previous !== undefined) {
-      const bytes = HISTORY_BYTES + previousBytes
-      this.supersede(entry, {
-        packed: previous,
-        successor: entry.packed!,
-        bytes,
-        sequence: UNSEALED,
-      })
-    }
     if (entry.sequence === UNSEALED) return
     entry.sequence = UNSEALED
     this.unsealedHeads.push(entry)
@@ -154,17 +149,19 @@ export class HeadCache {
     this.dirtyEntries.push(entry)
   }
 
-  private setHead(entry: HeadEntry, version: Version): void {
-    entry.packed = packVersion(version, this.incarnation)
-    entry.valueBytes = version.value === undefined ? 0 : valueBytes(version.value)
-    this.grow(entry, packedBytes(entry.packed, entry.valueBytes))
+  /** The entry's head is about to go to history. */
+  private countSuperseded(entry: HeadEntry): void {
+    const bytes = HISTORY_BYTES + entry.headBytes
+    this.grow(entry, bytes)
+    if (entry.sequence !== UNSEALED) this.unsealedBytes += entry.valueBytes
+    this.unsealedPast += rowsOf(bytes, !entry.hasUnsealedPast)
+    entry.hasUnsealedPast = true
   }
 
-  private supersede(entry: HeadEntry, past: DirtyHistory): void {
-    this.grow(entry, past.bytes)
-    this.unsealedPast += rowsOf(past, entry.history === undefined || entry.sequence !== UNSEALED)
-    if (entry.history === undefined) entry.history = [past]
-    else entry.history.push(past)
+  /** Afterwards no entry refers to the journal, and its pages are free. */
+  private endJournal(): void {
+    this.journal?.replay()
+    this.journal = undefined
   }
 
   /**
@@ -199,8 +196,8 @@ export class HeadCache {
     if (entries === undefined) this.keyspaces.set(keyspace, (entries = new Map<Key, HeadEntry>()))
     const entry = new HeadEntry(place, this.incarnation)
     entries.set(key, entry)
-    this.grow(entry, ENTRY_BYTES + key.length)
-    if (version !== undefined) this.setHead(entry, version)
+    if (version !== undefined) entry.setHead(version, false)
+    this.grow(entry, ENTRY_BYTES + key.length + entry.headBytes)
     if (pin) this.pin(entry)
   }
 
@@ -225,8 +222,10 @@ export class HeadCache {
     visit: (entry: HeadEntry, superseded: readonly DirtyHistory[]) => void,
   ): void {
     assert(sequence > this.cleaned, `batch ${sequence} is sealed after ${this.cleaned} was written`)
+    this.endJournal()
     for (const entry of this.unsealedHeads) {
       entry.sequence = sequence
+      entry.hasUnsealedPast = false
       const superseded = unsealedOf(entry)
       for (const row of superseded) row.sequence = sequence
       visit(entry, superseded)
@@ -241,7 +240,7 @@ export class HeadCache {
     const entries = this.dirtyEntries
     let kept = 0
     for (const entry of entries) {
-      if (entry.history !== undefined) this.cleanHistory(entry, entry.history)
+      this.cleanHistory(entry)
       if (this.isWritten(entry.sequence)) entry.dirty = false
       else entries[kept++] = entry
     }
@@ -253,14 +252,15 @@ export class HeadCache {
     return sequence !== UNSEALED && sequence <= this.cleaned
   }
 
-  private cleanHistory(entry: HeadEntry, history: DirtyHistory[]): void {
+  private cleanHistory(entry: HeadEntry): void {
+    const { history = NONE } = entry
     let clean = 0
     let bytes = 0
     for (; clean < history.length && this.isWritten(history[clean]!.sequence); clean++) {
       bytes += history[clean]!.bytes
     }
     if (clean === 0) return
-    entry.history = clean === history.length ? undefined : history.slice(clean)
+    entry.dropPast(clean)
     this.grow(entry, -bytes)
   }
 
@@ -321,6 +321,7 @@ export class HeadCache {
    */
   splitOff(from: number): HeadCache {
     const other = new HeadCache(this.budget, this.incarnation)
+    this.endJournal()
     // What is being read must not come back.
     this.changes += 1
     this.evictedChange = this.changes
@@ -354,6 +355,7 @@ export class HeadCache {
   /** Gives everything back: the replica goes. */
   close(): void {
     this.closed = true
+    this.endJournal()
     this.keyspaces.clear()
     this.recent = undefined
     this.account(-this.bytes)
@@ -382,12 +384,12 @@ function unsealedOf({ history }: HeadEntry): readonly DirtyHistory[] {
 function countUnsealed(entries: readonly HeadEntry[]): number {
   let count = 0
   for (const entry of entries) {
-    unsealedOf(entry).forEach((past, i) => (count += rowsOf(past, i === 0)))
+    unsealedOf(entry).forEach((past, i) => (count += rowsOf(past.bytes, i === 0)))
   }
   return count
 }
 
 /** The first superseded version of a key in a batch begins a row; the others fill rows. */
-function rowsOf({ bytes }: DirtyHistory, isFirst: boolean): number {
+function rowsOf(bytes: number, isFirst: boolean): number {
   return isFirst ? 1 : Math.min(1, bytes / HISTORY_ROW_BYTES)
 }

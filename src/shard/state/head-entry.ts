@@ -1,17 +1,33 @@
 /**
  * What the cache of heads (head-cache.ts) knows of one key. Its versions are packed, so each look
  * at `version` decodes one: look at key, token or timestamp first.
+ *
+ * Its newest versions may be notes in the shard's journal (journal.ts). A look at `packed` or
+ * `history` has that replayed, so no reader can tell; writes and point reads avoid both.
  */
 import type { Key, KeyspaceId, Timestamp, Token } from '../../base/ids.ts'
-import { timestampOf, unpackVersion, type PackedVersion } from '../../versions/packed-version.ts'
+import {
+  isUsual,
+  packedBytes,
+  packVersion,
+  stringBytes,
+  timestampOf,
+  unpackVersion,
+  type PackedVersion,
+} from '../../versions/packed-version.ts'
+import { valueBytes } from '../../versions/value-codec.ts'
 import type { Version } from '../../versions/version.ts'
 import type { HistoryVersion } from '../rows/history-rows.ts'
 import type { Pointer } from '../rows/large-rows.ts'
+import type { Journal, NotedKey } from './journal.ts'
 
 /** `sequence` of what no sealed engine batch holds yet. */
 export const UNSEALED = -1
 /** `sequence` of what came from the engine: earlier than every batch. */
 export const FROM_ENGINE = 0
+
+/** Estimated bytes of a superseded version's place in its entry. */
+export const HISTORY_BYTES = 80
 
 export interface HeadPlace {
   readonly keyspace: KeyspaceId
@@ -30,20 +46,20 @@ export interface DirtyHistory {
   sequence: number
 }
 
-export class HeadEntry implements HeadPlace {
+export class HeadEntry implements HeadPlace, NotedKey {
   readonly keyspace: KeyspaceId
   readonly key: Key
   readonly token: Token
-  /** undefined = the key has no head. */
-  packed: PackedVersion | undefined = undefined
+  /** Estimated bytes of the head in memory; 0 = the key has none. */
+  headBytes = 0
   /** Encoded size of the head's value; 0 = it has none. */
   valueBytes = 0
   /** Engine batch that holds this state. */
   sequence = FROM_ENGINE
   /** Whether it is among the dirty entries: the engine may lack its version or its history. */
   dirty = false
-  /** Superseded versions that the engine may lack, oldest first. */
-  history: DirtyHistory[] | undefined = undefined
+  /** Whether a version was superseded that no sealed batch holds. */
+  hasUnsealedPast = false
   /** While the head is unsealed: the pointer that the key's row still holds, if it holds one. */
   replaced: Pointer | undefined = undefined
   bytes = 0
@@ -54,6 +70,12 @@ export class HeadEntry implements HeadPlace {
   /** Apply's change counter when this entry last changed. */
   changed = 0
   private readonly incarnation: string
+  /** Head and history without the notes. */
+  private head: PackedVersion | undefined = undefined
+  private past: DirtyHistory[] | undefined = undefined
+  /** Set while the key has notes; the last of them is its head. */
+  private journal: Journal | undefined = undefined
+  private lastNote = 0
 
   constructor({ keyspace, key, token }: HeadPlace, incarnation: string) {
     this.keyspace = keyspace
@@ -64,12 +86,71 @@ export class HeadEntry implements HeadPlace {
 
   /** The head; undefined = the key has none. */
   get version(): Version | undefined {
-    return this.packed === undefined ? undefined : unpackVersion(this.packed, this.incarnation)
+    if (this.journal !== undefined) return this.journal.versionOf(this.lastNote)
+    return this.head === undefined ? undefined : unpackVersion(this.head, this.incarnation)
   }
 
   /** Of the head. */
   get timestamp(): Timestamp | undefined {
-    return this.packed === undefined ? undefined : timestampOf(this.packed)
+    if (this.journal !== undefined) return this.journal.timestampOf(this.lastNote)
+    return this.head === undefined ? undefined : timestampOf(this.head)
+  }
+
+  get hasHead(): boolean {
+    return this.headBytes > 0
+  }
+
+  /** Whether it has a head, and that is usual (versions/packed-version.ts). */
+  get isUsual(): boolean {
+    return this.journal !== undefined || (this.head !== undefined && isUsual(this.head))
+  }
+
+  /** The head; undefined = the key has none. */
+  get packed(): PackedVersion | undefined {
+    this.journal?.replay()
+    return this.head
+  }
+
+  /** Superseded versions that the engine may lack, oldest first. */
+  get history(): readonly DirtyHistory[] | undefined {
+    this.journal?.replay()
+    return this.past
+  }
+
+  /** `version` becomes the head. The one before goes to history if it is to be kept. */
+  setHead(version: Version, keepPrevious: boolean): void {
+    this.journal?.replay()
+    const packed = packVersion(version, this.incarnation)
+    if (keepPrevious) this.supersede(packed, this.headBytes)
+    this.head = packed
+    this.valueBytes = version.value === undefined ? 0 : valueBytes(version.value)
+    this.headBytes = packedBytes(packed, this.valueBytes)
+  }
+
+  /** As `setHead`, for a usual version over a usual one that is kept. */
+  noteHead(version: Version, journal: Journal): void {
+    this.journal = journal
+    this.lastNote = journal.note(this, version)
+    this.valueBytes = valueBytes(version.value!)
+    this.headBytes = stringBytes(journal.lengthOf(this.lastNote))
+  }
+
+  replayed(packed: string): void {
+    this.journal = undefined
+    this.supersede(packed, packedBytes(this.head!, 0))
+    this.head = packed
+  }
+
+  /** Forgets so many of the oldest versions of `history`: the engine has them. */
+  dropPast(count: number): void {
+    this.past = count === this.past?.length ? undefined : this.past?.slice(count)
+  }
+
+  private supersede(successor: PackedVersion, headBytes: number): void {
+    const bytes = HISTORY_BYTES + headBytes
+    const past = { packed: this.head!, successor, bytes, sequence: UNSEALED }
+    if (this.past === undefined) this.past = [past]
+    else this.past.push(past)
   }
 
   /** The newest version of `history` at or below `at`. A hot key has thousands. */

@@ -12,7 +12,6 @@ import {
 } from '../../base/ids.ts'
 import type { ConfState } from '../../raft/messages.ts'
 import { PreparedTransactions } from '../../txn/participant.ts'
-import { isUsual, timestampOf } from '../../versions/packed-version.ts'
 import { plainClock } from '../../versions/version-codec.ts'
 import type { Predecessor, Version } from '../../versions/version.ts'
 import { ClosedTimestamps } from './closed-timestamps.ts'
@@ -154,9 +153,8 @@ export class ShardState {
 
   /** What a write that replaces the head needs of `headAt`. It is cheaper. */
   predecessorAt(entry: HeadEntry, at: Timestamp): Predecessor | undefined {
-    const { packed } = entry
-    if (packed === undefined || !isUsual(packed)) return this.headAt(entry, at)
-    const written = timestampOf(packed)
+    if (!entry.isUsual) return this.headAt(entry, at)
+    const written = entry.timestamp!
     return { timestamp: written, clock: plainClock(written, this.incarnation) }
   }
 
@@ -164,9 +162,8 @@ export class ShardState {
   writeHead(entry: HeadEntry, version: Version): void {
     const usage = this.usageOf(entry.keyspace)
     const gcPoint = this.gcPoint(entry.keyspace)
-    const { packed } = entry
-    const unusual = packed === undefined || isUsual(packed) ? undefined : entry.version
-    const keep = packed !== undefined && !(unusual && isCollected(unusual, gcPoint))
+    const unusual = entry.isUsual ? undefined : entry.version
+    const keep = entry.hasHead && !(unusual && isCollected(unusual, gcPoint))
     const keyBytes = entry.key.length
     if (keep) {
       const bytes = keyBytes + entry.valueBytes

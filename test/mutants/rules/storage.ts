@@ -159,9 +159,49 @@ export const STORAGE: MutantGroup = {
       find: `      if (pin) this.pin(present)
       return`,
       put: `      if (pin) this.pin(present)
-      if (version !== undefined) this.setHead(present, version)
+      if (version !== undefined) present.setHead(version, false)
       return`,
       caughtBy: { tests: ['test/shard/state/head-cache.test.ts'] },
+    },
+    {
+      name: 'page-used-again-too-early',
+      rule: 'a page of the journals is used again only when all its notes are replayed',
+      where: 'src/shard/state/journal.ts',
+      find: 'if (--page.notes > 0) return',
+      put: 'page.notes--',
+      caughtBy: { tests: ['test/shard/state/journal.test.ts'] },
+    },
+    {
+      name: 'version-is-a-view-of-its-page',
+      rule: 'only copies leave a page of the journals',
+      where: 'src/shard/state/journal.ts',
+      find: 'Buffer.from(writer.view(starts[note], ends[note]))',
+      put: 'writer.view(starts[note], ends[note])',
+      caughtBy: { tests: ['test/shard/state/journal.test.ts'] },
+    },
+    {
+      name: 'write-overtakes-notes',
+      rule: 'a version that is not noted comes behind the notes of its key',
+      where: 'src/shard/state/head-entry.ts',
+      find: '    this.journal?.replay()\n    const packed',
+      put: '    const packed',
+      caughtBy: { tests: ['test/shard/state/journal.test.ts'] },
+    },
+    {
+      name: 'history-without-notes',
+      rule: 'the history of a key includes its notes',
+      where: 'src/shard/state/head-entry.ts',
+      find: '    this.journal?.replay()\n    return this.past',
+      put: '    return this.past',
+      caughtBy: { tests: ['test/shard/state/journal.test.ts'] },
+    },
+    {
+      name: 'notes-stay-with-the-parent',
+      rule: 'a key has notes in one journal only, also across a split',
+      where: 'src/shard/state/head-cache.ts',
+      find: 'this.incarnation)\n    this.endJournal()\n',
+      put: 'this.incarnation)\n',
+      caughtBy: { tests: ['test/shard/state/journal.test.ts'] },
     },
   ],
 }

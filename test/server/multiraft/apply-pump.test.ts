@@ -152,6 +152,19 @@ describe('the apply pump', () => {
       assert.deepEqual(one.state.applied, ['1', '2'])
     })
 
+    it('leaves a part of a large stride to the next turn', async () => {
+      pump.enqueue(one, entries(1, 'v'.repeat(80_000)), [])
+      pump.enqueue(two, entries(1, 'a'), [])
+      await time.pass(STRIDE_MS)
+      wake.resetHistory()
+      pump.run()
+      assert.deepEqual([one.state.applied, two.state.applied], [['1'], []])
+      await rig.written(0)
+      sinon.assert.called(wake)
+      pump.run()
+      assert.deepEqual(two.state.applied, ['1'])
+    })
+
     it('applies nothing of what a snapshot takes the place of', async () => {
       pump.enqueue(one, entries(1, 'a'), [])
       pump.hold(one)

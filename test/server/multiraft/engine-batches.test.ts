@@ -126,7 +126,7 @@ describe('the writer of engine batches', () => {
   })
 
   it('divides what is due into batches that are no larger than they need to be, one right after the other', async () => {
-    applyToThree(1200)
+    applyToThree(300)
     const caughtUp = sinon.fake()
     void pump.caughtUp().then(caughtUp)
     assert.deepEqual(slow.writes[0]?.rows, ['one=1', 'two=1'])
@@ -142,8 +142,8 @@ describe('the writer of engine batches', () => {
     sinon.assert.called(caughtUp)
   })
 
-  it('writes a shard before its time that would fill a batch alone, and others not', async () => {
-    one.state.versionsPerEntry = 1000
+  it('writes a shard before its time that has very many rows, and others not', async () => {
+    one.state.versionsPerEntry = 2000
     pump.enqueue(two, entries(1, 'a'), [])
     pump.enqueue(one, entries(1, 'a'), [])
     pump.run()
@@ -214,27 +214,66 @@ describe('the writer of engine batches', () => {
   })
 
   it('keeps a pace when much became due at once and nobody waits', async () => {
-    applyToThree(1800)
+    pump.enqueue(one, entries(1, 'a'), [])
+    pump.run()
     await rig.gathered()
-    assert.deepEqual(slow.writes[0]?.rows, ['one=1', 'two=1'])
-    slow.writes[0].done.resolve()
+    // All become due while that write lasts.
+    one.state.versionsPerEntry = two.state.versionsPerEntry = 1800
+    pump.enqueue(one, entries(2, 'b'), [])
+    pump.enqueue(two, entries(1, 'a'), [])
+    pump.run()
+    await rig.gathered()
+    await rig.written(0)
+    assert.deepEqual(slow.writes[1]?.rows, ['one=2'])
+    slow.writes[1].done.resolve()
     await promisesSettle()
-    assert.equal(slow.writes.length, 1, 'the next one waits for its step')
+    assert.equal(slow.writes.length, 2, 'the next one waits for its step')
     await rig.gathered()
-    assert.deepEqual(slow.writes[1]?.rows, ['three=1'])
+    assert.deepEqual(slow.writes[2]?.rows, ['two=1'])
   })
 
   it('lets shards take turns where more than one batch gathers', async () => {
     applyToThree(1800)
     assert.equal(slow.writes.length, 0)
     await time.pass(DELAY_MS / 2)
-    assert.deepEqual(slow.writes[0]?.rows, ['one=1', 'two=1'], 'the oldest go before their time')
+    assert.deepEqual(slow.writes[0]?.rows, ['one=1'], 'the oldest goes before its time')
     slow.writes[0].done.resolve()
     await promisesSettle()
     assert.equal(slow.writes.length, 1)
     await time.pass(DELAY_MS / 2)
-    assert.deepEqual(slow.writes[1]?.rows, ['three=1'])
+    assert.deepEqual(slow.writes[1]?.rows, ['two=1'])
   })
+
+  for (const [shards, rows] of [
+    [12, 100],
+    [12, 1],
+    [64, 20],
+  ] as const) {
+    it(`writes each of ${shards} busy shards once in a delay, with ${rows} rows a step`, async () => {
+      const [steps, delays] = [32, 6]
+      rig = new PumpRig({ writeDelayMs: steps, writeBytes: Infinity, maxUnsealedBytes: Infinity })
+      ;({ pump, time, slow } = rig)
+      const targets = Array.from({ length: shards }, (_, i) => new Target(`shard-${i}`))
+      for (const target of targets) {
+        target.state.versionsPerEntry = rows
+        pump.add(target)
+      }
+      let written = 0
+      for (let index = 1; index <= steps * delays; index++) {
+        for (const target of targets) pump.enqueue(target, entries(index, ''), [])
+        pump.run()
+        await time.pass(1)
+        while (written < slow.writes.length) {
+          slow.writes[written++]!.done.resolve()
+          await promisesSettle()
+        }
+      }
+      for (const { state } of targets) {
+        const { callCount } = state.writtenUpTo
+        assert(Math.abs(callCount - delays) <= 1, `${state.shard} was written ${callCount} times`)
+      }
+    })
+  }
 
   it('counts what a checkpoint has written itself for that one, and not for the next', async () => {
     const rowBytes = 'one=1'.length - 1

@@ -1,0 +1,180 @@
+import assert from 'node:assert/strict'
+import fc from 'fast-check'
+import { keyOfText, timestamp, token } from '../../../src/base/ids.ts'
+import { HeadCacheBudget } from '../../../src/shard/state/head-cache-budget.ts'
+import { HeadCache } from '../../../src/shard/state/head-cache.ts'
+import type { DirtyHistory, HeadEntry } from '../../../src/shard/state/head-entry.ts'
+import { Journal, JournalPages } from '../../../src/shard/state/journal.ts'
+import { packVersion, timestampOf } from '../../../src/versions/packed-version.ts'
+import type { Version } from '../../../src/versions/version.ts'
+import { holds } from '../../versions/support.ts'
+import { KEYSPACE, version } from '../replica.ts'
+
+const INCARNATION = 'x'
+
+/** A usual version. Its bytes are views of whatever it is read from, and differ from others'. */
+function usual(at: number, size = 2000): Version {
+  return { ...version(at), value: { type: 'bytes', value: Buffer.alloc(size, `${at},`) } }
+}
+
+const packed = (of: Version) => packVersion(of, INCARNATION)
+
+/** Keeps what it is handed. */
+class Key {
+  readonly versions: string[] = []
+
+  replayed(text: string): void {
+    this.versions.push(text)
+  }
+}
+
+describe('the journal of a shard', () => {
+  it('keeps its notes while another journal uses their pages, and gives those back', () => {
+    const pages = new JournalPages()
+    const [slow, busy] = [new Journal(pages, INCARNATION), new Journal(pages, INCARNATION)]
+    const key = new Key()
+    const kept: Version[] = []
+    for (let at = 1; at <= 500; at++) {
+      busy.note(new Key(), usual(at))
+      if (at % 100 === 1) slow.note(key, kept[kept.push(usual(1000 + at)) - 1]!)
+      if (at % 40 === 0) busy.replay()
+    }
+    slow.replay()
+    assert.deepEqual(key.versions, kept.map(packed))
+  })
+
+  it('hands out versions that stay as they are when their page is used again', () => {
+    const journal = new Journal(new JournalPages(), INCARNATION)
+    const read = journal.versionOf(journal.note(new Key(), usual(1)))
+    journal.replay()
+    journal.note(new Key(), usual(2))
+    assert.deepEqual(read.value, usual(1).value)
+  })
+
+  it('needs no new pages under a steady load', () => {
+    const pages = new JournalPages()
+    const journal = new Journal(pages, INCARNATION)
+    const used = new Set<unknown>()
+    const take = pages.take.bind(pages)
+    pages.take = () => {
+      const page = take()
+      used.add(page)
+      return page
+    }
+    for (let at = 1; at <= 3000; at++) {
+      journal.note(new Key(), usual(at))
+      if (at % 100 === 0) journal.replay()
+    }
+    assert.equal(used.size, 4, 'as many as a hundred notes fill')
+  })
+})
+
+const KEYS = 4
+const aKey = fc.nat(KEYS - 1)
+const aKind = fc.constantFrom('usual', 'expiring', 'tombstone', 'large', 'over a collected one')
+const aStep = fc.oneof(
+  { weight: 12, arbitrary: fc.record({ write: aKey, kind: fc.constant('usual' as const) }) },
+  { weight: 3, arbitrary: fc.record({ write: aKey, kind: aKind }) },
+  { weight: 3, arbitrary: fc.record({ look: aKey, at: fc.constantFrom('head', 'past') }) },
+  { weight: 3, arbitrary: fc.constantFrom('seal', 'clean', 'split') },
+)
+
+function versionOfKind(kind: string, at: number): Version {
+  if (kind === 'expiring') return { ...usual(at), expiry: timestamp(at + 1000) }
+  if (kind === 'tombstone') return { ...usual(at), value: undefined }
+  return usual(at, kind === 'large' ? 3000 : 1000 + at)
+}
+
+/** A superseded version, and when it was superseded. */
+type Past = readonly [version: unknown, supersededAt: number]
+
+const pastOf = (rows: readonly DirtyHistory[] = []): Past[] =>
+  rows.map((row) => [row.packed, timestampOf(row.successor)])
+
+/** A key in a cache, beside plain lists of what the cache must say of it. */
+class Twin {
+  head: Version | undefined
+  sealed: Past[] = []
+  unsealed: Past[] = []
+  cache: HeadCache
+  readonly entry: HeadEntry
+
+  constructor(cache: HeadCache, index: number) {
+    const place = { keyspace: KEYSPACE, key: keyOfText(`key-${index}`), token: token(index) }
+    cache.fill(place, undefined, 0, false)
+    this.cache = cache
+    this.entry = cache.get(KEYSPACE, place.key)!
+  }
+
+  write(next: Version, keepPrevious: boolean): void {
+    this.cache.write(this.entry, next, keepPrevious)
+    if (keepPrevious && this.head) this.unsealed.push([packed(this.head), next.timestamp])
+    this.head = next
+  }
+
+  checkHead(): void {
+    const { version: found, timestamp: at } = this.entry
+    assert.equal(at, this.head?.timestamp)
+    assert.deepEqual(found && packed(found), this.head && packed(this.head))
+  }
+
+  checkPast(): void {
+    assert.deepEqual(pastOf(this.entry.history), [...this.sealed, ...this.unsealed])
+  }
+
+  checkSealed(superseded: readonly DirtyHistory[]): void {
+    assert.deepEqual(this.entry.packed, packed(this.head!))
+    assert.deepEqual(pastOf(superseded), this.unsealed)
+    this.sealed.push(...this.unsealed.splice(0))
+  }
+}
+
+describe('a cache of heads with a journal', () => {
+  it('says what plain lists say, whenever it is looked at, sealed, cleaned or split', () => {
+    holds(
+      fc.property(fc.array(aStep, { maxLength: 150, size: 'max' }), (steps) => {
+        const budget = new HeadCacheBudget(Infinity)
+        const caches = [new HeadCache(budget, INCARNATION)]
+        const twins = Array.from({ length: KEYS }, (_, index) => new Twin(caches[0]!, index))
+        let sequence = 0
+        const seal = (): void => {
+          sequence++
+          for (const cache of caches) {
+            cache.seal(sequence, (entry, superseded) => twins[entry.token]!.checkSealed(superseded))
+          }
+        }
+        const clean = (): void => {
+          for (const cache of caches) cache.cleanUpTo(sequence)
+          for (const twin of twins) twin.sealed = []
+        }
+        const split = (): void => {
+          const from = KEYS - caches.length
+          if (from > 0) caches.push((twins[from]!.cache = caches[0]!.splitOff(from)))
+        }
+        steps.forEach((step, at) => {
+          if (typeof step === 'string') ({ seal, clean, split })[step]()
+          else if ('write' in step) {
+            const keepPrevious = step.kind !== 'over a collected one'
+            twins[step.write]!.write(versionOfKind(step.kind, at + 1), keepPrevious)
+          } else if (step.at === 'head') twins[step.look]!.checkHead()
+          else twins[step.look]!.checkPast()
+        })
+        seal()
+        clean()
+        assert(
+          twins.every(({ unsealed }) => unsealed.length === 0),
+          'a version was not sealed',
+        )
+        assert.equal(budget.usedBytes, bytesOfHeads(twins), 'notes are counted as what they become')
+      }),
+      200,
+    )
+  })
+})
+
+/** What a new cache with the same heads counts. */
+function bytesOfHeads(twins: readonly Twin[]): number {
+  const cache = new HeadCache(new HeadCacheBudget(Infinity), INCARNATION)
+  for (const { entry, head } of twins) cache.fill(entry, head, 0, false)
+  return cache.usedBytes
+}
