@@ -24,10 +24,11 @@ import {
   latencyFigure,
   machineText,
   ratesTable,
-  roundsFigure,
   shownSpread,
   spreadOf,
+  startFigure,
   table,
+  timeFigure,
   titleOf,
   type Found,
 } from './compare/report.ts'
@@ -78,13 +79,13 @@ async function warmUpClient(): Promise<void> {
 async function main(): Promise<void> {
   await warmUpClient()
   const systems: System[] = []
-  const cold = new Map<string, number>()
+  const cold = new Map<string, Block>()
   try {
     for (const start of [() => startRingKv({ flags: FLAGS }), ...OTHERS]) {
       const system = await start()
       if (system === undefined) continue
       systems.push(system)
-      cold.set(system.name, (await runBlock(system, LOAD, COLD_MS, 0)).rate)
+      cold.set(system.name, await runBlock(system, LOAD, COLD_MS, 0))
     }
     const found = await compare(systems)
     report(systems, cold, found)
@@ -116,7 +117,7 @@ async function compare(systems: readonly System[]): Promise<readonly Found[]> {
 
 function report(
   systems: readonly System[],
-  cold: ReadonlyMap<string, number>,
+  cold: ReadonlyMap<string, Block>,
   found: readonly Found[],
 ): void {
   const versions = systems.map(({ name, version }) => `${name} ${version}`).join(', ')
@@ -137,7 +138,7 @@ function report(
   const warm = found.find(({ measure }) => measure === LOAD)
   const starts = table(
     ['store', 'first 10 s, puts/s', 'of its later rate'],
-    [...cold].map(([name, rate]) => {
+    [...cold].map(([name, { rate }]) => {
       const later = warm?.blocks.get(name)
       const share = later && rate / spreadOf(later.map((block) => block.rate)).median
       return [name, Math.round(rate).toLocaleString('en'), share?.toFixed(2) ?? '']
@@ -145,13 +146,16 @@ function report(
   )
   console.log(`${about}\n\n${ratesTable(found)}\n\nHow many times better RingKV was:\n\n${ratios}`)
   console.log(`\nPuts to a store that has just started, 256 in flight:\n\n${starts}`)
-  const goals = goalsTable(found, cold.get('RingKV')!)
+  const goals = goalsTable(found, cold.get('RingKV')!.rate)
   console.log(`\nGoals:\n\n${goals}`)
-  const figures = found.flatMap((one) => [latencyFigure(one), roundsFigure(one)])
   if (values.html !== undefined) {
+    const figures = found.flatMap((one) => [latencyFigure(one), timeFigure(one)])
     mkdirSync(dirname(values.html), { recursive: true })
     const tables = [goals, ratesTable(found), ratios, starts].map((text) => `<pre>${text}</pre>`)
-    writeFileSync(values.html, htmlPage('RingKV beside others', about, [...tables, ...figures]))
+    writeFileSync(
+      values.html,
+      htmlPage('RingKV beside others', about, [...tables, ...figures, startFigure(cold)]),
+    )
   }
   if (values.write) writeDocument(about, found, { ratios, starts, goals })
 }

@@ -11,11 +11,23 @@ export interface Measure {
   readonly inFlight: number
 }
 
+/** A part of a block. */
+export interface Slice {
+  /** Operations a second. */
+  readonly rate: number
+  /** Microseconds. */
+  readonly p99: number
+}
+
+export const SLICE_MS = 250
+
 export interface Block {
   /** Operations a second. */
   readonly rate: number
   /** Microseconds. */
   readonly latencies: Histogram
+  /** One for each `SLICE_MS`. */
+  readonly slices: readonly Slice[]
   /** Processor time of an operation in microseconds: of all servers, and of the client. */
   readonly serverMicros: number
   readonly clientMicros: number
@@ -45,7 +57,7 @@ export async function runBlock(
   const begin = system.begin(workload)
   if (begin === undefined) throw new Error(`${system.name} has no ${workload}`)
   const lateBefore = (await system.lateness?.()) ?? []
-  let latencies = newHistogram()
+  const latencies = newHistogram()
   let isOver = false
   let failure: Error | undefined
   let operations = 0
@@ -69,14 +81,11 @@ export async function runBlock(
       }),
   )
   await pause(uncountedMs)
-  latencies = newHistogram()
   const startedMs = performance.now()
   const before = costsOf(system)
-  await pause(forMs)
+  const { measured, slices } = await watch(latencies, forMs)
   const after = costsOf(system)
   const seconds = (performance.now() - startedMs) / 1000
-  const measured = latencies
-  latencies = newHistogram()
   isOver = true
   await Promise.all(slots)
   if (failure !== undefined) throw failure
@@ -85,6 +94,7 @@ export async function runBlock(
   return {
     rate: totalCount / seconds,
     latencies: measured,
+    slices,
     operations,
     peakMib: Math.max(...system.pids.map(peakMib)),
     lateness: late.map((now, at) => since(lateBefore[at], now)),
@@ -92,6 +102,25 @@ export async function runBlock(
     clientMicros: (after.client - before.client) / totalCount,
     waitedMicros: (after.waited - before.waited) / totalCount,
   }
+}
+
+/** What is recorded in `latencies` from now on: all of it, and slice by slice. */
+async function watch(
+  latencies: Histogram,
+  forMs: number,
+): Promise<{ readonly measured: Histogram; readonly slices: Slice[] }> {
+  const measured = newHistogram()
+  const slices: Slice[] = []
+  const startedMs = performance.now()
+  for (let untilMs = SLICE_MS; untilMs < forMs + SLICE_MS; untilMs += SLICE_MS) {
+    const fromMs = performance.now()
+    latencies.reset()
+    await pause(Math.max(0, startedMs + untilMs - fromMs))
+    const rate = (1000 * latencies.totalCount) / (performance.now() - fromMs)
+    slices.push({ rate, p99: latencies.getValueAtPercentile(99) })
+    measured.add(latencies)
+  }
+  return { measured, slices }
 }
 
 interface Costs {

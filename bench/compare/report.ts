@@ -3,7 +3,7 @@ import { cpus } from 'node:os'
 import type { Histogram } from 'hdr-histogram-js'
 import { newHistogram } from '../../src/cli/kvbench/histogram.ts'
 import { curveChart, type Curve } from '../chart.ts'
-import type { Block, Measure } from './measure.ts'
+import { SLICE_MS, type Block, type Measure, type Slice } from './measure.ts'
 
 /** All blocks of one workload, by the name of the store; those of one round have the same place. */
 export interface Found {
@@ -109,16 +109,23 @@ export function latencyFigure({ measure, blocks }: Found): string {
   return curveChart(titleOf(measure), 'ms', curves)
 }
 
-/** The greatest latencies of each round, so that a bad moment can be seen. */
-export function roundsFigure({ measure, blocks }: Found): string {
-  const curves = [...blocks].map(([name, all]): Curve => ({
-    name,
-    points: all.map(({ latencies }, round) => [
-      round + 1,
-      latencies.getValueAtPercentile(99) / 1000,
-    ]),
-  }))
-  return curveChart(`${titleOf(measure)}: p99 round by round`, 'ms', curves, 'round')
+/** The greatest latencies over time, one round behind the other, so that a bad moment shows. */
+export function timeFigure({ measure, blocks }: Found): string {
+  const curves = [...blocks].map(([name, all]) => overTime(name, all, ({ p99 }) => p99 / 1000))
+  return curveChart(`${titleOf(measure)}: p99 over time`, 'ms', curves, 's')
+}
+
+/** How stores that have just started reach their speed. */
+export function startFigure(cold: ReadonlyMap<string, Block>): string {
+  const curves = [...cold].map(([name, block]) => overTime(name, [block], ({ rate }) => rate))
+  return curveChart('puts to a store that has just started', 'puts/s', curves, 's')
+}
+
+/** Leaves out slices in which nothing was answered: the axis is logarithmic. */
+function overTime(name: string, blocks: readonly Block[], figure: (of: Slice) => number): Curve {
+  const slices = blocks.flatMap((block) => block.slices)
+  const points = slices.map((slice, at) => [((at + 1) * SLICE_MS) / 1000, figure(slice)] as const)
+  return { name, points: points.filter(([, y]) => y > 0) }
 }
 
 export function htmlPage(title: string, about: string, parts: readonly string[]): string {
