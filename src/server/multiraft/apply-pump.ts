@@ -65,8 +65,8 @@ const STRIDE_MS = 50
  */
 const GATHERED_BYTES_MAX = 128 * 1024
 
-/** A turn takes no further laggard after so many bytes: about a millisecond of work. */
-const TURN_BYTES = 64 * 1024
+/** A `run` takes no further laggard after so many bytes: about a millisecond of work. */
+const RUN_BYTES = 64 * 1024
 
 function isNormal({ type }: Entry): boolean {
   return type === 'normal'
@@ -80,7 +80,7 @@ export class ApplyPump {
   private runnable: Lane[] = []
   /** Lanes with entries that no caller waits for. */
   private laggards: Lane[] = []
-  /** So many of the first laggards have gathered for a whole stride. */
+  /** So many of the first laggards are due: their stride has ended. */
   private dueLaggards = 0
   /** Runs while there are laggards that are not due. */
   private strideTimer: Timer | undefined
@@ -205,10 +205,10 @@ export class ApplyPump {
     this.dueLaggards = this.laggards.length
   }
 
-  /** Makes laggards runnable: all in haste, else as many of those that are due as fit a turn. */
+  /** Makes laggards runnable: all in haste, else as many of those that are due as fit a run. */
   private takeLaggards(): void {
     if (this.inHaste) this.endStride()
-    const bytesMax = this.inHaste ? Infinity : TURN_BYTES
+    const bytesMax = this.inHaste ? Infinity : RUN_BYTES
     this.inHaste = false
     let taken = 0
     for (let bytes = 0; taken < this.dueLaggards && bytes < bytesMax; taken++) {

@@ -121,10 +121,12 @@ export function planChanges(
   const gcPoint = state.gcPoint(filter.keyspace)
   if (since < gcPoint) return { kind: 'too-old', gcPoint }
   const frozen: ChangedKey[] = []
-  for (const { keyspace, token, key, packed, history } of state.heads.dirty()) {
-    if (keyspace !== filter.keyspace || packed === undefined) continue
-    if (!isWatched(filter, token, key)) continue
+  for (const entry of state.heads.dirty()) {
+    const { keyspace, token, key } = entry
+    if (keyspace !== filter.keyspace || !isWatched(filter, token, key)) continue
     if (from !== undefined && isBefore(token, key, from)) continue
+    const { packed, history } = entry
+    if (packed === undefined) continue
     const past = history?.map((row) => row.packed) ?? []
     frozen.push({ token, key, head: packed, history: past })
   }

@@ -64,8 +64,9 @@ export function planScan(state: ShardState, read: ScanRead, at: Timestamp): Scan
   if (block !== undefined) return { kind: 'locked', holder: block.holder, key: block.key }
   const frozen: ScanHead[] = []
   for (const entry of state.heads.dirty()) {
-    const { keyspace, token, key, packed: head } = entry
-    if (keyspace !== read.keyspace || head === undefined || !inScan(entry)) continue
+    if (entry.keyspace !== read.keyspace || !inScan(entry)) continue
+    const { token, key, packed: head } = entry
+    if (head === undefined) continue
     frozen.push({ token, key, head, past: timestampOf(head) > at ? entry.pastAt(at) : undefined })
   }
   return { kind: 'plan', plan: new ScanPlan(state, read, at, gcPoint, frozen.sort(byPosition)) }

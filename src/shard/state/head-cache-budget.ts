@@ -10,10 +10,12 @@ interface Evictable {
 
 /** Share of the budget that must come in addition before what did not help is tried again. */
 const PATIENCE = 0.02
+/** The pages of the journals may be as large as this share of the budget. */
+const JOURNAL_SHARE = 0.5
 
 export class HeadCacheBudget {
   /** The caches count their notes in these as if they were replayed. */
-  readonly pages = new JournalPages()
+  readonly pages: JournalPages
   private readonly bytesMax: number
   private limitBytes: number
   private readonly caches = new Set<Evictable>()
@@ -24,6 +26,7 @@ export class HeadCacheBudget {
   constructor(bytesMax: number) {
     this.bytesMax = bytesMax
     this.limitBytes = bytesMax
+    this.pages = new JournalPages(bytesMax * JOURNAL_SHARE)
   }
 
   /** The budget is `share` of its bytes until the next call; `enforce` evicts what is beyond. */

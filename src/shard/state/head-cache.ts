@@ -24,6 +24,7 @@ import {
   FROM_ENGINE,
   HeadEntry,
   HISTORY_BYTES,
+  isWritten,
   UNSEALED,
   type DirtyHistory,
   type HeadPlace,
@@ -131,13 +132,14 @@ export class HeadCache {
    */
   write(entry: HeadEntry, version: Version, keepPrevious: boolean): void {
     const { incarnation } = this
+    const { pages } = this.budget
     const { headBytes } = entry
     const supersedes = keepPrevious && entry.hasHead
     this.changes += 1
     entry.changed = this.changes
     if (supersedes) this.countSuperseded(entry)
-    if (supersedes && entry.isUsual && packsAsUsual(version, incarnation)) {
-      entry.noteHead(version, (this.journal ??= new Journal(this.budget.pages, incarnation)))
+    if (supersedes && pages.hasRoom && entry.isUsual && packsAsUsual(version, incarnation)) {
+      entry.noteHead(version, (this.journal ??= new Journal(pages, incarnation)))
     } else entry.setHead(version, supersedes)
     this.grow(entry, entry.headBytes - headBytes)
     this.unsealedBytes += entry.valueBytes
@@ -240,28 +242,12 @@ export class HeadCache {
     const entries = this.dirtyEntries
     let kept = 0
     for (const entry of entries) {
-      this.cleanHistory(entry)
-      if (this.isWritten(entry.sequence)) entry.dirty = false
+      this.grow(entry, -entry.dropPastUpTo(this.cleaned))
+      if (isWritten(entry, this.cleaned)) entry.dirty = false
       else entries[kept++] = entry
     }
     if (kept < entries.length) this.budget.settled()
     entries.length = kept
-  }
-
-  private isWritten(sequence: number): boolean {
-    return sequence !== UNSEALED && sequence <= this.cleaned
-  }
-
-  private cleanHistory(entry: HeadEntry): void {
-    const { history = NONE } = entry
-    let clean = 0
-    let bytes = 0
-    for (; clean < history.length && this.isWritten(history[clean]!.sequence); clean++) {
-      bytes += history[clean]!.bytes
-    }
-    if (clean === 0) return
-    entry.dropPast(clean)
-    this.grow(entry, -bytes)
   }
 
   /** Entries whose state the engine may lack, in no particular order. */

@@ -46,6 +46,11 @@ export interface DirtyHistory {
   sequence: number
 }
 
+/** Whether the engine has a head or a superseded version, if it has all batches up to `upTo`. */
+export function isWritten({ sequence }: HeadEntry | DirtyHistory, upTo: number): boolean {
+  return sequence !== UNSEALED && sequence <= upTo
+}
+
 export class HeadEntry implements HeadPlace, NotedKey {
   readonly keyspace: KeyspaceId
   readonly key: Key
@@ -129,8 +134,8 @@ export class HeadEntry implements HeadPlace, NotedKey {
 
   /** As `setHead`, for a usual version over a usual one that is kept. */
   noteHead(version: Version, journal: Journal): void {
-    this.journal = journal
     this.lastNote = journal.note(this, version)
+    this.journal = journal
     this.valueBytes = valueBytes(version.value!)
     this.headBytes = stringBytes(journal.lengthOf(this.lastNote))
   }
@@ -141,9 +146,18 @@ export class HeadEntry implements HeadPlace, NotedKey {
     this.head = packed
   }
 
-  /** Forgets so many of the oldest versions of `history`: the engine has them. */
-  dropPast(count: number): void {
-    this.past = count === this.past?.length ? undefined : this.past?.slice(count)
+  /** Forgets the history that the engine has, of batches up to `sequence`. Returns its bytes. */
+  dropPastUpTo(sequence: number): number {
+    // No batch holds a note, so they need no replay.
+    const { past } = this
+    if (past === undefined) return 0
+    let count = 0
+    let bytes = 0
+    for (; count < past.length && isWritten(past[count]!, sequence); count++) {
+      bytes += past[count]!.bytes
+    }
+    if (count > 0) this.past = count === past.length ? undefined : past.slice(count)
+    return bytes
   }
 
   private supersede(successor: PackedVersion, headBytes: number): void {

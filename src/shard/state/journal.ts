@@ -9,7 +9,8 @@
  * the past of a key with notes; the newest version is read from the journal itself.
  *
  * The journals of a node share pages, so that ten thousand shards need no buffer each. A page is
- * used again when all its notes are replayed. Nothing but copies ever leaves a page.
+ * used again when all its notes are replayed. Nothing but copies ever leaves a page. One note keeps
+ * a whole page, so their number is bounded; without room, versions wait as objects.
  */
 import { ByteReader, ByteWriter } from '../../base/bytes.ts'
 import type { Timestamp } from '../../base/ids.ts'
@@ -21,6 +22,8 @@ const PAGE_BYTES = 64 * 1024
 const ROOM_BYTES = 4 * 1024
 /** As many as one engine batch frees. */
 const SPARE_PAGES_MAX = 32
+/** A journal with so many notes is replayed before it takes more: that takes about 2 ms. */
+const NOTES_MAX = 8192
 
 class Page {
   readonly writer = new ByteWriter(PAGE_BYTES)
@@ -30,8 +33,19 @@ class Page {
 
 /** The pages of all journals of a node. */
 export class JournalPages {
+  private readonly pagesMax: number
   private current: Page | undefined
   private readonly spare: Page[] = []
+  /** Pages with notes. */
+  private held = 0
+
+  constructor(bytesMax: number) {
+    this.pagesMax = Math.max(2, bytesMax / PAGE_BYTES)
+  }
+
+  get hasRoom(): boolean {
+    return this.held < this.pagesMax
+  }
 
   /** The page for one more note. */
   take(): Page {
@@ -39,13 +53,14 @@ export class JournalPages {
     if (page === undefined || page.writer.size > PAGE_BYTES - ROOM_BYTES) {
       page = this.current = this.spare.pop() ?? new Page()
     }
-    page.notes++
+    if (page.notes++ === 0) this.held++
     return page
   }
 
   /** One note of the page is replayed. */
   release(page: Page): void {
     if (--page.notes > 0) return
+    this.held--
     page.writer.reset()
     if (page !== this.current && this.spare.length < SPARE_PAGES_MAX) this.spare.push(page)
   }
@@ -75,9 +90,11 @@ export class Journal {
 
   /** Returns the number of the note. */
   note(key: NotedKey, version: Version): number {
+    if (this.keys.length >= NOTES_MAX) this.replay()
     const page = this.shared.take()
-    this.starts.push(page.writer.size)
+    const start = page.writer.size
     writeVersion(page.writer, version, this.incarnation)
+    this.starts.push(start)
     this.ends.push(page.writer.size)
     this.pages.push(page)
     this.timestamps.push(version.timestamp)

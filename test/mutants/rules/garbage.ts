@@ -63,8 +63,8 @@ export const GARBAGE_GROUP: MutantGroup = {
       name: 'collected-head-kept-as-history',
       rule: 'a collected head leaves no row in history',
       where: 'src/shard/state/shard-state.ts',
-      find: 'packed !== undefined && !(unusual && isCollected(unusual, gcPoint))',
-      put: 'packed !== undefined',
+      find: 'entry.hasHead && !(unusual && isCollected(unusual, gcPoint))',
+      put: 'entry.hasHead',
       caughtBy: { tests: [MACHINE, GARBAGE] },
     },
     {

@@ -19,6 +19,18 @@ function usual(at: number, size = 2000): Version {
 
 const packed = (of: Version) => packVersion(of, INCARNATION)
 
+/** All pages that are taken from now on. */
+function pagesTaken(pages: JournalPages): ReadonlySet<unknown> {
+  const used = new Set<unknown>()
+  const take = pages.take.bind(pages)
+  pages.take = () => {
+    const page = take()
+    used.add(page)
+    return page
+  }
+  return used
+}
+
 /** Keeps what it is handed. */
 class Key {
   readonly versions: string[] = []
@@ -30,7 +42,7 @@ class Key {
 
 describe('the journal of a shard', () => {
   it('keeps its notes while another journal uses their pages, and gives those back', () => {
-    const pages = new JournalPages()
+    const pages = new JournalPages(Infinity)
     const [slow, busy] = [new Journal(pages, INCARNATION), new Journal(pages, INCARNATION)]
     const key = new Key()
     const kept: Version[] = []
@@ -44,23 +56,26 @@ describe('the journal of a shard', () => {
   })
 
   it('hands out versions that stay as they are when their page is used again', () => {
-    const journal = new Journal(new JournalPages(), INCARNATION)
+    const journal = new Journal(new JournalPages(Infinity), INCARNATION)
     const read = journal.versionOf(journal.note(new Key(), usual(1)))
     journal.replay()
     journal.note(new Key(), usual(2))
     assert.deepEqual(read.value, usual(1).value)
   })
 
+  it('is replayed in parts where a hot key makes very many notes', () => {
+    const journal = new Journal(new JournalPages(Infinity), INCARNATION)
+    const key = new Key()
+    let last = 0
+    for (let at = 1; at <= 10_000; at++) last = journal.note(key, usual(at, 1))
+    assert.equal(key.versions.length, 8192)
+    assert.equal(journal.timestampOf(last), 10_000)
+  })
+
   it('needs no new pages under a steady load', () => {
-    const pages = new JournalPages()
+    const pages = new JournalPages(Infinity)
     const journal = new Journal(pages, INCARNATION)
-    const used = new Set<unknown>()
-    const take = pages.take.bind(pages)
-    pages.take = () => {
-      const page = take()
-      used.add(page)
-      return page
-    }
+    const used = pagesTaken(pages)
     for (let at = 1; at <= 3000; at++) {
       journal.note(new Key(), usual(at))
       if (at % 100 === 0) journal.replay()
@@ -72,6 +87,8 @@ describe('the journal of a shard', () => {
 const KEYS = 4
 const aKey = fc.nat(KEYS - 1)
 const aKind = fc.constantFrom('usual', 'expiring', 'tombstone', 'large', 'over a collected one')
+/** With the small one the pages run out. Nothing is evicted, as the budget is never enforced. */
+const aBudget = fc.constantFrom(0, Infinity)
 const aStep = fc.oneof(
   { weight: 12, arbitrary: fc.record({ write: aKey, kind: fc.constant('usual' as const) }) },
   { weight: 3, arbitrary: fc.record({ write: aKey, kind: aKind }) },
@@ -130,10 +147,28 @@ class Twin {
 }
 
 describe('a cache of heads with a journal', () => {
+  it('keeps few pages, though a slow shard leaves a note in each page of a busy one', () => {
+    const budget = new HeadCacheBudget(2 ** 20)
+    const [slow, busy] = [0, 1].map((index) => new Twin(new HeadCache(budget, INCARNATION), index))
+    const used = pagesTaken(budget.pages)
+    const flush = (twin: Twin, sequence: number): void => {
+      twin.cache.seal(sequence, (_, superseded) => twin.checkSealed(superseded))
+      twin.cache.cleanUpTo(sequence)
+    }
+    for (let at = 1; at <= 3000; at++) {
+      busy!.write(usual(at), true)
+      if (at % 30 === 0) slow!.write(usual(at, 10), true)
+      if (at % 100 === 0) flush(busy!, at)
+    }
+    assert.equal(used.size, 8, 'half of the budget')
+    flush(slow!, 1)
+    assert(budget.pages.hasRoom)
+  })
+
   it('says what plain lists say, whenever it is looked at, sealed, cleaned or split', () => {
     holds(
-      fc.property(fc.array(aStep, { maxLength: 150, size: 'max' }), (steps) => {
-        const budget = new HeadCacheBudget(Infinity)
+      fc.property(fc.array(aStep, { maxLength: 150, size: 'max' }), aBudget, (steps, bytes) => {
+        const budget = new HeadCacheBudget(bytes)
         const caches = [new HeadCache(budget, INCARNATION)]
         const twins = Array.from({ length: KEYS }, (_, index) => new Twin(caches[0]!, index))
         let sequence = 0
