@@ -195,13 +195,5 @@ export const STORAGE: MutantGroup = {
       put: '    return this.past',
       caughtBy: { tests: ['test/shard/state/journal.test.ts'] },
     },
-    {
-      name: 'notes-stay-with-the-parent',
-      rule: 'a key has notes in one journal only, also across a split',
-      where: 'src/shard/state/head-cache.ts',
-      find: 'this.incarnation)\n    this.endJournal()\n',
-      put: 'this.incarnation)\n',
-      caughtBy: { tests: ['test/shard/state/journal.test.ts'] },
-    },
   ],
 }

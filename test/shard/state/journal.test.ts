@@ -165,6 +165,15 @@ describe('a cache of heads with a journal', () => {
     assert(budget.pages.hasRoom)
   })
 
+  it('keeps the order of versions across a split, if the child is sealed first', () => {
+    const twin = new Twin(new HeadCache(new HeadCacheBudget(Infinity), INCARNATION), 1)
+    for (const at of [1, 2]) twin.write(usual(at), true)
+    twin.cache = twin.cache.splitOff(1)
+    twin.write(usual(3), true)
+    twin.cache.seal(1, (_, superseded) => twin.checkSealed(superseded))
+    assert.equal(twin.sealed.length, 2)
+  })
+
   it('says what plain lists say, whenever it is looked at, sealed, cleaned or split', () => {
     holds(
       fc.property(fc.array(aStep, { maxLength: 150, size: 'max' }), aBudget, (steps, bytes) => {
