@@ -5,10 +5,8 @@
  */
 import * as module from 'node:module'
 import { setUpCollector } from '../server/process/collector.ts'
-import { setUpCompiler } from '../server/process/compiler.ts'
 
 setUpCollector()
-setUpCompiler()
 const { enableCompileCache } = module as { readonly enableCompileCache?: () => unknown }
 enableCompileCache?.()
 await import('./kvd/main.ts')
