@@ -3,17 +3,11 @@
  * and in turns of some seconds, so that whatever else the machine does meets all of them. What
  * counts are ratios within a round; their median and spread are shown.
  *
- *   npm run bench:compare -- --rounds 6 --seconds 4
- *   npm run bench:compare -- --write          also writes docs/BENCHMARKS.md
- *   npm run bench:compare -- --html report.html
- *   npm run bench:compare -- --against ../before --only put     beside another built checkout
- *   npm run bench:compare -- --only get --reads read-index      without leases, as etcd reads
- *
- * Stores that are not installed are left out: `apt-get install etcd-server redis-server`.
+ *   npm run bench:compare -- --help
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { parseArgs } from 'node:util'
+import { Command } from 'commander'
 import { startEtcd } from './compare/etcd.ts'
 import { goalsTable } from './compare/goals.ts'
 import { runBlock, type Block, type Measure } from './compare/measure.ts'
@@ -35,17 +29,29 @@ import {
 import { startOtherBuild, startRingKv } from './compare/ringkv.ts'
 import type { System } from './compare/system.ts'
 
-const { values } = parseArgs({
-  options: {
-    rounds: { type: 'string', default: '6' },
-    seconds: { type: 'string', default: '4' },
-    against: { type: 'string' },
-    reads: { type: 'string' },
-    only: { type: 'string' },
-    write: { type: 'boolean', default: false },
-    html: { type: 'string' },
-  },
-})
+interface Flags {
+  readonly rounds: string
+  readonly seconds: string
+  readonly only?: string
+  readonly against?: string
+  readonly reads?: string
+  readonly html?: string
+  readonly write?: true
+}
+
+const program = new Command('npm run bench:compare --')
+  .description(
+    'Measures RingKV beside etcd and Redis, in turns. Stores that are not installed are left out: ' +
+      'apt-get install etcd-server redis-server',
+  )
+  .option('--rounds <count>', 'turns of each store at each workload', '6')
+  .option('--seconds <count>', 'measured time of a turn', '4')
+  .option('--only <words>', 'workloads whose names begin so, e.g. get or "put, 256"')
+  .option('--against <checkout>', 'beside another built checkout, in the place of other stores')
+  .option('--reads <how>', 'read-index: without leases, as etcd reads')
+  .option('--html <file>', 'also write a report with plots')
+  .option('--write', 'also write docs/BENCHMARKS.md')
+const values = program.parse().opts<Flags>()
 const ROUNDS = Number(values.rounds)
 const BLOCK_MS = Number(values.seconds) * 1000
 const COLD_MS = 10_000
@@ -64,8 +70,10 @@ const ALL: readonly Measure[] = [
 const MEASURES = ALL.filter((measure) => titleOf(measure).startsWith(values.only ?? ''))
 const { against, only, reads } = values
 if (values.write && (against ?? only ?? reads) !== undefined) {
-  throw new Error('--write is for a whole run: leave out --against, --only and --reads')
+  program.error('--write is for a whole run: leave out --against, --only and --reads')
 }
+if (MEASURES.length === 0) program.error(`--only fits none of: ${ALL.map(titleOf).join('; ')}`)
+if (!(ROUNDS >= 1 && BLOCK_MS > 0)) program.error('--rounds and --seconds must be above 0')
 const FLAGS = reads === undefined ? [] : ['--reads', reads]
 const OTHERS = against === undefined ? [startEtcd, startRedis] : [() => startOtherBuild(against)]
 
@@ -85,6 +93,7 @@ async function main(): Promise<void> {
       const system = await start()
       if (system === undefined) continue
       systems.push(system)
+      process.stderr.write(`${system.name} has started\n`)
       cold.set(system.name, await runBlock(system, LOAD, COLD_MS, 0))
     }
     const found = await compare(systems)
@@ -98,6 +107,7 @@ async function compare(systems: readonly System[]): Promise<readonly Found[]> {
   const found = MEASURES.map((measure) => ({ measure, blocks: new Map<string, Block[]>() }))
   for (let round = 0; round < ROUNDS; round++) {
     for (const { measure, blocks } of found) {
+      process.stderr.write(`round ${round + 1} of ${ROUNDS}: ${titleOf(measure)}\n`)
       // A store finds another machine when it comes first, or after another one. So both change.
       const first = Math.floor(round / 2) % systems.length
       const turn = [...systems.slice(first), ...systems.slice(0, first)]
@@ -110,7 +120,6 @@ async function compare(systems: readonly System[]): Promise<readonly Found[]> {
         else known.push(block)
       }
     }
-    process.stderr.write(`round ${round + 1} of ${ROUNDS}\n`)
   }
   return found
 }
@@ -121,7 +130,7 @@ function report(
   found: readonly Found[],
 ): void {
   const versions = systems.map(({ name, version }) => `${name} ${version}`).join(', ')
-  const about = `${versions}; ${machineText()}; ${ROUNDS} rounds of ${BLOCK_MS / 1000} s each, ${new Date().toISOString().slice(0, 10)}`
+  const about = `${versions}; ${machineText()}; ${ROUNDS} ${ROUNDS === 1 ? 'round' : 'rounds'} of ${BLOCK_MS / 1000} s each, ${new Date().toISOString().slice(0, 10)}`
   const others = systems.map(({ name }) => name).filter((name) => name !== 'RingKV')
   const ratios = table(
     ['workload', 'against', 'rate', 'p50', 'p99'],
@@ -148,36 +157,37 @@ function report(
   console.log(`\nPuts to a store that has just started, 256 in flight:\n\n${starts}`)
   const goals = goalsTable(found, cold.get('RingKV')!.rate)
   console.log(`\nGoals:\n\n${goals}`)
+  const tables = { ratios, starts, goals }
   if (values.html !== undefined) {
     const figures = found.flatMap((one) => [latencyFigure(one), timeFigure(one)])
+    const text = documentOf(about, found, tables, '')
     mkdirSync(dirname(values.html), { recursive: true })
-    const tables = [goals, ratesTable(found), ratios, starts].map((text) => `<pre>${text}</pre>`)
-    writeFileSync(
-      values.html,
-      htmlPage('RingKV beside others', about, [...tables, ...figures, startFigure(cold)]),
-    )
+    writeFileSync(values.html, htmlPage(text, [...figures, startFigure(cold)]))
   }
-  if (values.write) writeDocument(about, found, { ratios, starts, goals })
+  if (values.write) {
+    const figure = 'figures/put-latency.svg'
+    const by = `Written by \`npm run bench:compare -- --write\`. ${about}`
+    const picture = `![Latency of puts by percentile](${figure})`
+    writeFileSync(`docs/${figure}`, latencyFigure(warm!))
+    writeFileSync('docs/BENCHMARKS.md', documentOf(by, found, tables, picture))
+  }
 }
 
-function writeDocument(
+/** In Markdown. */
+function documentOf(
   about: string,
   found: readonly Found[],
   { ratios, starts, goals }: Readonly<Record<'ratios' | 'starts' | 'goals', string>>,
-): void {
-  const figure = 'figures/put-latency.svg'
-  const shown = found.find(({ measure }) => measure === LOAD)
-  if (shown !== undefined) writeFileSync(`docs/${figure}`, latencyFigure(shown))
-  writeFileSync(
-    'docs/BENCHMARKS.md',
-    `# Benchmarks
+  picture: string,
+): string {
+  return `# Benchmarks
 
-Written by \`npm run bench:compare -- --write\`. ${about}.
+${about}.
 
 All stores ran on this one machine, with the client, in turns. Values have 256 bytes, and there are
 10 000 keys. RingKV and etcd have three nodes and answer a put when most of them have it on disk;
 gets are linearizable, and go to the leader. RingKV's leader has a lease, and answers alone; etcd's
-asks a majority first. Page 16 has figures of RingKV without leases. Both keep all old versions
+asks a majority first. [Page 16](design/16-price-of-a-write.md) has figures of RingKV without leases. Both keep all old versions
 during a run. Redis is one server that syncs every write: no cluster, but a scale.
 With fewer processors than nodes, one node of RingKV leads all busy shards, as one member leads etcd
 ([why](decisions/0045-leaders-gather-on-a-crowded-machine.md)).
@@ -195,7 +205,7 @@ rounds. Each is the median of the ratios within a round, so it may differ from t
 
 ${ratios}
 
-![Latency of puts by percentile](${figure})
+${picture}
 
 ## A store that has just started
 
@@ -209,8 +219,7 @@ ${starts}
 _floor_ is the worst that is acceptable.
 
 ${goals}
-`,
-  )
+`
 }
 
 await main()

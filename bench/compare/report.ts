@@ -1,6 +1,7 @@
 /** What `bench:compare` found, as tables and pictures. */
 import { cpus } from 'node:os'
 import type { Histogram } from 'hdr-histogram-js'
+import MarkdownIt from 'markdown-it'
 import { newHistogram } from '../../src/cli/kvbench/histogram.ts'
 import { curveChart, type Curve } from '../chart.ts'
 import { SLICE_MS, type Block, type Measure, type Slice } from './measure.ts'
@@ -82,9 +83,18 @@ export function ratesTable(found: readonly Found[]): string {
   )
 }
 
+/** In Markdown, padded for a terminal. Two columns of words come first, then figures. */
 export function table(titles: readonly string[], rows: readonly (readonly string[])[]): string {
-  const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`
-  const rule = titles.map((_, at) => (at < 2 ? '---' : '--:'))
+  const widths = titles.map((title, at) =>
+    Math.max(3, title.length, ...rows.map((row) => row[at]!.length)),
+  )
+  const line = (cells: readonly string[]): string => {
+    const padded = cells.map((cell, at) =>
+      at < 2 ? cell.padEnd(widths[at]!) : cell.padStart(widths[at]!),
+    )
+    return `| ${padded.join(' | ')} |`
+  }
+  const rule = widths.map((width, at) => (at < 2 ? '-' : ':').padStart(width, '-'))
   return [line(titles), line(rule), ...rows.map(line)].join('\n')
 }
 
@@ -106,7 +116,7 @@ export function latencyFigure({ measure, blocks }: Found): string {
       ]),
     }
   })
-  return curveChart(titleOf(measure), 'ms', curves)
+  return curveChart(`${titleOf(measure)}: latency by percentile`, 'ms', curves)
 }
 
 /** The greatest latencies over time, one round behind the other, so that a bad moment shows. */
@@ -128,15 +138,22 @@ function overTime(name: string, blocks: readonly Block[], figure: (of: Slice) =>
   return { name, points: points.filter(([, y]) => y > 0) }
 }
 
-export function htmlPage(title: string, about: string, parts: readonly string[]): string {
+/** A page that stands alone, so links to other documents become their words. */
+export function htmlPage(markdown: string, figures: readonly string[]): string {
+  const renderer = new MarkdownIt()
+  renderer.renderer.rules['link_open'] = renderer.renderer.rules['link_close'] = () => ''
   return `<!doctype html>
 <html lang="en">
 <meta charset="utf-8">
-<title>${title}</title>
-<style>body { font: 15px/1.5 system-ui; margin: 2em auto; max-width: 60em } pre { overflow-x: auto }</style>
-<h1>${title}</h1>
-<p>${about}</p>
-${parts.join('\n')}
+<title>RingKV beside others</title>
+<style>
+body { font: 15px/1.5 system-ui; margin: 2em auto; max-width: 60em }
+table { border-collapse: collapse }
+th, td { border-bottom: 1px solid #ddd; padding: 0.2em 0.7em; text-align: left }
+</style>
+${renderer.render(markdown)}
+<h2>Plots</h2>
+${figures.join('\n')}
 </html>
 `
 }

@@ -91,10 +91,17 @@ describe('kvbench', () => {
     })
   }
 
+  it('refuses a rate together with a number in flight', () => {
+    const program = buildProgram().configureOutput({ writeErr: () => undefined })
+    const words = ['put', '--rate', '100', '--in-flight', '4']
+    assert.throws(() => program.parse(words, { from: 'user' }), /--rate.*--in-flight/)
+  })
+
   it('survives a run in which nothing ended', () => {
     const { summary } = summarize([measured([])])
     assert.equal(summary.operations, 0)
     assert.equal(summary.latencyMs['max'], 0)
+    assert.doesNotMatch(describeSummary(PLAN, 1, summary), /latency/)
   })
 
   it('mixes the operations of YCSB by their shares', () => {

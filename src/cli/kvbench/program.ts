@@ -15,6 +15,10 @@ Workloads:
 Closed loop (--in-flight) measures throughput; open loop (--rate) measures latency at a given load, from the moment
 each operation was due (no coordinated omission). Exit code 1 if any operation failed.
 
+An operation that ends after the measured time counts in the latencies, but not in the rate. Retries are transactions
+that lost against another one; a request that is sent again after a failover is none. All keys begin with "bench:",
+and stay: to be rid of them later, give them a --keyspace of their own.
+
 Examples:
   kvbench put --in-flight 256 --duration 30s
   kvbench get --rate 5000 --out results/get-5000
@@ -33,12 +37,16 @@ export function buildProgram(): Command {
     .option('--tls-key <file>', 'the key of your certificate (default: as kvctl)')
     .option('--keyspace <name>', 'keyspace of the keys', '')
     .option('--in-flight <count>', 'operations under way at all times', '256')
-    .option('--rate <per-second>', 'start so many operations a second instead', '0')
+    .addOption(
+      new Option('--rate <per-second>', 'start so many operations a second instead')
+        .default('0')
+        .conflicts('inFlight'),
+    )
     .option('--duration <time>', 'measured time', '10s')
     .option('--warm-up <time>', 'time before measuring', '2s')
     .option(
       '--value-bytes <bytes>',
-      'size of values, e.g. 64KiB; 1MiB is the largest by default',
+      'size of values, e.g. 64KiB; 1MiB, less 4 bytes for type and length, is the largest by default',
       '256',
     )
     .option('--keys <count>', 'different keys', '10000')

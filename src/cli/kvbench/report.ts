@@ -71,7 +71,9 @@ export function describeSummary(plan: BenchPlan, workers: number, summary: Summa
     .map((name) => `${name} ${(summary.latencyMs[name] ?? 0).toFixed(2)}`)
     .join('  ')
   const rate = Math.round(summary.operationsPerSecond).toLocaleString('en-US')
-  const lines = [shape, `  ops/s       ${rate}`, `  latency ms  ${latency}`]
+  const lines = [shape, `  ops/s       ${rate}`]
+  // Without one answer there is no latency, not one of 0.
+  if (summary.latencyMs['max'] !== 0) lines.push(`  latency ms  ${latency}`)
   if (summary.retries > 0) lines.push(`  retries     ${summary.retries.toLocaleString('en-US')}`)
   if (summary.misses > 0) lines.push(`  not found   ${summary.misses.toLocaleString('en-US')}`)
   const errors = Object.entries(summary.errors)
