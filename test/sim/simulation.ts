@@ -273,7 +273,18 @@ class Simulation implements World {
     const { node } = injector.lastingNode
     const settings = [{ name: 'balance', value: 0 }]
     const request = new wire.ChangeSettingsRequest({ settings })
-    await this.cluster.time.settled(changeSettings(node, request), 'an end of balancing')
+    // Packets that were delayed before the healing may keep the node from placement for seconds.
+    const { network, time } = this.cluster
+    const { clearMs } = network
+    await this.until(() => time.nowMs > clearMs, 'the end of all delays')
+    await this.until(() => this.allFollowPlacement(), 'every node follows the placement leader')
+    await time.settled(changeSettings(node, request), 'an end of balancing')
+  }
+
+  private allFollowPlacement(): boolean {
+    const { running } = this.cluster
+    const leader = running.find(({ node }) => node.host.placement?.serving === true)
+    return leader !== undefined && running.every(({ node }) => node.placement.leader === leader.id)
   }
 
   /** As the placement leader says; every node knows what came of it. */

@@ -279,6 +279,11 @@ export class RigNetwork {
     }
   }
 
+  /** When the packets that are under way on all links have arrived. */
+  get clearMs(): number {
+    return [...this.linkClearMs.values()].reduce((a, b) => Math.max(a, b), 0)
+  }
+
   private arrive(packet: Sending): void {
     const { from, to } = packet
     const endpoint = this.endpoints.get(to)

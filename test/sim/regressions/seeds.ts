@@ -64,6 +64,10 @@ export const REGRESSIONS: readonly Regression[] = [
     name: 'the simulator waited for the answer of a node that was being removed',
     options: recorded(332),
   },
+  {
+    name: 'the simulator asked a node for placement whose packets were still delayed',
+    options: recorded(439),
+  },
 ]
 
 function recorded(seed: number): SimulationOptions {
