@@ -1,10 +1,11 @@
 /**
  * What goes through when clients want more than the nodes can do. Three real nodes share one core,
- * and the client has the other one. First it keeps 1024 puts in flight: that is the peak. Then it
- * offers several times as many a second, each with two seconds to be answered. Prints what was
- * served and how the rest ended. Exit code 1 if less than four fifths of the peak went through.
+ * and the client has the other one. In turns it keeps 1024 puts in flight, which is the peak, and
+ * offers several times as many a second, each with two seconds to be answered. Each overload is
+ * compared with the mean of the peaks before and after it. Prints what was served and how the rest
+ * ended. Exit code 1 if in the median less than four fifths of the peak went through.
  *
- *   npm run bench:overload -- --times 4 --seconds 10
+ *   npm run bench:overload -- --times 4 --seconds 10 --rounds 5 --connections 1
  */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -15,11 +16,14 @@ import { parseArgs } from 'node:util'
 import type { Summary } from '../src/cli/kvbench/report.ts'
 import { defaultInitialShards } from '../src/config/initial-shards.ts'
 import { Cluster } from '../test/e2e/harness/real-cluster.ts'
+import { spreadOf } from './compare/report.ts'
 
 const { values } = parseArgs({
   options: {
     times: { type: 'string', default: '4' },
     seconds: { type: 'string', default: '10' },
+    rounds: { type: 'string', default: '5' },
+    connections: { type: 'string', default: '1' },
   },
 })
 const GOAL = 0.8
@@ -47,7 +51,7 @@ async function load(...flags: readonly string[]): Promise<Summary> {
   await run('taskset', [
     ...['-c', CLIENT_CORE, process.execPath, kvbench, 'put', '--endpoints', endpoints],
     ...['--duration', `${values.seconds}s`, '--warm-up', '5s'],
-    ...['--out', join(out, 'load')],
+    ...['--connections', values.connections, '--out', join(out, 'load')],
     ...flags,
   ])
   return JSON.parse(readFileSync(join(out, 'load.json'), 'utf8')) as Summary
@@ -71,16 +75,27 @@ try {
   for (const node of cluster.nodes) await pin(node.process!.pid)
   // Nodes on one core need long to warm up, and a cold peak would be easy to keep.
   await load('--in-flight', '1024', '--warm-up', '20s')
-  const peak = await load('--in-flight', '1024')
+  let peak = await load('--in-flight', '1024')
   show('peak', peak)
-  const offered = Math.round(peak.operationsPerSecond * Number(values.times))
-  const before = await leaders()
-  const overloaded = await load('--rate', String(offered), '--timeout', '2s')
-  show(`${offered.toLocaleString('en')} offered a second`, overloaded)
-  const moved = (await leaders()).filter((leader, at) => leader !== before[at]).length
-  const share = overloaded.operationsPerSecond / peak.operationsPerSecond
-  console.log(`${(share * 100).toFixed(0)} % of the peak went through; ${moved} leaders changed`)
-  if (share < GOAL) process.exitCode = 1
+  const shares: number[] = []
+  let moved = 0
+  for (let round = 0; round < Number(values.rounds); round++) {
+    const offered = Math.round(peak.operationsPerSecond * Number(values.times))
+    const leadersBefore = await leaders()
+    const overloaded = await load('--rate', String(offered), '--timeout', '2s')
+    show(`${offered.toLocaleString('en')} offered a second`, overloaded)
+    moved += (await leaders()).filter((leader, at) => leader !== leadersBefore[at]).length
+    const before = peak
+    peak = await load('--in-flight', '1024')
+    show('peak', peak)
+    const peakRate = (before.operationsPerSecond + peak.operationsPerSecond) / 2
+    shares.push(overloaded.operationsPerSecond / peakRate)
+  }
+  const percent = (share: number): string => (share * 100).toFixed(0)
+  const { median } = spreadOf(shares)
+  const all = shares.map(percent).join(', ')
+  console.log(`${percent(median)} % of the peak went through (${all}); ${moved} leaders changed`)
+  if (median < GOAL) process.exitCode = 1
 } finally {
   await cluster.destroy()
   rmSync(out, { recursive: true })

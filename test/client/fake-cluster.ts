@@ -110,8 +110,8 @@ export class FakeCluster {
   /** How often a timestamp to read at was asked for. */
   begins: WireRequest[] = []
   behaviour: Behaviour = () => undefined
-  /** How long a request waits until its node reads it. */
-  lineMs: (() => number) | undefined
+  /** Decides when a request for the time is answered. */
+  delayProbe: (answer: () => void) => void = (answer) => answer()
   /** Pushed to every new session. */
   routes: WireRoutes | undefined
 
@@ -142,9 +142,7 @@ export class FakeCluster {
     if (request.begin) {
       const timestamp = Math.max(request.begin.floor ?? 0, this.time.wallMicros())
       if ((request.begin.floor ?? 0) > 0 || request.timeoutMs !== 3000) this.begins.push(request)
-      const answer = (): void => session.answer(id, { begin: { timestamp } })
-      if (this.lineMs === undefined) answer()
-      else this.time.after(this.lineMs(), answer)
+      this.delayProbe(() => session.answer(id, { begin: { timestamp } }))
       return
     }
     const arrival: Arrival = {

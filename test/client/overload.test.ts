@@ -2,60 +2,193 @@ import assert from 'node:assert/strict'
 import { RingKvError } from '../../src/base/errors.ts'
 import type { Client } from '../../src/client/api/client.ts'
 import type { RetryAfterDetails } from '../../src/client/wire/errors.ts'
-import { FakeCluster } from './fake-cluster.ts'
+import { FakeCluster, headerOf, outcomeOf } from './fake-cluster.ts'
 
 const WRITTEN = { written: { outcome: 1, timestamp: 77 } }
 const TIMEOUT_MS = 2_000
-/** The node answers one request after the other. */
+/** Nodes answer, and load is offered, in steps of this length. */
 const ANSWER_MS = 10
 
-/** Puts a number of values each second, whatever becomes of them, and counts how they end. */
-async function offer(
-  { time }: FakeCluster,
-  kv: Client,
-  perSecond: number,
-  seconds: number,
-): Promise<{ readonly applied: number; readonly errors: readonly RingKvError[] }> {
-  let applied = 0
-  const errors: RingKvError[] = []
-  const puts: Promise<void>[] = []
-  for (let i = 0; i < perSecond * seconds; i++) {
-    const put = kv.put(`key ${i}`, 'v', { timeoutMs: TIMEOUT_MS }).then(
-      () => {
-        applied++
-      },
-      (error: unknown) => {
-        errors.push(error as RingKvError)
-      },
-    )
-    puts.push(put)
-    await time.pass(1_000 / perSecond)
+/** Lets the node answer one request after the other, so many a second as `rate` says then. */
+function serveInLine(cluster: FakeCluster, rate: () => number): void {
+  const line: (() => void)[] = []
+  cluster.behaviour = ({ reply }) => line.push(() => reply(WRITTEN))
+  cluster.delayProbe = (answer) => line.push(answer)
+  cluster.time.every(ANSWER_MS, () => {
+    for (const answer of line.splice(0, (rate() * ANSWER_MS) / 1_000)) answer()
+  })
+}
+
+/** How puts have ended. */
+class Ends {
+  applied = 0
+  readonly errors: RingKvError[] = []
+  private begun = 0
+  private readonly kv: Client
+
+  constructor(kv: Client) {
+    this.kv = kv
+  }
+
+  put(count: number, timeoutMs = TIMEOUT_MS): void {
+    for (let i = 0; i < count; i++) {
+      this.kv.put(`key ${this.begun++}`, 'v', { timeoutMs }).then(
+        () => this.applied++,
+        (error: unknown) => this.errors.push(error as RingKvError),
+      )
+    }
+  }
+
+  codes(): string[] {
+    assert.equal(this.applied + this.errors.length, this.begun, 'all have ended')
+    return [...new Set(this.errors.map(({ code }) => code))]
+  }
+}
+
+/** Puts a number of values each second, whatever becomes of them. */
+async function offer({ time }: FakeCluster, kv: Client, perSecond: number, seconds: number) {
+  const ends = new Ends(kv)
+  for (let ms = 0; ms < seconds * 1_000; ms += ANSWER_MS) {
+    ends.put((perSecond * ANSWER_MS) / 1_000)
+    await time.pass(ANSWER_MS)
   }
   await time.pass(2 * TIMEOUT_MS)
-  await Promise.all(puts)
-  return { applied, errors }
+  return ends
 }
 
 describe('client: a node that gets more than it can do', () => {
-  it('goes on at full speed, and who cannot be served soon hears so', async () => {
+  for (const [serves, offered] of [
+    [100, 400],
+    [1_000, 4_000],
+    [1_000, 1_200],
+  ] as const) {
+    it(`serves its ${serves} a second of ${offered}, and the others have not happened`, async () => {
+      const cluster = new FakeCluster(['a:1'])
+      const kv = await cluster.client()
+      serveInLine(cluster, () => serves)
+      const seconds = 6
+      const ends = await offer(cluster, kv, offered, seconds)
+      assert.ok(ends.applied >= 0.9 * serves * seconds, `${ends.applied} were served`)
+      const refused = ends.errors.filter(({ code }) => code === 'OVERLOADED')
+      assert.ok(refused.length >= 0.95 * ends.errors.length, `of ${ends.errors.length}`)
+      assert.equal(cluster.arrivals.length, offered * seconds - refused.length)
+      for (const { details } of refused) {
+        assert.ok((details as RetryAfterDetails).retryAfterMs > 0, 'when to try again')
+      }
+      await kv.close()
+    })
+  }
+
+  it('works for nobody in vain when its pace jumps', async () => {
     const cluster = new FakeCluster(['a:1'])
-    const { time } = cluster
-    let freeAtMs = 0
-    cluster.behaviour = ({ reply }) => {
-      freeAtMs = Math.max(freeAtMs, time.monotonicMs()) + ANSWER_MS
-      time.after(freeAtMs - time.monotonicMs(), () => reply(WRITTEN))
-    }
-    cluster.lineMs = () => Math.max(0, freeAtMs - time.monotonicMs())
     const kv = await cluster.client()
-    const seconds = 5
-    const { applied, errors } = await offer(cluster, kv, 400, seconds)
-    const couldServe = (seconds * 1_000) / ANSWER_MS
-    assert.ok(applied >= 0.8 * couldServe, `${applied} of ${couldServe} that could be served`)
-    const refused = errors.filter(({ code }) => code === 'OVERLOADED')
-    assert.ok(refused.length >= 0.95 * errors.length, 'it is certain that the others did nothing')
-    for (const { details } of refused) {
-      assert.ok((details as RetryAfterDetails).retryAfterMs > 0, 'when to try again')
+    serveInLine(cluster, () => (cluster.time.monotonicMs() % 800 < 200 ? 4_000 : 200))
+    const ends = await offer(cluster, kv, 4_000, 6)
+    assert.deepEqual(ends.codes(), ['OVERLOADED'])
+    assert.ok(ends.applied >= 0.8 * 6 * 1_150, `${ends.applied} were served`)
+    await kv.close()
+  })
+
+  it('is refused at once, and not after a wait, once the overload lasts', async () => {
+    const cluster = new FakeCluster(['a:1'])
+    const kv = await cluster.client()
+    serveInLine(cluster, () => 1_000)
+    const ends = new Ends(kv)
+    ends.put(4_000)
+    await cluster.time.pass(TIMEOUT_MS / 4)
+    const late = await outcomeOf(cluster.time, kv.put('late', 'v', { timeoutMs: TIMEOUT_MS }))
+    assert.match(late.error!.message, /^node a:1 has more requests than it can answer in time$/)
+    await kv.close()
+  })
+
+  it('gets all of a burst that it can do in time, in order', async () => {
+    const cluster = new FakeCluster(['a:1'])
+    const kv = await cluster.client()
+    serveInLine(cluster, () => 1_000)
+    const ends = new Ends(kv)
+    ends.put(7_000, 10_000)
+    await cluster.time.pass(7_200)
+    assert.deepEqual(ends.codes(), [])
+    const keys = cluster.arrivals.map(({ request }) => Buffer.from(request.put!.key!).toString())
+    assert.ok(keys.every((key, at) => key === `key ${at}`))
+    await kv.close()
+  })
+
+  it('refuses nothing for a pause of the node', async () => {
+    const cluster = new FakeCluster(['a:1'])
+    const kv = await cluster.client()
+    serveInLine(cluster, () => (cluster.time.monotonicMs() % 2_000 < 500 ? 0 : 3_000))
+    assert.deepEqual((await offer(cluster, kv, 1_000, 4)).codes(), [])
+    await kv.close()
+  })
+
+  it('is not blamed for the time in which the client stands still', async () => {
+    const cluster = new FakeCluster(['a:1'])
+    const kv = await cluster.client()
+    let open: (() => void)[] = []
+    cluster.behaviour = ({ reply }) => open.push(() => reply(WRITTEN))
+    cluster.delayProbe = (answer) => open.push(answer)
+    const ends = new Ends(kv)
+    for (let turn = 0; turn < 10; turn++) {
+      ends.put(200)
+      await cluster.time.pass(30)
+      cluster.time.stall(700)
+      const answers = open
+      open = []
+      for (const answer of answers.reverse()) answer()
+      ends.put(20)
     }
+    assert.equal(cluster.arrivals.length, 10 * 220 - 20)
+    await kv.close()
+  })
+
+  it('never gets a call that was given up while it was held', async () => {
+    const cluster = new FakeCluster(['a:1'])
+    const kv = await cluster.client()
+    serveInLine(cluster, () => 1_000)
+    new Ends(kv).put(1_200)
+    const caller = new AbortController()
+    const aborted = kv.put('aborted', 'v', { signal: caller.signal })
+    const hasty = outcomeOf(cluster.time, kv.put('hasty', 'v', { timeoutMs: 30 }), 60)
+    caller.abort(new Error('no more'))
+    await assert.rejects(aborted, /no more/)
+    assert.equal(((await hasty).error as RingKvError).code, 'OVERLOADED')
+    await cluster.time.pass(TIMEOUT_MS)
+    assert.equal(cluster.arrivals.length, 1_200)
+    await kv.close()
+  })
+
+  for (const [what, happen] of [
+    ['crashes', (cluster) => cluster.node('a:1').crash()],
+    ['falls silent', (cluster) => (cluster.node('a:1').silent = true)],
+    ['leaves', (cluster) => cluster.node('a:1').sessions[0]!.events.leaving()],
+    ['is cut off', (cluster) => cluster.node('a:1').sessions[0]!.events.cutOff(true)],
+  ] satisfies [string, (cluster: FakeCluster) => unknown][]) {
+    it(`${what}: what was held for it goes to another node, as sent for the first time`, async () => {
+      const cluster = new FakeCluster(['a:1', 'b:1'])
+      const kv = await cluster.client()
+      cluster.behaviour = ({ address, reply }) => address === 'b:1' && reply(WRITTEN)
+      const ends = new Ends(kv)
+      ends.put(3_000, 10_000)
+      await cluster.time.settle()
+      const sentToIt = cluster.arrivals.filter(({ address }) => address === 'a:1').length
+      assert.ok(sentToIt < 1_500)
+      happen(cluster)
+      await cluster.time.pass(1_000)
+      const elsewhere = cluster.arrivals.filter(({ address }) => address === 'b:1')
+      const firstSends = elsewhere.filter(({ request }) => !headerOf(request).resent)
+      assert.equal(firstSends.length, 3_000 - sentToIt)
+      await kv.close()
+    })
+  }
+
+  it('is no node that owes thousands of answers for other reasons', async () => {
+    const cluster = new FakeCluster(['a:1'])
+    const kv = await cluster.client()
+    const ends = new Ends(kv)
+    ends.put(5_000)
+    await cluster.time.pass(200)
+    assert.equal(cluster.arrivals.length, 5_000)
     await kv.close()
   })
 
@@ -82,9 +215,9 @@ describe('client: a node that gets more than it can do', () => {
       if (cluster.arrivals.length % 2 === 0) cluster.time.after(ANSWER_MS, () => reply(WRITTEN))
     }
     const kv = await cluster.client()
-    const { applied, errors } = await offer(cluster, kv, 200, 5)
-    assert.equal(applied, errors.length)
-    for (const { code } of errors) assert.equal(code, 'OUTCOME_UNKNOWN')
+    const ends = await offer(cluster, kv, 2_000, 3)
+    assert.equal(ends.applied, ends.errors.length)
+    assert.deepEqual(ends.codes(), ['OUTCOME_UNKNOWN'])
     await kv.close()
   })
 })

@@ -3,7 +3,7 @@
  * knows the ids of the writes that it had begun, as a careful program that writes them down would,
  * and can ask for them as another client.
  */
-import { keyBytes, timestamp, type NodeId } from '../../src/base/ids.ts'
+import { keyBytes, type NodeId } from '../../src/base/ids.ts'
 import type { Call, CallInit } from '../../src/client/dispatch/call.ts'
 import type { Client } from '../../src/client/api/client.ts'
 import { Dispatcher } from '../../src/client/dispatch/dispatcher.ts'
@@ -22,8 +22,7 @@ export class WatchedDispatcher extends Dispatcher {
   override submit(init: CallInit): Call {
     const { header, keyspace, key, keys } = init
     if (header !== undefined) {
-      const { sequence, expiry } = header.id
-      const id = this.ids.operationId(sequence, timestamp(expiry))
+      const id = this.ids.operationId(header.id)
       this.begun.push({ id, keys: keys ?? [{ keyspace, key: keyBytes(key) }] })
     }
     return super.submit(init)

@@ -266,8 +266,7 @@ export class Client implements AsyncDisposable {
   async resolve(operation: UnresolvedOperation, options: CallOptions = {}): Promise<Resolution> {
     const deadlineMs = this.core.deadline(options)
     const resolution = await resolveOperation(this.core, operation, deadlineMs, options.signal)
-    const { ids } = this.core.dispatcher
-    if (operation.id.client === ids.client) ids.settle(operation.id.sequence)
+    this.core.dispatcher.ids.resolved(operation.id)
     return resolution
   }
 

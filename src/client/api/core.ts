@@ -82,7 +82,7 @@ export class ClientCore {
   ): Promise<Result> {
     if (signal?.aborted === true) {
       if (invocation.header !== undefined) {
-        this.dispatcher.ids.settle(invocation.header.id.sequence)
+        this.dispatcher.ids.settle(invocation.header.id)
       }
       return Promise.reject(reasonOf(signal))
     }

@@ -141,7 +141,7 @@ async function commit(
   } catch (error) {
     if (!isOutcomeUnknown(error) || signal?.aborted === true) throw error
     const { outcome } = await resolveDoubt(core, error, deadlineMs, signal)
-    core.dispatcher.ids.settle(header.id.sequence)
+    core.dispatcher.ids.settle(header.id)
     if (outcome === 'aborted') throw abortedInDoubt()
   }
 }
@@ -239,7 +239,7 @@ async function attemptOnce(
     if (!isOutcomeUnknown(error) || signal?.aborted === true) throw error
     const resolution = await resolveDoubt(core, error, deadlineMs, signal)
     if (resolution.outcome === 'aborted') {
-      core.dispatcher.ids.settle(header.id.sequence)
+      core.dispatcher.ids.settle(header.id)
       throw abortedInDoubt()
     }
     // The transaction happened, so the shards have recorded its branch and its results. A request
@@ -250,7 +250,7 @@ async function attemptOnce(
     } catch (failed) {
       if (request.compare?.length !== 0) throw failed
       // Without a condition there is only one branch, so it is known what happened.
-      core.dispatcher.ids.settle(header.id.sequence)
+      core.dispatcher.ids.settle(header.id)
       return { succeeded: true, results: undefined, timestamp: resolution.timestamp }
     }
   }

@@ -5,6 +5,7 @@
 import type { RingKvError } from '../../base/errors.ts'
 import type { Key } from '../../base/ids.ts'
 import type { OperationKey } from '../wire/errors.ts'
+import type { SentId } from './operation-ids.ts'
 import type { Receiver, WireRequest, WireResponse } from './session.ts'
 import type { SessionSlot } from './session-pool.ts'
 
@@ -24,7 +25,7 @@ export type Done = (error: RingKvError | undefined, response: WireResponse | und
 
 /** A write's header as it is sent; the dispatcher fills in the changing parts at every send. */
 export interface Header {
-  readonly id: { readonly sequence: number; readonly expiry: number }
+  readonly id: SentId
   lowWater: number
   resent: boolean
 }
@@ -87,8 +88,8 @@ export class Call implements Way {
   /** Tries that ended without a final answer. */
   failures = 0
   lastError: RingKvError | undefined = undefined
-  /** How often it was not sent because its node was too busy. */
-  heldBack = 0
+  /** It waits in the client because its node is too busy. */
+  isHeld = false
   /** The session of the call's first way. */
   slot: SessionSlot | undefined = undefined
   /** The newest way. A refusal or a broken session counts only if it comes from this one. */

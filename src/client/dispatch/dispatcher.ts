@@ -16,6 +16,7 @@ import { backoffMs } from '../../base/backoff.ts'
 import { Call, Detour, type CallInit, type CallOwner, type Header, type Way } from './call.ts'
 import { ClusterClock } from './cluster-clock.ts'
 import { decodeError, outcomeUnknown, type RetryAfterDetails } from '../wire/errors.ts'
+import { HeldCalls } from './held-calls.ts'
 import { OperationIds } from './operation-ids.ts'
 import { Routes } from './routes.ts'
 import { SessionPool, type SessionSlot } from './session-pool.ts'
@@ -27,9 +28,8 @@ const RETRY_BASE_MS = 4
 const RETRY_MAX_MS = 400
 /** The server gives up a little before the client does, so that its explanation still arrives. */
 const ANSWER_MARGIN_MS = 50
-/** How long a call for a node that is too busy waits for its next try, and how many it has. */
-const RETRY_AFTER_MS = 100
-const HELD_BACK_MAX = 3
+/** When a call for a node that is too busy may be made again. */
+const TOO_BUSY: RetryAfterDetails = { retryAfterMs: 100 }
 /** How many nodes are dialled at once when all sessions have fallen silent. */
 const NODES_LOOKED_FOR = 3
 
@@ -48,13 +48,6 @@ const NOT_FINAL_IF_UNCERTAIN: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'UNIMPLEMENTED',
   'INTERNAL',
 ])
-
-/** Why a call has not been sent yet. */
-const TOO_BUSY = refusalError<RetryAfterDetails>(
-  'OVERLOADED',
-  'its node has more requests than it can answer in time',
-  { retryAfterMs: RETRY_AFTER_MS },
-)
 
 export interface DispatcherOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
@@ -80,6 +73,12 @@ export class Dispatcher implements CallOwner {
   private readonly openCalls = new OpenCalls()
   /** Calls that wait for any session to open. */
   private parked: Call[] = []
+  private readonly held = new HeldCalls({
+    send: (call, slot, remainingMs) => this.transmit(call, slot, remainingMs),
+    refuse: (call, { address }) => {
+      this.scheduler.endOfTurn(() => this.giveUp(call, tooBusy(`node ${address}`)))
+    },
+  })
   private newest = 0
   private newestWrite = 0
   private watches = 0
@@ -91,7 +90,7 @@ export class Dispatcher implements CallOwner {
     this.scheduler = options.scheduler
     this.random = options.random
     this.clusterClock = new ClusterClock(options.clock)
-    this.ids = new OperationIds(options.clientId, this.clusterClock)
+    this.ids = new OperationIds(options.clientId, options.clock, this.clusterClock)
     const hello = { client: options.clientId, actor: options.actor }
     this.pool = new SessionPool(
       { ...options, hello },
@@ -151,8 +150,7 @@ export class Dispatcher implements CallOwner {
 
   /** A header with a new operation id for a write that waits at most `timeoutMs`. */
   newHeader(timeoutMs: number): Header {
-    const id = { sequence: this.ids.nextSequence(), expiry: this.ids.expiry(timeoutMs) }
-    return { id, lowWater: 0, resent: false }
+    return { id: this.ids.mint(timeoutMs), lowWater: 0, resent: false }
   }
 
   /** Starts a call. `done` is called once, never inside this call. */
@@ -187,20 +185,21 @@ export class Dispatcher implements CallOwner {
   // ---- answers ----------------------------------------------------------------------------------
 
   answered(call: Call, response: WireResponse, way: Way): void {
-    const address = way.slot?.address
+    const { slot } = way
     this.release(way)
+    if (slot !== undefined && !this.held.isEmpty) this.advanceLine(slot)
     if (call.finished) return
     const { error } = response
     // A late refusal by a silent node does not count: another node has been asked since.
     if (way !== call.way && error !== null && error !== undefined) return
     if (error === null || error === undefined) {
-      if (call.header !== undefined) this.ids.settle(call.header.id.sequence)
+      if (call.header !== undefined) this.ids.settle(call.header.id)
       const at = timestampOf(response)
       this.newest = Math.max(this.newest, at)
       if (call.header !== undefined) this.newestWrite = Math.max(this.newestWrite, at)
       this.finish(call, undefined, response)
     } else {
-      this.refused(call, decodeError(error), address)
+      this.refused(call, decodeError(error), slot?.address)
     }
   }
 
@@ -230,7 +229,7 @@ export class Dispatcher implements CallOwner {
     if (error.retry === 'resolve' || error.code === 'INTERNAL') call.uncertain = true
     const mute = call.uncertain && header !== undefined && NOT_FINAL_IF_UNCERTAIN.has(error.code)
     if (error.retry === 'new-id' || (error.retry === 'no' && !mute)) {
-      if (header !== undefined) this.ids.settle(header.id.sequence)
+      if (header !== undefined) this.ids.settle(header.id)
       this.finish(call, error, undefined)
       return
     }
@@ -253,24 +252,25 @@ export class Dispatcher implements CallOwner {
       this.parked.push(call)
       return
     }
-    const { header, request } = call
     const nowMs = this.clock.monotonicMs()
-    const remainingMs = call.deadlineMs - nowMs
-    const isNew = call.sends === 0 && !call.uncertain
-    if (isNew && this.pool.isOverloaded(slot, remainingMs, nowMs)) {
-      this.holdBack(call, slot)
-      return
-    }
+    // What became of a call that was sent before, only a node can say.
+    const mayWait = call.sends === 0 && !call.uncertain && call.kind !== 'once'
+    if (mayWait) this.held.admit(call, slot, nowMs)
+    else this.transmit(call, slot, call.deadlineMs - nowMs)
+  }
+
+  private transmit(call: Call, slot: SessionSlot, remainingMs: number): void {
+    const { header, request } = call
     if (header !== undefined) {
       header.resent = call.sends > 0 || call.uncertain
-      header.lowWater = this.ids.lowWater
+      header.lowWater = this.ids.lowWater(header.id)
     }
     request.timeoutMs = Math.max(
       1,
       Math.floor(remainingMs - Math.min(ANSWER_MARGIN_MS, remainingMs / 8)),
     )
     try {
-      slot.session.send(request, call.way)
+      slot.session!.send(request, call.way)
     } catch (error) {
       this.unsendable(call, error)
       return
@@ -288,20 +288,10 @@ export class Dispatcher implements CallOwner {
     return nearby ?? this.pool.pick(this.routes.addressOf(keyspace, key), avoid)
   }
 
-  /**
-   * The node would answer too late. After some tries the caller hears so: if all calls were tried
-   * until their deadlines, this process would soon do nothing else.
-   */
-  private holdBack(call: Call, { address }: SessionSlot): void {
-    call.lastError = TOO_BUSY
-    if (call.kind !== 'once' && ++call.heldBack < HELD_BACK_MAX) {
-      const pauseMs = call.heldBack * RETRY_AFTER_MS
-      this.scheduler.after(pauseMs, () => this.send(call, undefined))
-      return
-    }
-    const why = `node ${address} has more requests than it can answer in time`
-    const error = refusalError('OVERLOADED', why, TOO_BUSY.details)
-    this.scheduler.endOfTurn(() => this.giveUp(call, error))
+  /** Held calls go to their node as it has room, or to another node if it is used no more. */
+  private advanceLine(slot: SessionSlot): void {
+    if (this.pool.isInUse(slot)) this.held.advance(slot, this.clock.monotonicMs())
+    else for (const call of this.held.dissolve(slot)) this.send(call, undefined)
   }
 
   /** The session did not take the request: nothing left this process. */
@@ -367,6 +357,7 @@ export class Dispatcher implements CallOwner {
       this.giveUp(call, deadlineError(call, this.pool.failures()))
     }
     if (this.parked.length > 0) this.parked = this.parked.filter((call) => !call.finished)
+    for (const slot of this.held.slots()) this.advanceLine(slot)
     this.pool.tick(nowMs)
     if (this.openCalls.isEmpty && !this.pool.owesAnswers) {
       this.sweeper?.cancel()
@@ -382,7 +373,7 @@ export class Dispatcher implements CallOwner {
     const { header } = call
     const atLarge = call.uncertain || call.way.slot !== undefined
     if (header === undefined || !atLarge) {
-      if (header !== undefined) this.ids.settle(header.id.sequence)
+      if (header !== undefined) this.ids.settle(header.id)
       this.finish(call, error, undefined)
     } else {
       this.finishUnknown(call, error.message)
@@ -395,9 +386,9 @@ export class Dispatcher implements CallOwner {
       this.finish(call, refusalError('NO_QUORUM', why), undefined)
       return
     }
-    const id = this.ids.operationId(header.id.sequence, header.id.expiry)
+    const id = this.ids.operationId(header.id)
     const keys = call.keys ?? [{ keyspace: call.keyspace, key: keyBytes(call.key) }]
-    this.ids.giveUp(id)
+    this.ids.giveUp(header.id)
     this.finish(call, outcomeUnknown({ id, keys }, why), undefined)
   }
 
@@ -461,16 +452,24 @@ function retryAfterMs(error: RingKvError): number {
 }
 
 function deadlineError(call: Call, connectionFailures: readonly string[]): RingKvError {
+  if (call.isHeld) return tooBusy('the node')
   const last = call.lastError
   if (last !== undefined) {
     const code = last.code === 'OUTCOME_UNKNOWN' ? 'NO_QUORUM' : last.code
-    const tries = call.failures + call.heldBack
-    const text = `${last.message} (tried ${tries} times until the deadline)`
+    const text = `${last.message} (tried ${call.failures} times until the deadline)`
     return refusalError(code, text, code === 'OVERLOADED' ? last.details : undefined)
   }
   if (call.sends > 0) return refusalError('DEADLINE', 'no answer before the deadline')
   const reasons = connectionFailures.length > 0 ? `: ${connectionFailures.join('; ')}` : ''
   return refusalError('DEADLINE', `no node could be reached before the deadline${reasons}`)
+}
+
+function tooBusy(node: string): RingKvError {
+  return refusalError(
+    'OVERLOADED',
+    `${node} has more requests than it can answer in time`,
+    TOO_BUSY,
+  )
 }
 
 function closedError(): RingKvError {

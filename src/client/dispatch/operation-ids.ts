@@ -1,99 +1,111 @@
 /**
- * Mints operation ids and remembers which outcomes are still missing
- * (docs/design/05-transactions.md "One identity for every write"). The low-water mark is the least
- * sequence whose outcome this client has not seen: servers drop what they recorded for everything
- * below, so a sequence is settled only when its answer was handed on, or can never matter again
- * (its id has expired).
+ * Mints operation ids (docs/design/05-transactions.md "One identity for every write").
+ *
+ * Shards remember every outcome of a client from its low-water mark on. One outcome that stays
+ * unknown holds the mark until its id expires, a minute later. Meanwhile a busy client would fill
+ * the shards' tables, and they would refuse the writes of everybody. So a client has several
+ * _series_ of ids, each with a client id and a mark of its own. New ids come from the first series
+ * whose mark is not held up (docs/decisions/0052).
  */
 import { assert } from '../../base/assert.ts'
+import type { Clock } from '../../base/clock.ts'
 import { timestamp, type OperationId } from '../../base/ids.ts'
 import type { ClusterClock } from './cluster-clock.ts'
+import { IdSeries } from './id-series.ts'
 
 /** How long an id can take effect by default, and at most (docs/design/05-transactions.md). */
 const EXPIRY_MICROS = 60_000_000
 const EXPIRY_MICROS_MAX = 600_000_000
 /** An id outlives its call's deadline by this much, so that its outcome can still be asked for. */
 const RESOLVE_MICROS = 30_000_000
-const INITIAL_WINDOW = 1024
+const CLIENT_BYTES = 16
+/** The client ids of the series differ in this byte, which limits their number. */
+const SERIES_BYTE = CLIENT_BYTES - 1
+const SERIES_MAX = 256
+/** The series is chosen anew after so many ids: a few outcomes cost a shard less than a client. */
+const IDS_PER_CHOICE = 64
 
 /** Longest `timeoutMs` of a write: beyond it the id would have to outlive its limit. */
 export const WRITE_TIMEOUT_MS_MAX = (EXPIRY_MICROS_MAX - RESOLVE_MICROS) / 1000
 
+/** An id as a request carries it. */
+export interface SentId {
+  /** Null in the first series, whose client id the session's hello has told. */
+  readonly client: Uint8Array | null
+  readonly sequence: number
+  readonly expiry: number
+}
+
 export class OperationIds {
-  /** 32 hexadecimal digits. */
-  readonly client: string
-  readonly clientBytes: Uint8Array
-  private readonly clock: ClusterClock
-  private next = 1
-  private low = 1
-  /** One flag per sequence in [low, next), at `sequence & (length − 1)`. */
-  private settledFlags = new Uint8Array(INITIAL_WINDOW)
-  /** Ids whose outcome stayed unknown, in the order given up; settled when they expire. */
-  private readonly doubtful: OperationId[] = []
+  private readonly clock: Pick<Clock, 'monotonicMs'>
+  private readonly clusterClock: ClusterClock
+  private readonly first: IdSeries
+  private readonly all: IdSeries[]
+  private current: IdSeries
+  private minted = 0
 
-  constructor(clientBytes: Uint8Array, clock: ClusterClock) {
-    assert(clientBytes.length === 16, `a client id has 16 bytes, not ${clientBytes.length}`)
-    this.clientBytes = clientBytes
-    this.client = Buffer.from(clientBytes).toString('hex')
+  constructor(client: Uint8Array, clock: Pick<Clock, 'monotonicMs'>, clusterClock: ClusterClock) {
+    assert(client.length === CLIENT_BYTES, `a client id has 16 bytes, not ${client.length}`)
     this.clock = clock
+    this.clusterClock = clusterClock
+    this.first = new IdSeries(client, clusterClock)
+    this.all = [this.first]
+    this.current = this.first
   }
 
-  /** Least sequence whose outcome is still missing. */
-  get lowWater(): number {
-    if (this.doubtful.length > 0) this.dropExpired()
-    return this.low
-  }
-
-  /** The next sequence; open until settled. */
-  nextSequence(): number {
-    const sequence = this.next++
-    if (this.next - this.low > this.settledFlags.length) this.grow()
-    return sequence
-  }
-
-  /** Expiry of an id minted now for a call that waits `timeoutMs`. */
-  expiry(timeoutMs: number): number {
-    assert(this.clock.known, 'an id was minted before any node told the time')
+  /** A new id for a call that waits `timeoutMs`. It is open until it is settled. */
+  mint(timeoutMs: number): SentId {
+    assert(this.clusterClock.known, 'an id was minted before any node told the time')
+    if (++this.minted % IDS_PER_CHOICE === 0) this.current = this.choose()
+    const { current } = this
     const life = Math.max(EXPIRY_MICROS, timeoutMs * 1000 + RESOLVE_MICROS)
-    return this.clock.now() + Math.min(Math.floor(life), EXPIRY_MICROS_MAX)
-  }
-
-  /** The outcome of `sequence` was seen. Safe to call twice. */
-  settle(sequence: number): void {
-    if (sequence < this.low) return
-    const mask = this.settledFlags.length - 1
-    this.settledFlags[sequence & mask] = 1
-    while (this.low < this.next && this.settledFlags[this.low & mask] === 1) {
-      this.settledFlags[this.low & mask] = 0
-      this.low++
+    return {
+      client: current === this.first ? null : current.clientBytes,
+      sequence: current.nextSequence(),
+      expiry: this.clusterClock.now() + Math.min(Math.floor(life), EXPIRY_MICROS_MAX),
     }
   }
 
-  /**
-   * The outcome stayed unknown: the id counts as open until it is settled (by resolving it) or
-   * expires.
-   */
-  giveUp(id: OperationId): void {
-    this.doubtful.push(id)
+  /** The mark that goes with this id: the least sequence of its series without an outcome. */
+  lowWater(id: SentId): number {
+    return this.seriesOf(id).lowWater
   }
 
-  operationId(sequence: number, expiry: number): OperationId {
-    return { client: this.client, sequence, expiry: timestamp(expiry) }
+  /** The outcome was seen. Safe to call twice. */
+  settle(id: SentId): void {
+    this.seriesOf(id).settle(id.sequence)
   }
 
-  private dropExpired(): void {
-    const now = this.clock.now()
-    while (this.doubtful.length > 0 && this.doubtful[0]!.expiry < now) {
-      this.settle(this.doubtful.shift()!.sequence)
-    }
+  /** The outcome stayed unknown: the id counts as open until it is resolved or expires. */
+  giveUp(id: SentId): void {
+    this.seriesOf(id).giveUp(this.operationId(id))
   }
 
-  private grow(): void {
-    const old = this.settledFlags
-    const grown = new Uint8Array(old.length * 2)
-    for (let sequence = this.low; sequence < this.low + old.length; sequence++) {
-      grown[sequence & (grown.length - 1)] = old[sequence & (old.length - 1)]!
-    }
-    this.settledFlags = grown
+  /** The outcome was found out afterwards. The id may be that of another client. */
+  resolved({ client, sequence }: OperationId): void {
+    this.all.find((series) => series.client === client)?.settle(sequence)
+  }
+
+  operationId(id: SentId): OperationId {
+    return { client: this.seriesOf(id).client, sequence: id.sequence, expiry: timestamp(id.expiry) }
+  }
+
+  private seriesOf({ client }: SentId): IdSeries {
+    const { first } = this
+    if (client === null) return first
+    return this.all[client[SERIES_BYTE]! ^ first.clientBytes[SERIES_BYTE]!]!
+  }
+
+  /** The first that is free, as only a new request tells a shard that an old mark has risen. */
+  private choose(): IdSeries {
+    const { all } = this
+    const nowMs = this.clock.monotonicMs()
+    const free = all.find((series) => !series.isHeldUp(nowMs))
+    if (free !== undefined || all.length === SERIES_MAX) return free ?? this.current
+    const client = Uint8Array.from(this.first.clientBytes)
+    client[SERIES_BYTE]! ^= all.length
+    const series = new IdSeries(client, this.clusterClock)
+    all.push(series)
+    return series
   }
 }

@@ -13,6 +13,7 @@ import type { Clock, Scheduler, Timer } from '../../base/clock.ts'
 import type { Random } from '../../base/random.ts'
 import { backoffMs } from '../../base/backoff.ts'
 import { plainReason } from '../wire/reasons.ts'
+import { OWED_ALWAYS, RequestWindow } from './request-window.ts'
 import type {
   OpenSession,
   Receiver,
@@ -22,7 +23,6 @@ import type {
   WireRequest,
   WireRoutes,
 } from './session.ts'
-import { WaitingTime } from './waiting-time.ts'
 
 /** A session that is not open this long after dialling has failed. */
 const OPEN_TIMEOUT_MS = 3000
@@ -36,8 +36,6 @@ const CLOSE_AFTER_MS = 3000
  * If two looks are further apart, this process stood still, and the time is not the node's silence.
  */
 const LOOK_MS_MAX = 50
-/** A node that owes no more answers than these always gets the next request. */
-const OWED_ALWAYS = 16
 /** How many of the addresses given to `connect` are dialled at once. */
 const SEEDS_AT_ONCE = 3
 
@@ -50,7 +48,7 @@ export interface SessionSlot {
   outstanding: number
   /** Time since the node was last heard, or since it began to owe answers if that was later. */
   silentMs: number
-  readonly waiting: WaitingTime
+  readonly window: RequestWindow
   session: Session | undefined
 }
 
@@ -105,6 +103,8 @@ export class SessionPool {
   /** Sessions that owe answers and are silent. */
   private readonly silent = new Set<Slot>()
   private lookedAtMs = 0
+  /** The time between all looks, without that in which this process stood still. */
+  private ranMs = 0
   /**
    * Open sessions to nodes that stop soon or are cut off. They are used only if no other is open.
    */
@@ -200,15 +200,15 @@ export class SessionPool {
     if (slot.outstanding++ === 0) slot.silentMs = 0
   }
 
-  /** Whether the node has more to do than it can, so that a new request has no chance. */
-  isOverloaded({ outstanding, waiting }: SessionSlot, remainingMs: number, nowMs: number): boolean {
-    return outstanding > OWED_ALWAYS && waiting.isTooLong(outstanding, remainingMs, nowMs)
+  /** Whether `pick` would still give this session for a request to its node. */
+  isInUse(slot: SessionSlot): boolean {
+    const { state, leaving, cutOff } = slot as Slot
+    return state === 'open' && (this.open.length === 0 || (!leaving && !cutOff))
   }
 
   /** The session of this slot has answered a request, or broken. */
   released(slot: SessionSlot): void {
     if (slot.outstanding > 0) slot.outstanding--
-    slot.waiting.answered()
     const left = this.shunned.find((it) => it === slot)
     if (left !== undefined) this.partIfIdle(left)
   }
@@ -231,10 +231,11 @@ export class SessionPool {
 
   /** Looks after silent sessions. Call often while one owes answers. */
   tick(nowMs: number): void {
-    const passedMs = Math.min(nowMs - this.lookedAtMs, LOOK_MS_MAX)
+    const passedMs = this.ranSinceLookMs(nowMs)
     this.lookedAtMs = nowMs
+    this.ranMs += passedMs
     for (const slot of [...this.open, ...this.shunned, ...this.silent]) {
-      this.measureWait(slot, nowMs)
+      this.measureWait(slot)
       if (slot.outstanding === 0 && slot.state === 'open') continue
       slot.silentMs += passedMs
       if (slot.silentMs > CLOSE_AFTER_MS) {
@@ -253,12 +254,18 @@ export class SessionPool {
     }
   }
 
-  private measureWait(slot: Slot, nowMs: number): void {
-    const { waiting, outstanding } = slot
-    if (outstanding <= OWED_ALWAYS) waiting.forget(nowMs)
-    else if (waiting.look(nowMs)) {
-      waiting.probeSent(nowMs)
-      const answered = () => waiting.probeAnswered(this.options.clock.monotonicMs())
+  private ranSinceLookMs(nowMs: number): number {
+    return Math.min(nowMs - this.lookedAtMs, LOOK_MS_MAX)
+  }
+
+  private measureWait(slot: Slot): void {
+    const { window, outstanding } = slot
+    if (outstanding <= OWED_ALWAYS) window.forget()
+    else if (window.wantsProbe(this.ranMs)) {
+      const answeredAt = window.probeSent(outstanding, this.ranMs)
+      const answered = (): void => {
+        answeredAt(this.ranMs + this.ranSinceLookMs(this.options.clock.monotonicMs()))
+      }
       this.probe(slot, { ...IGNORE_ANSWER, answered })
     }
   }
@@ -281,7 +288,7 @@ export class SessionPool {
     const slot: Slot = {
       address,
       outstanding: 0,
-      waiting: new WaitingTime(),
+      window: new RequestWindow(),
       session: undefined,
       state: 'idle',
       leaving: false,
@@ -350,7 +357,7 @@ export class SessionPool {
     slot.failures = 0
     slot.lastFailure = ''
     slot.outstanding = 0
-    slot.waiting.forget(this.options.clock.monotonicMs())
+    slot.window.forget()
     if (slot.cutOff) this.shunned.push(slot)
     else this.open.push(slot)
     for (const left of [...this.shunned]) this.partIfIdle(left)

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { ClusterClock } from '../../../src/client/dispatch/cluster-clock.ts'
-import { OperationIds } from '../../../src/client/dispatch/operation-ids.ts'
+import { OperationIds, type SentId } from '../../../src/client/dispatch/operation-ids.ts'
 import { FakeTime } from '../fake-time.ts'
 
 function make(): { ids: OperationIds; time: FakeTime; clock: ClusterClock } {
   const time = new FakeTime()
   const clock = new ClusterClock(time)
   clock.merge(time.wallMicros())
-  return { ids: new OperationIds(new Uint8Array(16), clock), time, clock }
+  return { ids: new OperationIds(new Uint8Array(16).fill(7), time, clock), time, clock }
 }
 
 describe('operation ids', () => {
@@ -16,22 +16,24 @@ describe('operation ids', () => {
     fc.assert(
       fc.property(fc.array(fc.nat(5000), { minLength: 1, maxLength: 400 }), (choices) => {
         const { ids } = make()
-        const open = new Set<number>()
+        const open = new Map<number, SentId>()
         let next = 1
+        let last: SentId | undefined
         for (const choice of choices) {
           // Mostly mint, in bursts beyond the first window; settle any open one.
           if (open.size === 0 || choice % 3 > 0) {
             for (let i = 0; i < 1 + (choice % 40); i++) {
-              assert.equal(ids.nextSequence(), next)
-              open.add(next++)
+              last = ids.mint(1000)
+              assert.equal(last.sequence, next)
+              open.set(next++, last)
             }
           } else {
-            const sequence = [...open][choice % open.size]!
-            open.delete(sequence)
-            ids.settle(sequence)
-            ids.settle(sequence)
+            const id = [...open.values()][choice % open.size]!
+            open.delete(id.sequence)
+            ids.settle(id)
+            ids.settle(id)
           }
-          assert.equal(ids.lowWater, open.size === 0 ? next : Math.min(...open))
+          assert.equal(ids.lowWater(last!), open.size === 0 ? next : Math.min(...open.keys()))
         }
       }),
     )
@@ -39,9 +41,82 @@ describe('operation ids', () => {
 
   it('live as long as the call waits, and no longer than ten minutes', () => {
     const { ids, clock } = make()
-    assert.equal(ids.expiry(1000), clock.now() + 60_000_000)
-    assert.equal(ids.expiry(100_000), clock.now() + 130_000_000)
-    assert.equal(ids.expiry(10_000_000), clock.now() + 600_000_000)
+    assert.equal(ids.mint(1000).expiry, clock.now() + 60_000_000)
+    assert.equal(ids.mint(100_000).expiry, clock.now() + 130_000_000)
+    assert.equal(ids.mint(10_000_000).expiry, clock.now() + 600_000_000)
+  })
+})
+
+describe('series of operation ids', () => {
+  /** Mints and settles so many. Returns the last. */
+  function write(ids: OperationIds, count: number): SentId {
+    const id = ids.mint(1000)
+    ids.settle(id)
+    return count === 1 ? id : write(ids, count - 1)
+  }
+
+  it('go on in another one after an unknown outcome, and come back when it is resolved', () => {
+    const { ids } = make()
+    const doubtful = ids.mint(1000)
+    ids.giveUp(doubtful)
+    const later = write(ids, 100)
+    assert.notEqual(ids.operationId(later).client, ids.operationId(doubtful).client)
+    assert.equal(Buffer.from(later.client!).toString('hex'), ids.operationId(later).client)
+    assert.equal(ids.lowWater(later), later.sequence + 1)
+    assert.equal(ids.lowWater(doubtful), doubtful.sequence)
+    ids.resolved(ids.operationId(doubtful))
+    const back = write(ids, 100)
+    assert.equal(back.client, null)
+    assert.equal(ids.lowWater(back), back.sequence + 1)
+  })
+
+  it('come back when the unknown outcome has expired, and not before', async () => {
+    const { ids, time } = make()
+    ids.giveUp(ids.mint(1000))
+    await time.pass(59_000)
+    assert.notEqual(write(ids, 100).client, null)
+    await time.pass(2_000)
+    assert.equal(write(ids, 100).client, null)
+  })
+
+  it('go on in another one while an answer is long in coming, but not for a slow one', async () => {
+    const { ids, time } = make()
+    const stuck = ids.mint(10_000)
+    write(ids, 100)
+    await time.pass(500)
+    assert.equal(write(ids, 100).client, null)
+    await time.pass(600)
+    assert.notEqual(write(ids, 100).client, null)
+    ids.settle(stuck)
+    assert.equal(write(ids, 100).client, null)
+  })
+
+  it('never give an id twice, nor a mark beyond an open id, also when all are held up', async () => {
+    const { ids, time } = make()
+    const open: SentId[] = []
+    const seen = new Set<string>()
+    for (let i = 0; i < 20_000; i++) {
+      const id = ids.mint(1000)
+      const { client, sequence } = ids.operationId(id)
+      seen.add(`${client}/${sequence}`)
+      if (i % 50 > 0) ids.settle(id)
+      else {
+        ids.giveUp(id)
+        open.push(id)
+      }
+    }
+    await time.pass(30_000)
+    assert.equal(seen.size, 20_000)
+    assert.equal(new Set(open.map((id) => ids.operationId(id).client)).size, 256)
+    for (const id of open) assert.ok(ids.lowWater(id) <= id.sequence)
+  })
+
+  it('take no notice of a resolved id that they have not given', () => {
+    const { ids } = make()
+    const open = ids.mint(1000)
+    ids.resolved({ ...ids.operationId(open), client: 'f'.repeat(32) })
+    ids.resolved({ ...ids.operationId(open), sequence: open.sequence + 1024 })
+    assert.equal(ids.lowWater(open), open.sequence)
   })
 })
 

@@ -1,0 +1,114 @@
+/**
+ * New calls for which their node's window has no room (`request-window.ts`). They wait here, in
+ * one line for each node, and each answer of the node lets the next one go. Waiting here costs the
+ * node nothing, and a call that is given up here has certainly not happened.
+ *
+ * A burst is taken whole, however large. A lasting overload is not: a line that stands may be as
+ * long as what the node owes, and further calls are refused at once.
+ */
+import type { Call } from './call.ts'
+import type { SessionSlot } from './session-pool.ts'
+
+/** A call waits here for this share of its time at most: the node needs the rest. */
+const HELD_SHARE = 0.75
+/** A line _stands_ for a new call if its first has waited this share of the new one's time. */
+const STANDS_SHARE = 0.1
+
+/** Where calls go from a line. */
+export interface LineExits {
+  send(call: Call, slot: SessionSlot, remainingMs: number): void
+  /** The node would answer too late. */
+  refuse(call: Call, slot: SessionSlot): void
+}
+
+interface Place {
+  readonly call: Call
+  readonly sinceMs: number
+  next: Place | undefined
+}
+
+interface Line {
+  first: Place
+  last: Place
+  length: number
+}
+
+export class HeldCalls {
+  private readonly exits: LineExits
+  /** None is empty. */
+  private readonly lines = new Map<SessionSlot, Line>()
+
+  constructor(exits: LineExits) {
+    this.exits = exits
+  }
+
+  get isEmpty(): boolean {
+    return this.lines.size === 0
+  }
+
+  /** The nodes for which calls wait. */
+  slots(): SessionSlot[] {
+    return [...this.lines.keys()]
+  }
+
+  /** Sends the call, holds it, or refuses it. */
+  admit(call: Call, slot: SessionSlot, nowMs: number): void {
+    const remainingMs = call.deadlineMs - nowMs
+    const line = this.isEmpty ? undefined : this.lines.get(slot)
+    if (line === undefined && slot.window.hasRoom(slot.outstanding, remainingMs)) {
+      this.exits.send(call, slot, remainingMs)
+      return
+    }
+    const isFull =
+      line !== undefined &&
+      line.length >= slot.outstanding &&
+      nowMs - line.first.sinceMs >= remainingMs * STANDS_SHARE
+    if (isFull) this.exits.refuse(call, slot)
+    else this.hold({ call, sinceMs: nowMs, next: undefined }, slot, line)
+  }
+
+  /** Lets the first calls of this node's line go, as long as there is room or their time is up. */
+  advance(slot: SessionSlot, nowMs: number): void {
+    for (let line = this.lines.get(slot); line !== undefined; line = this.lines.get(slot)) {
+      const { call, sinceMs } = line.first
+      const remainingMs = call.deadlineMs - nowMs
+      const isLate = nowMs - sinceMs >= (call.deadlineMs - sinceMs) * HELD_SHARE
+      if (!call.finished && !isLate && !slot.window.hasRoom(slot.outstanding, remainingMs)) return
+      this.dropFirst(slot, line)
+      if (call.finished) continue
+      if (isLate) this.exits.refuse(call, slot)
+      else this.exits.send(call, slot, remainingMs)
+    }
+  }
+
+  /** Takes all calls out of this node's line, the first first. */
+  dissolve(slot: SessionSlot): Call[] {
+    const calls: Call[] = []
+    for (let place = this.lines.get(slot)?.first; place !== undefined; place = place.next) {
+      place.call.isHeld = false
+      calls.push(place.call)
+    }
+    this.lines.delete(slot)
+    return calls
+  }
+
+  private hold(place: Place, slot: SessionSlot, line: Line | undefined): void {
+    place.call.isHeld = true
+    if (line === undefined) this.lines.set(slot, { first: place, last: place, length: 1 })
+    else {
+      line.last.next = place
+      line.last = place
+      line.length++
+    }
+  }
+
+  private dropFirst(slot: SessionSlot, line: Line): void {
+    const { first } = line
+    first.call.isHeld = false
+    line.length--
+    if (first.next === undefined) this.lines.delete(slot)
+    else line.first = first.next
+    // Else a place in the old generation would keep all later ones from a young collection.
+    first.next = undefined
+  }
+}

@@ -1,0 +1,68 @@
+/**
+ * How many answers a node may owe this client. A node that gets more than it can do answers late.
+ * In the end it would only answer requests that nobody waits for any more, and so do nothing
+ * useful. So a client sends only what can be answered in time (docs/decisions/0041).
+ *
+ * It finds that out by _probes_: requests that every node answers by itself, at once, and that
+ * stand in line with all others. If a probe behind 1 000 requests takes 100 ms, one behind 2 000
+ * will take 200. Requests that wait for a lock, a leader or a change do not delay a probe, so they
+ * do not keep others out.
+ */
+
+/** A node may always owe so many. With no more than these it is not probed. */
+export const OWED_ALWAYS = 16
+/** And so many until a probe says otherwise. */
+const OWED_AT_FIRST = 1024
+/** A probe says nothing about a line that is more than so many times as long as its own. */
+const GROWTH_MAX = 1.5
+/** A request may spend this share of its time in the node's line: the rest is for bad luck. */
+const WAIT_SHARE = 0.25
+/** So long after an answered probe comes the next one, unless requests wait for it. */
+const PROBE_PAUSE_MS = 100
+
+export class RequestWindow {
+  /** What the node owed when the last answered probe was sent, and how long that took. */
+  private owedThen = 0
+  private tookMs = 0
+  /** The probe under way. */
+  private probe: symbol | undefined
+  private nextProbeMs = 0
+
+  /**
+   * Whether a request with so much time left may be sent.
+   * @param owed answers that the node owes this client
+   */
+  hasRoom(owed: number, remainingMs: number): boolean {
+    if (owed <= OWED_ALWAYS) return true
+    const { owedThen, tookMs } = this
+    const isKnown = owed < Math.max(OWED_AT_FIRST, owedThen * GROWTH_MAX)
+    if (isKnown && tookMs * owed <= remainingMs * WAIT_SHARE * owedThen) return true
+    this.nextProbeMs = 0
+    return false
+  }
+
+  wantsProbe(nowMs: number): boolean {
+    return this.probe === undefined && nowMs >= this.nextProbeMs
+  }
+
+  /** Returns what to call with the time of its answer. */
+  probeSent(owed: number, sentMs: number): (nowMs: number) => void {
+    const probe = Symbol()
+    this.probe = probe
+    return (nowMs) => {
+      if (this.probe !== probe) return
+      this.probe = undefined
+      this.owedThen = owed
+      this.tookMs = nowMs - sentMs
+      this.nextProbeMs = nowMs + PROBE_PAUSE_MS
+    }
+  }
+
+  /** What was found out says nothing any more. */
+  forget(): void {
+    this.owedThen = 0
+    this.tookMs = 0
+    this.probe = undefined
+    this.nextProbeMs = 0
+  }
+}
