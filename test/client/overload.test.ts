@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict'
+import sinon from 'sinon'
 import { RingKvError } from '../../src/base/errors.ts'
+import { timestamp } from '../../src/base/ids.ts'
 import type { Client } from '../../src/client/api/client.ts'
 import type { RetryAfterDetails } from '../../src/client/wire/errors.ts'
+import { wire } from '../../src/net/wire/protobuf.ts'
 import { FakeCluster, headerOf, outcomeOf } from './fake-cluster.ts'
 
 const WRITTEN = { written: { outcome: 1, timestamp: 77 } }
@@ -114,11 +117,89 @@ describe('client: a node that gets more than it can do', () => {
     await kv.close()
   })
 
+  it('gets all of a burst that takes the client long to make', async () => {
+    const cluster = new FakeCluster(['a:1'])
+    const kv = await cluster.client()
+    cluster.behaviour = ({ reply }) => reply(WRITTEN)
+    const ends = new Ends(kv)
+    for (let i = 0; i < 5; i++) {
+      ends.put(1_000)
+      cluster.time.stall(TIMEOUT_MS / 10)
+    }
+    await cluster.time.pass(100)
+    assert.deepEqual(ends.codes(), [])
+    await kv.close()
+  })
+
+  it('gets the bytes that a held put was called with', async () => {
+    const cluster = new FakeCluster(['a:1'])
+    const kv = await cluster.client()
+    cluster.behaviour = ({ reply }) => reply(WRITTEN)
+    const bytes = new Uint8Array(1)
+    const puts = Array.from({ length: 1_500 }, (_, at) => kv.put('k', bytes.fill(at % 256)))
+    await outcomeOf(cluster.time, Promise.all(puts), 100)
+    const sent = cluster.arrivals.map(({ request }) => request.put!.value!.bytes![0])
+    assert.ok(sent.every((byte, at) => byte === at % 256))
+    await kv.close()
+  })
+
+  it('is no node that is far away', async () => {
+    const cluster = new FakeCluster(['a:1'])
+    const { time } = cluster
+    const roundTripMs = 600
+    cluster.behaviour = ({ reply }) => time.after(roundTripMs, () => reply(WRITTEN))
+    cluster.delayProbe = (answer) => time.after(roundTripMs, answer)
+    const kv = await cluster.client()
+    await time.pass(roundTripMs)
+    assert.deepEqual((await offer(cluster, kv, 200, 8)).codes(), [])
+    await kv.close()
+  })
+
+  it('is probed again when its session did not take a probe', async () => {
+    const cluster = new FakeCluster(['a:1'])
+    const kv = await cluster.client()
+    new Ends(kv).put(3_000)
+    const send = sinon.stub(cluster.node('a:1').sessions[0]!, 'send')
+    send.throws(new RingKvError('OVERLOADED', 'the node takes no more requests'))
+    await cluster.time.pass(50)
+    send.restore()
+    await cluster.time.pass(140)
+    assert.equal(cluster.arrivals.length, 3_000)
+    await kv.close()
+  })
+
+  it('gets the later steps of a transaction that it has begun, and questions for outcomes', async () => {
+    const cluster = new FakeCluster(['a:1'])
+    const kv = await cluster.client()
+    cluster.behaviour = ({ request, reply }) => {
+      if (request.get) reply({ get: { readAt: 5 } })
+      else if (request.resolve)
+        reply({ resolve: { outcome: wire.ResolveResponse.Outcome.OUTCOME_ABORTED } })
+      else if (request.commit) reply({ transact: { succeeded: true } })
+    }
+    const transaction = kv.transact(async (attempt) => {
+      await attempt.get('first')
+      new Ends(kv).put(2_000)
+      await attempt.get('second')
+      attempt.put('first', 'v')
+    })
+    await cluster.time.settle()
+    assert.ok(cluster.arrivals.at(-1)!.request.commit)
+    await transaction
+    const id = { client: '0'.repeat(32), sequence: 1, expiry: timestamp(1) }
+    const resolved = outcomeOf(cluster.time, kv.resolve({ id, keys: [] }))
+    await cluster.time.settle()
+    assert.ok(cluster.arrivals.at(-1)!.request.resolve)
+    assert.ok(cluster.arrivals.length < 2_000, 'new calls were held meanwhile')
+    await resolved
+    await kv.close()
+  })
+
   it('refuses nothing for a pause of the node', async () => {
     const cluster = new FakeCluster(['a:1'])
     const kv = await cluster.client()
-    serveInLine(cluster, () => (cluster.time.monotonicMs() % 2_000 < 500 ? 0 : 3_000))
-    assert.deepEqual((await offer(cluster, kv, 1_000, 4)).codes(), [])
+    serveInLine(cluster, () => (cluster.time.monotonicMs() % 2_000 < 500 ? 0 : 15_000))
+    assert.deepEqual((await offer(cluster, kv, 4_000, 2)).codes(), [])
     await kv.close()
   })
 

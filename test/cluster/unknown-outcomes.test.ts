@@ -1,8 +1,12 @@
-/** One write of a busy client ends without an answer. Its later ones must not fill the shards. */
+/**
+ * Shards remember outcomes until their client has seen them. Neither one write without an answer
+ * nor writes without ids may fill their tables.
+ */
 import assert from 'node:assert/strict'
 import type { RingKvError } from '../../src/base/errors.ts'
 import type { Client } from '../../src/client/api/client.ts'
 import { isOutcomeUnknown, type UnresolvedOperation } from '../../src/client/wire/errors.ts'
+import { encodeMessage, wire } from '../../src/net/wire/protobuf.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
 import { RigSdk } from './rig/rig-sdk.ts'
 
@@ -48,6 +52,52 @@ describe('a busy client with an unknown outcome', () => {
     const other = await sdk.connect('other')
     for (const doubt of doubts) {
       assert.equal((await cluster.settled(other.resolve(doubt))).outcome, 'committed')
+    }
+  })
+})
+
+describe('unary writes without ids', () => {
+  let cluster: RigCluster
+
+  function unary(body: wire.Request.$Properties): Promise<wire.Response.$Properties> {
+    const request = wire.Request.decode(encodeMessage(wire.Request, { ...body, id: 1 }))
+    const answer = new Promise<wire.Response.$Properties>((resolve) => {
+      const respond = (_: number, response: wire.Response.$Properties): void => resolve(response)
+      const from = { client: '', actor: '', peer: 'test', connected: true, respond }
+      cluster.node(1).node.gateway.request(from, request)
+    })
+    return cluster.settled(answer)
+  }
+
+  const putOf = (key: string) => ({ key: Buffer.from(key), value: { string: 'v' } })
+
+  async function putMany(count: number): Promise<void> {
+    const puts = Array.from({ length: 50 }, (_, at) => putOf(`key ${at}`))
+    for (let done = 0; done < count; done += puts.length) {
+      const { batchPut } = await unary({ batchPut: { puts } })
+      const errors = batchPut!.results!.flatMap(({ error }) => error?.message ?? [])
+      assert.deepEqual(errors, [])
+    }
+  }
+
+  beforeEach(async () => {
+    cluster = await RigCluster.started({ nodes: 3, seed: 52, settings: SETTINGS })
+    await putMany(50)
+  })
+
+  afterEach(() => cluster.assertHealthy())
+
+  it('are not remembered once they are answered', () => putMany(3_000))
+
+  it('can be asked for if their outcome was unknown, however many came later', async () => {
+    const put = putOf('in doubt')
+    const first = await unary({ put, timeoutMs: 1 })
+    const second = await unary({ batchPut: { puts: [put] }, timeoutMs: 1 })
+    await putMany(2_000)
+    for (const error of [first.error, second.batchPut!.results![0]!.error]) {
+      assert.equal(error?.name, 'OUTCOME_UNKNOWN')
+      const { resolve } = await unary({ resolve: { id: error.id!, keys: [{ key: put.key }] } })
+      assert.equal(resolve?.outcome, wire.ResolveResponse.Outcome.OUTCOME_COMMITTED)
     }
   })
 })

@@ -34,6 +34,8 @@ export interface Invocation {
   readonly keys?: readonly OperationKey[]
   /** The header's id was sent in an earlier call. */
   readonly sentBefore?: boolean
+  /** It completes work that nodes have begun, and so is not held back from a busy one. */
+  readonly completes?: boolean
 }
 
 const NO_KEY = '' as Key
@@ -97,6 +99,7 @@ export class ClientCore {
         anyReplica: invocation.anyReplica ?? false,
         keys: invocation.keys,
         sentBefore: invocation.sentBefore ?? false,
+        completes: invocation.completes,
         deadlineMs,
         done: (error, response) => {
           signal?.removeEventListener('abort', abort)

@@ -7,7 +7,7 @@ import { POLICIES, type Policy } from '../../versions/version.ts'
 import { keyspaceName } from '../wire/keys.ts'
 import type { LoginOptions } from './login-options.ts'
 import type { ClientFiles } from './tls.ts'
-import { WRITE_TIMEOUT_MS_MAX } from '../dispatch/operation-ids.ts'
+import { WRITE_TIMEOUT_MS_MAX } from '../../base/operation-ids.ts'
 
 const TIMEOUT_MS_DEFAULT = 10_000
 

@@ -40,6 +40,7 @@ export async function resolveOperation(
     {
       kind: 'read',
       request,
+      completes: true,
       ...(first === undefined ? {} : { keyspace: first.keyspace, key: keyOfBytes(first.key) }),
     },
     deadlineMs,

@@ -116,10 +116,11 @@ async function commit(
 ): Promise<void> {
   const keys = commitKeys(request)
   const first = keys[0]!
+  const completes = keys.length > (request.writes?.length ?? 0)
   if (request.writes?.length === 0) {
     // Without writes nothing can happen twice, so the commit is repeated as a read is.
     const key = keyOfBytes(first.key)
-    const confirm = { request: { commit: request }, keyspace: first.keyspace, key }
+    const confirm = { request: { commit: request }, keyspace: first.keyspace, key, completes }
     await core.invoke({ ...confirm, kind: 'read' }, deadlineMs, signal, () => undefined)
     return
   }
@@ -133,6 +134,7 @@ async function commit(
         keyspace: first.keyspace,
         key: keyOfBytes(first.key),
         keys,
+        completes,
       },
       deadlineMs,
       signal,

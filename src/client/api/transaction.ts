@@ -61,6 +61,8 @@ export class Transaction {
   private readonly deadlineMs: number
   private readonly signal: AbortSignal | undefined
   private begun: Promise<number> | undefined
+  /** A read has been answered: a busy node has let this attempt in. */
+  private hasRead = false
   private ended = false
   private readonly points = new Map<
     string,
@@ -236,9 +238,11 @@ export class Transaction {
     key: Key,
     decode: (response: WireResponse) => Result,
   ): Promise<Result> {
-    const invocation = { kind: 'read', request, keyspace, key } as const
+    const invocation = { kind: 'read', request, keyspace, key, completes: this.hasRead } as const
     try {
-      return await this.core.invoke(invocation, this.deadlineMs, this.signal, decode)
+      const result = await this.core.invoke(invocation, this.deadlineMs, this.signal, decode)
+      this.hasRead = true
+      return result
     } catch (error) {
       if (!(error instanceof RingKvError) || error.code !== 'SNAPSHOT_TOO_OLD') throw error
       // The key can be read at a later time, so the transaction runs again.

@@ -4,8 +4,8 @@
  */
 import type { RingKvError } from '../../base/errors.ts'
 import type { Key } from '../../base/ids.ts'
+import type { SentId } from '../../base/operation-ids.ts'
 import type { OperationKey } from '../wire/errors.ts'
-import type { SentId } from './operation-ids.ts'
 import type { Receiver, WireRequest, WireResponse } from './session.ts'
 import type { SessionSlot } from './session-pool.ts'
 
@@ -88,6 +88,8 @@ export class Call implements Way {
   /** Tries that ended without a final answer. */
   failures = 0
   lastError: RingKvError | undefined = undefined
+  /** Whether its first send waits for room in its node's window. */
+  readonly mayBeHeld: boolean
   /** It waits in the client because its node is too busy. */
   isHeld = false
   /** The session of the call's first way. */
@@ -113,6 +115,7 @@ export class Call implements Way {
     this.done = init.done
     this.keys = init.keys
     this.uncertain = init.sentBefore
+    this.mayBeHeld = !init.sentBefore && init.completes !== true && init.kind !== 'once'
   }
 
   answered(response: WireResponse): void {
@@ -137,4 +140,6 @@ export interface CallInit {
   readonly keys: readonly OperationKey[] | undefined
   /** The header's id was sent in an earlier call. */
   readonly sentBefore: boolean
+  /** It completes work that nodes have begun, which would be lost if it were held back. */
+  readonly completes?: boolean | undefined
 }

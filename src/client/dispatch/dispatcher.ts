@@ -8,16 +8,17 @@
  * give without a record says nothing about an earlier send: such a write ends with
  * `OUTCOME_UNKNOWN`, never as failed.
  */
+import { assert } from '../../base/assert.ts'
 import type { Clock, Scheduler, Timer } from '../../base/clock.ts'
 import { refusalError, RingKvError, type ErrorCode } from '../../base/errors.ts'
 import { keyBytes } from '../../base/ids.ts'
+import { OperationIds } from '../../base/operation-ids.ts'
 import type { Random } from '../../base/random.ts'
 import { backoffMs } from '../../base/backoff.ts'
 import { Call, Detour, type CallInit, type CallOwner, type Header, type Way } from './call.ts'
 import { ClusterClock } from './cluster-clock.ts'
 import { decodeError, outcomeUnknown, type RetryAfterDetails } from '../wire/errors.ts'
 import { HeldCalls } from './held-calls.ts'
-import { OperationIds } from './operation-ids.ts'
 import { Routes } from './routes.ts'
 import { SessionPool, type SessionSlot } from './session-pool.ts'
 import type { OpenSession, WireResponse } from './session.ts'
@@ -90,7 +91,7 @@ export class Dispatcher implements CallOwner {
     this.scheduler = options.scheduler
     this.random = options.random
     this.clusterClock = new ClusterClock(options.clock)
-    this.ids = new OperationIds(options.clientId, options.clock, this.clusterClock)
+    this.ids = new OperationIds(options.clientId, options.clock, () => this.clusterClock.now())
     const hello = { client: options.clientId, actor: options.actor }
     this.pool = new SessionPool(
       { ...options, hello },
@@ -150,6 +151,7 @@ export class Dispatcher implements CallOwner {
 
   /** A header with a new operation id for a write that waits at most `timeoutMs`. */
   newHeader(timeoutMs: number): Header {
+    assert(this.clusterClock.known, 'an id was minted before any node told the time')
     return { id: this.ids.mint(timeoutMs), lowWater: 0, resent: false }
   }
 
@@ -254,12 +256,12 @@ export class Dispatcher implements CallOwner {
     }
     const nowMs = this.clock.monotonicMs()
     // What became of a call that was sent before, only a node can say.
-    const mayWait = call.sends === 0 && !call.uncertain && call.kind !== 'once'
-    if (mayWait) this.held.admit(call, slot, nowMs)
+    if (call.sends === 0 && call.mayBeHeld) this.held.admit(call, slot, nowMs)
     else this.transmit(call, slot, call.deadlineMs - nowMs)
   }
 
-  private transmit(call: Call, slot: SessionSlot, remainingMs: number): void {
+  /** Returns whether the session took the request. */
+  private transmit(call: Call, slot: SessionSlot, remainingMs: number): boolean {
     const { header, request } = call
     if (header !== undefined) {
       header.resent = call.sends > 0 || call.uncertain
@@ -273,11 +275,12 @@ export class Dispatcher implements CallOwner {
       slot.session!.send(request, call.way)
     } catch (error) {
       this.unsendable(call, error)
-      return
+      return false
     }
     call.sends++
     call.way.slot = slot
     this.pool.asked(slot)
+    return true
   }
 
   private pick({ node, keyspace, key, anyReplica }: Call, avoid: string | undefined) {

@@ -11,12 +11,16 @@ import type { SessionSlot } from './session-pool.ts'
 
 /** A call waits here for this share of its time at most: the node needs the rest. */
 const HELD_SHARE = 0.75
-/** A line _stands_ for a new call if its first has waited this share of the new one's time. */
+/**
+ * A line _stands_ for a new call if its first has waited this share of the new one's time, though
+ * the node was answering. After a pause of either side, a line may be gone in a moment.
+ */
 const STANDS_SHARE = 0.1
 
 /** Where calls go from a line. */
 export interface LineExits {
-  send(call: Call, slot: SessionSlot, remainingMs: number): void
+  /** Returns whether the session took it. */
+  send(call: Call, slot: SessionSlot, remainingMs: number): boolean
   /** The node would answer too late. */
   refuse(call: Call, slot: SessionSlot): void
 }
@@ -24,6 +28,8 @@ export interface LineExits {
 interface Place {
   readonly call: Call
   readonly sinceMs: number
+  /** The slot's `answeringMs` then. */
+  readonly sinceAnsweringMs: number
   next: Place | undefined
 }
 
@@ -59,12 +65,18 @@ export class HeldCalls {
       this.exits.send(call, slot, remainingMs)
       return
     }
+    const { answeringMs } = slot
     const isFull =
       line !== undefined &&
       line.length >= slot.outstanding &&
-      nowMs - line.first.sinceMs >= remainingMs * STANDS_SHARE
+      answeringMs - line.first.sinceAnsweringMs >= remainingMs * STANDS_SHARE
     if (isFull) this.exits.refuse(call, slot)
-    else this.hold({ call, sinceMs: nowMs, next: undefined }, slot, line)
+    else
+      this.hold(
+        { call, sinceMs: nowMs, sinceAnsweringMs: answeringMs, next: undefined },
+        slot,
+        line,
+      )
   }
 
   /** Lets the first calls of this node's line go, as long as there is room or their time is up. */
@@ -77,7 +89,7 @@ export class HeldCalls {
       this.dropFirst(slot, line)
       if (call.finished) continue
       if (isLate) this.exits.refuse(call, slot)
-      else this.exits.send(call, slot, remainingMs)
+      else if (!this.exits.send(call, slot, remainingMs)) return
     }
   }
 

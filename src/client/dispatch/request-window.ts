@@ -5,8 +5,8 @@
  *
  * It finds that out by _probes_: requests that every node answers by itself, at once, and that
  * stand in line with all others. If a probe behind 1 000 requests takes 100 ms, one behind 2 000
- * will take 200. Requests that wait for a lock, a leader or a change do not delay a probe, so they
- * do not keep others out.
+ * will take 200. The time of the fastest probe is that of the network, and does not count. Requests
+ * that wait for a lock, a leader or a change do not delay a probe, so they do not keep others out.
  */
 
 /** A node may always owe so many. With no more than these it is not probed. */
@@ -21,9 +21,10 @@ const WAIT_SHARE = 0.25
 const PROBE_PAUSE_MS = 100
 
 export class RequestWindow {
-  /** What the node owed when the last answered probe was sent, and how long that took. */
+  /** What the node owed when the last answered probe was sent, and how long that waited there. */
   private owedThen = 0
-  private tookMs = 0
+  private waitedMs = 0
+  private roundTripMs = 0
   /** The probe under way. */
   private probe: symbol | undefined
   private nextProbeMs = 0
@@ -34,26 +35,34 @@ export class RequestWindow {
    */
   hasRoom(owed: number, remainingMs: number): boolean {
     if (owed <= OWED_ALWAYS) return true
-    const { owedThen, tookMs } = this
+    const { owedThen, waitedMs } = this
+    const mayWaitMs = Math.max(0, remainingMs - this.roundTripMs) * WAIT_SHARE
     const isKnown = owed < Math.max(OWED_AT_FIRST, owedThen * GROWTH_MAX)
-    if (isKnown && tookMs * owed <= remainingMs * WAIT_SHARE * owedThen) return true
+    if (isKnown && waitedMs * owed <= mayWaitMs * owedThen) return true
     this.nextProbeMs = 0
     return false
+  }
+
+  /** The first probe of a session has taken so long. */
+  opened(roundTripMs: number): void {
+    this.roundTripMs = roundTripMs
   }
 
   wantsProbe(nowMs: number): boolean {
     return this.probe === undefined && nowMs >= this.nextProbeMs
   }
 
-  /** Returns what to call with the time of its answer. */
-  probeSent(owed: number, sentMs: number): (nowMs: number) => void {
+  /** Returns what to call with the time of its answer, or without one if it is lost. */
+  probeSent(owed: number, sentMs: number): (nowMs: number | undefined) => void {
     const probe = Symbol()
     this.probe = probe
     return (nowMs) => {
       if (this.probe !== probe) return
       this.probe = undefined
+      if (nowMs === undefined) return
+      this.roundTripMs = Math.min(this.roundTripMs, nowMs - sentMs)
       this.owedThen = owed
-      this.tookMs = nowMs - sentMs
+      this.waitedMs = nowMs - sentMs - this.roundTripMs
       this.nextProbeMs = nowMs + PROBE_PAUSE_MS
     }
   }
@@ -61,7 +70,7 @@ export class RequestWindow {
   /** What was found out says nothing any more. */
   forget(): void {
     this.owedThen = 0
-    this.tookMs = 0
+    this.waitedMs = 0
     this.probe = undefined
     this.nextProbeMs = 0
   }

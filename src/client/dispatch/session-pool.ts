@@ -48,6 +48,8 @@ export interface SessionSlot {
   outstanding: number
   /** Time since the node was last heard, or since it began to owe answers if that was later. */
   silentMs: number
+  /** A clock that runs only while the node is answering, and this process is running. */
+  answeringMs: number
   readonly window: RequestWindow
   session: Session | undefined
 }
@@ -237,6 +239,7 @@ export class SessionPool {
     for (const slot of [...this.open, ...this.shunned, ...this.silent]) {
       this.measureWait(slot)
       if (slot.outstanding === 0 && slot.state === 'open') continue
+      if (slot.silentMs === 0) slot.answeringMs += passedMs
       slot.silentMs += passedMs
       if (slot.silentMs > CLOSE_AFTER_MS) {
         this.fail(slot, `no answer for ${Math.round(slot.silentMs)} ms`)
@@ -262,11 +265,11 @@ export class SessionPool {
     const { window, outstanding } = slot
     if (outstanding <= OWED_ALWAYS) window.forget()
     else if (window.wantsProbe(this.ranMs)) {
-      const answeredAt = window.probeSent(outstanding, this.ranMs)
-      const answered = (): void => {
-        answeredAt(this.ranMs + this.ranSinceLookMs(this.options.clock.monotonicMs()))
-      }
-      this.probe(slot, { ...IGNORE_ANSWER, answered })
+      const ended = window.probeSent(outstanding, this.ranMs)
+      this.probe(slot, {
+        answered: () => ended(this.ranMs + this.ranSinceLookMs(this.options.clock.monotonicMs())),
+        broken: () => ended(undefined),
+      })
     }
   }
 
@@ -295,6 +298,7 @@ export class SessionPool {
       cutOff: false,
       failures: 0,
       silentMs: 0,
+      answeringMs: 0,
       isProbed: false,
       timer: undefined,
       lastFailure: '',
@@ -304,7 +308,7 @@ export class SessionPool {
   }
 
   private dial(slot: Slot): void {
-    const { openSession, hello, scheduler } = this.options
+    const { openSession, hello, scheduler, clock } = this.options
     slot.state = 'opening'
     slot.leaving = false
     slot.cutOff = false
@@ -313,7 +317,10 @@ export class SessionPool {
     })
     const events: SessionEvents = {
       opened: () => {
-        if (slot.session === session) this.probe(slot)
+        if (slot.session !== session) return
+        const sentMs = clock.monotonicMs()
+        const answered = (): void => slot.window.opened(clock.monotonicMs() - sentMs)
+        this.probe(slot, { ...IGNORE_ANSWER, answered })
       },
       clock: (reading) => {
         if (slot.session !== session) return
@@ -347,6 +354,7 @@ export class SessionPool {
       slot.session?.send(request, receiver)
     } catch {
       // The session takes no more requests. Its silence will show.
+      receiver.broken()
     }
   }
 

@@ -58,7 +58,8 @@ export function encodeElements(elements: readonly ScalarInput[], key: Key): Wire
 
 function encodeScalar(input: ScalarInput): WireScalar {
   if (typeof input === 'string') return { string: input }
-  if (input instanceof Uint8Array) return { bytes: input }
+  // The request may be sent later, or again, when its caller has filled the array anew.
+  if (input instanceof Uint8Array) return { bytes: Buffer.from(input) }
   return { int: toInt(input) }
 }
 

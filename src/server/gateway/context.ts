@@ -1,15 +1,16 @@
 /** All parts of the gateway share this: time, ids, routing, and the way of errors to clients. */
+import { assert } from '../../base/assert.ts'
 import type { Clock } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
 import type { HybridClock } from '../../base/hybrid-clock.ts'
 import {
-  timestamp,
   type Key,
   type KeyspaceId,
   type OperationId,
   type Timestamp,
   type Token,
 } from '../../base/ids.ts'
+import { OperationIds } from '../../base/operation-ids.ts'
 import { tokenOf } from '../../base/token.ts'
 import { asRingKvError, encodeError } from '../../net/wire/error-codec.ts'
 import { decodeHeader, type WriteHeader } from '../../net/wire/operation-id-codec.ts'
@@ -21,14 +22,13 @@ import type { ClusterState } from '../cluster/cluster-state.ts'
 import type { AccessControl } from '../access/access-control.ts'
 import type { ShardRouter } from '../routing/shard-router.ts'
 import type { TransactionRunner } from './transaction-runner.ts'
+import { UnaryWriter } from './unary-writer.ts'
 
 /**
  * How long an operation id may live, at most (docs/design/05-transactions.md "One identity for
  * every write").
  */
 const EXPIRY_MAX_MICROS = 600_000_000
-/** How long an operation id lives that the gateway mints. */
-const MINTED_EXPIRY_MICROS = 60_000_000
 
 export interface GatewayOptions {
   readonly cluster: ClusterState
@@ -61,10 +61,13 @@ export interface Identified {
 
 export class GatewayContext {
   readonly options: GatewayOptions
-  private sequence = 0
+  /** For unary calls that bring no id. */
+  private readonly ids: OperationIds
 
   constructor(options: GatewayOptions) {
     this.options = options
+    const { clientId, monotonic, clock } = options
+    this.ids = new OperationIds(Buffer.from(clientId, 'hex'), monotonic, () => clock.peek())
   }
 
   get cluster(): ClusterState {
@@ -95,7 +98,15 @@ export class GatewayContext {
       : new RingKvError('CLOCK_AHEAD', message)
   }
 
-  /** @throws RingKvError INVALID_ARGUMENT, CLOCK_AHEAD, NO_QUORUM */
+  /** The sender of a write as `identify` needs it. Every answer must go through it. */
+  writerOf(from: Requester): Requester {
+    return from.client === '' ? new UnaryWriter(from, this.ids) : from
+  }
+
+  /**
+   * @param from what `writerOf` has given
+   * @throws RingKvError INVALID_ARGUMENT, CLOCK_AHEAD, NO_QUORUM
+   */
   identify(
     from: Requester,
     header: wire.WriteHeader.$Properties | null | undefined,
@@ -112,12 +123,10 @@ export class GatewayContext {
       }
       return { id: decoded.id, lowWater, resent, author, minted: undefined }
     }
-    const id: OperationId = {
-      client: this.options.clientId,
-      sequence: ++this.sequence,
-      expiry: timestamp(this.options.clock.peek() + MINTED_EXPIRY_MICROS),
-    }
-    return { id, lowWater: 0, resent: false, author, minted: id }
+    assert(from instanceof UnaryWriter, 'a write without an id on a session')
+    const sent = from.mint()
+    const id = this.ids.operationId(sent)
+    return { id, lowWater: this.ids.lowWater(sent), resent: false, author, minted: id }
   }
 
   /** @throws RingKvError KEYSPACE_UNKNOWN if the keyspace was dropped */

@@ -126,6 +126,11 @@ export class Gateway implements SessionHandler {
   }
 
   request(from: Requester, request: wire.Request): void {
+    // A watch is known by its sender, from request to request. It writes nothing.
+    this.take(request.body === 'watch' ? from : this.context.writerOf(from), request)
+  }
+
+  private take(from: Requester, request: wire.Request): void {
     if (this.refusing) {
       this.context.respondError(from, request.id, stopping())
       return
@@ -186,7 +191,7 @@ export class Gateway implements SessionHandler {
     router.options.scheduler.after(Math.max(0, pauseMs), () => {
       if (this.isReady) {
         this.spendTime(request, deadlineMs)
-        this.request(from, request)
+        this.take(from, request)
       } else if (options.monotonic.monotonicMs() < deadlineMs)
         this.awaitMap(from, request, deadlineMs)
       else {

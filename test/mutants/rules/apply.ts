@@ -146,7 +146,7 @@ export const IDENTITY: MutantGroup = {
     {
       name: 'one-series-of-ids',
       rule: 'an unknown outcome does not make the shards remember all later writes of its client',
-      where: 'src/client/dispatch/operation-ids.ts',
+      where: 'src/base/operation-ids.ts',
       find: 'all.find((series) => !series.isHeldUp(nowMs))',
       put: 'all.find(() => nowMs >= 0)',
       caughtBy: { tests: ['test/cluster/unknown-outcomes.test.ts'] },
@@ -154,10 +154,26 @@ export const IDENTITY: MutantGroup = {
     {
       name: 'mark-of-another-series',
       rule: 'a request carries the low-water mark of its own series of ids',
-      where: 'src/client/dispatch/operation-ids.ts',
+      where: 'src/base/operation-ids.ts',
       find: 'return this.seriesOf(id).lowWater',
       put: 'return Math.max(this.seriesOf(id).lowWater, this.current.lowWater)',
-      caughtBy: { tests: ['test/client/dispatch/operation-ids.test.ts'] },
+      caughtBy: { tests: ['test/base/operation-ids.test.ts'] },
+    },
+    {
+      name: 'minted-ids-never-seen',
+      rule: 'a gateway tells the shards which outcomes of the ids that it mints it has seen',
+      where: 'src/server/gateway/context.ts',
+      find: 'lowWater: this.ids.lowWater(sent)',
+      put: 'lowWater: 0',
+      caughtBy: { tests: ['test/cluster/unknown-outcomes.test.ts'] },
+    },
+    {
+      name: 'minted-doubt-forgotten',
+      rule: 'an unknown outcome of an id that a gateway has minted can be asked for',
+      where: 'src/server/gateway/unary-writer.ts',
+      find: 'if (isInDoubt) this.ids.giveUp(id)',
+      put: 'if (isInDoubt) this.ids.settle(id)',
+      caughtBy: { tests: ['test/cluster/unknown-outcomes.test.ts'] },
     },
     {
       name: 'held-call-sent-after-its-end',

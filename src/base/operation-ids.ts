@@ -1,5 +1,6 @@
 /**
- * Mints operation ids (docs/design/05-transactions.md "One identity for every write").
+ * Mints operation ids (docs/design/05-transactions.md "One identity for every write"), for a client
+ * of the SDK, or for a gateway as the client of unary calls that bring none.
  *
  * Shards remember every outcome of a client from its low-water mark on. One outcome that stays
  * unknown holds the mark until its id expires, a minute later. Meanwhile a busy client would fill
@@ -7,10 +8,9 @@
  * _series_ of ids, each with a client id and a mark of its own. New ids come from the first series
  * whose mark is not held up (docs/decisions/0052).
  */
-import { assert } from '../../base/assert.ts'
-import type { Clock } from '../../base/clock.ts'
-import { timestamp, type OperationId } from '../../base/ids.ts'
-import type { ClusterClock } from './cluster-clock.ts'
+import { assert } from './assert.ts'
+import type { Clock } from './clock.ts'
+import { timestamp, type OperationId } from './ids.ts'
 import { IdSeries } from './id-series.ts'
 
 /** How long an id can take effect by default, and at most (docs/design/05-transactions.md). */
@@ -38,31 +38,31 @@ export interface SentId {
 
 export class OperationIds {
   private readonly clock: Pick<Clock, 'monotonicMs'>
-  private readonly clusterClock: ClusterClock
+  private readonly clusterTime: () => number
   private readonly first: IdSeries
   private readonly all: IdSeries[]
   private current: IdSeries
   private minted = 0
 
-  constructor(client: Uint8Array, clock: Pick<Clock, 'monotonicMs'>, clusterClock: ClusterClock) {
+  /** @param clusterTime gives a timestamp */
+  constructor(client: Uint8Array, clock: Pick<Clock, 'monotonicMs'>, clusterTime: () => number) {
     assert(client.length === CLIENT_BYTES, `a client id has 16 bytes, not ${client.length}`)
     this.clock = clock
-    this.clusterClock = clusterClock
-    this.first = new IdSeries(client, clusterClock)
+    this.clusterTime = clusterTime
+    this.first = new IdSeries(client, clusterTime)
     this.all = [this.first]
     this.current = this.first
   }
 
   /** A new id for a call that waits `timeoutMs`. It is open until it is settled. */
   mint(timeoutMs: number): SentId {
-    assert(this.clusterClock.known, 'an id was minted before any node told the time')
     if (++this.minted % IDS_PER_CHOICE === 0) this.current = this.choose()
     const { current } = this
     const life = Math.max(EXPIRY_MICROS, timeoutMs * 1000 + RESOLVE_MICROS)
     return {
       client: current === this.first ? null : current.clientBytes,
       sequence: current.nextSequence(),
-      expiry: this.clusterClock.now() + Math.min(Math.floor(life), EXPIRY_MICROS_MAX),
+      expiry: this.clusterTime() + Math.min(Math.floor(life), EXPIRY_MICROS_MAX),
     }
   }
 
@@ -104,7 +104,7 @@ export class OperationIds {
     if (free !== undefined || all.length === SERIES_MAX) return free ?? this.current
     const client = Uint8Array.from(this.first.clientBytes)
     client[SERIES_BYTE]! ^= all.length
-    const series = new IdSeries(client, this.clusterClock)
+    const series = new IdSeries(client, this.clusterTime)
     all.push(series)
     return series
   }

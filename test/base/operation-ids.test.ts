@@ -1,14 +1,11 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
-import { ClusterClock } from '../../../src/client/dispatch/cluster-clock.ts'
-import { OperationIds, type SentId } from '../../../src/client/dispatch/operation-ids.ts'
-import { FakeTime } from '../fake-time.ts'
+import { OperationIds, type SentId } from '../../src/base/operation-ids.ts'
+import { FakeTime } from '../client/fake-time.ts'
 
-function make(): { ids: OperationIds; time: FakeTime; clock: ClusterClock } {
+function make(): { ids: OperationIds; time: FakeTime } {
   const time = new FakeTime()
-  const clock = new ClusterClock(time)
-  clock.merge(time.wallMicros())
-  return { ids: new OperationIds(new Uint8Array(16).fill(7), time, clock), time, clock }
+  return { ids: new OperationIds(new Uint8Array(16).fill(7), time, () => time.wallMicros()), time }
 }
 
 describe('operation ids', () => {
@@ -40,10 +37,10 @@ describe('operation ids', () => {
   })
 
   it('live as long as the call waits, and no longer than ten minutes', () => {
-    const { ids, clock } = make()
-    assert.equal(ids.mint(1000).expiry, clock.now() + 60_000_000)
-    assert.equal(ids.mint(100_000).expiry, clock.now() + 130_000_000)
-    assert.equal(ids.mint(10_000_000).expiry, clock.now() + 600_000_000)
+    const { ids, time } = make()
+    assert.equal(ids.mint(1000).expiry, time.wallMicros() + 60_000_000)
+    assert.equal(ids.mint(100_000).expiry, time.wallMicros() + 130_000_000)
+    assert.equal(ids.mint(10_000_000).expiry, time.wallMicros() + 600_000_000)
   })
 })
 
@@ -117,44 +114,5 @@ describe('series of operation ids', () => {
     ids.resolved({ ...ids.operationId(open), client: 'f'.repeat(32) })
     ids.resolved({ ...ids.operationId(open), sequence: open.sequence + 1024 })
     assert.equal(ids.lowWater(open), open.sequence)
-  })
-})
-
-describe('the cluster clock', () => {
-  it('runs on by itself and never back', async () => {
-    const { clock, time } = make()
-    const before = clock.now()
-    await time.pass(5000)
-    assert.equal(clock.now(), before + 5_000_000)
-    clock.merge(before)
-    assert.equal(clock.now(), before + 5_000_000)
-    clock.merge(before + 9_000_000)
-    assert.equal(clock.now(), before + 9_000_000)
-  })
-
-  it('follows nodes that were ahead for a while back to the time', async () => {
-    const { clock, time } = make()
-    clock.merge(time.wallMicros() + 36_000_000)
-    assert.equal(clock.now(), time.wallMicros() + 36_000_000)
-    for (let seconds = 0; seconds < 11; seconds++) {
-      await time.pass(1000)
-      clock.merge(time.wallMicros())
-    }
-    assert.equal(clock.now(), time.wallMicros())
-  })
-
-  it('counts the reading that was the least late, and goes on by itself when none come', async () => {
-    const { clock, time } = make()
-    for (const late of [3_000, 200, 9_000]) {
-      await time.pass(100)
-      clock.merge(time.wallMicros() - late)
-    }
-    assert.equal(clock.now(), time.wallMicros())
-    await time.pass(60_000)
-    assert.equal(clock.now(), time.wallMicros())
-  })
-
-  it('is unknown before any node has told the time', () => {
-    assert.equal(new ClusterClock(new FakeTime()).known, false)
   })
 })

@@ -5,8 +5,7 @@
  * below, so a sequence is settled only when its answer was handed on, or can never matter again
  * (its id has expired).
  */
-import type { OperationId } from '../../base/ids.ts'
-import type { ClusterClock } from './cluster-clock.ts'
+import type { OperationId } from './ids.ts'
 
 const INITIAL_WINDOW = 1024
 /** A mark that has not risen for so long waits for more than a slow answer. */
@@ -16,7 +15,7 @@ export class IdSeries {
   /** 32 hexadecimal digits. */
   readonly client: string
   readonly clientBytes: Uint8Array
-  private readonly clock: ClusterClock
+  private readonly clusterTime: () => number
   private next = 1
   private low = 1
   /** One flag per sequence in [low, next), at `sequence & (length − 1)`. */
@@ -27,10 +26,10 @@ export class IdSeries {
   private lowSeen = 0
   private lowSinceMs = 0
 
-  constructor(clientBytes: Uint8Array, clock: ClusterClock) {
+  constructor(clientBytes: Uint8Array, clusterTime: () => number) {
     this.clientBytes = clientBytes
     this.client = Buffer.from(clientBytes).toString('hex')
-    this.clock = clock
+    this.clusterTime = clusterTime
   }
 
   /** Least sequence whose outcome is still missing. */
@@ -74,7 +73,7 @@ export class IdSeries {
 
   private dropPastDoubts(): void {
     const { doubtful } = this
-    const now = this.clock.now()
+    const now = this.clusterTime()
     let past = 0
     for (; past < doubtful.length; past++) {
       const { sequence, expiry } = doubtful[past]!
