@@ -6,11 +6,14 @@
  * ended. Exit code 1 if in the median less than four fifths of the peak went through.
  *
  *   npm run bench:overload -- --times 4 --seconds 10 --rounds 5 --connections 1
+ *
+ * With `--slow-followers` the nodes that lead little get less of the core: writes are then read
+ * faster than they are committed, as with a slow disk.
  */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { setPriority, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import type { Summary } from '../src/cli/kvbench/report.ts'
@@ -23,12 +26,15 @@ const { values } = parseArgs({
     times: { type: 'string', default: '4' },
     seconds: { type: 'string', default: '10' },
     rounds: { type: 'string', default: '5' },
+    'slow-followers': { type: 'boolean', default: false },
     connections: { type: 'string', default: '1' },
   },
 })
 const GOAL = 0.8
 const NODES_CORE = '0'
 const CLIENT_CORE = '1'
+/** A sixth of the processor time that others get. */
+const SLOW_NICENESS = 8
 
 const out = mkdtempSync(join(tmpdir(), 'ringkv-overload-'))
 const cluster = await Cluster.start({ shards: defaultInitialShards(3) })
@@ -62,6 +68,15 @@ async function leaders(): Promise<number[]> {
   return (await cluster.nodes[0]!.admin.listShards()).map(({ leader }) => leader ?? 0)
 }
 
+async function slowFollowers(): Promise<void> {
+  const led = await leaders()
+  for (const node of cluster.nodes) {
+    if (led.filter((leader) => leader === node.id).length > led.length / 2) continue
+    const threads = readdirSync(`/proc/${node.process!.pid}/task`)
+    for (const thread of threads) setPriority(Number(thread), SLOW_NICENESS)
+  }
+}
+
 function show(title: string, { operationsPerSecond, latencyMs, errors }: Summary): void {
   const rate = Math.round(operationsPerSecond).toLocaleString('en')
   const ends = Object.entries(errors).map(
@@ -75,6 +90,7 @@ try {
   for (const node of cluster.nodes) await pin(node.process!.pid)
   // Nodes on one core need long to warm up, and a cold peak would be easy to keep.
   await load('--in-flight', '1024', '--warm-up', '20s')
+  if (values['slow-followers']) await slowFollowers()
   let peak = await load('--in-flight', '1024')
   show('peak', peak)
   const shares: number[] = []

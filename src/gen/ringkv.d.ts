@@ -10086,6 +10086,9 @@ export namespace ringkv {
             /** BeginRequest floor. */
             floor: number;
 
+            /** BeginRequest behindCommits. */
+            behindCommits: boolean;
+
             /**
              * Encodes the specified BeginRequest message. Does not implicitly {@link ringkv.v1.BeginRequest.verify|verify} messages.
              * @param message BeginRequest message or plain object to encode
@@ -10112,6 +10115,9 @@ export namespace ringkv {
 
                 /** BeginRequest floor */
                 floor?: (number|null);
+
+                /** BeginRequest behindCommits */
+                behindCommits?: (boolean|null);
 
             }
 

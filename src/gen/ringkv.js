@@ -14012,6 +14012,7 @@ export const ringkv = $root.ringkv = (() => {
 
             const BeginRequest = function (properties) {
                 this.floor = 0;
+                this.behindCommits = false;
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -14027,6 +14028,8 @@ export const ringkv = $root.ringkv = (() => {
                     throw $Error("max depth exceeded");
                 if (message.floor != null && message.floor !== 0)
                     writer.uint32(/* id 1, wireType 0 =*/8).uint64(message.floor);
+                if (message.behindCommits != null && message.behindCommits !== false)
+                    writer.uint32(/* id 2, wireType 0 =*/16).bool(message.behindCommits);
                 return writer;
             };
 
@@ -14060,6 +14063,12 @@ export const ringkv = $root.ringkv = (() => {
                             if (wireType !== 0)
                                 break;
                             message.floor = reader.uint64();
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            message.behindCommits = reader.bool();
                             continue;
                         }
                     }

@@ -35,7 +35,7 @@ export const MESSAGES = {
  ],
  "Operation": [ [ 1, "put", "put", "message PutRequest" ], [ 2, "delete", "delete", "message DeleteRequest" ], [ 3, "increment", "increment", "message IncrementRequest" ], [ 4, "list_append", "listAppend", "message ListRequest" ], [ 5, "list_prepend", "listPrepend", "message ListRequest" ], [ 6, "list_remove", "listRemove", "message ListRequest" ], [ 7, "get", "get", "message GetRequest" ]
  ],
- "BeginRequest": [ [ 1, "floor", "floor", "uint64" ]
+ "BeginRequest": [ [ 1, "floor", "floor", "uint64" ], [ 2, "behind_commits", "behindCommits", "bool" ]
  ],
  "CommitRequest": [ [ 1, "header", "header", "message WriteHeader" ], [ 2, "reads", "reads", "message ReadKey" ], [ 3, "ranges", "ranges", "message ReadRange" ], [ 4, "writes", "writes", "message Operation" ], [ 5, "age", "age", "uint64" ], [ 6, "actor", "actor", "string" ]
  ],

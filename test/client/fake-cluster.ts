@@ -111,7 +111,8 @@ export class FakeCluster {
   begins: WireRequest[] = []
   behaviour: Behaviour = () => undefined
   /** Decides when a request for the time is answered. */
-  delayProbe: (answer: () => void) => void = (answer) => answer()
+  delayProbe: (answer: () => void, begin: NonNullable<WireRequest['begin']>) => void = (answer) =>
+    answer()
   /** Pushed to every new session. */
   routes: WireRoutes | undefined
 
@@ -142,7 +143,7 @@ export class FakeCluster {
     if (request.begin) {
       const timestamp = Math.max(request.begin.floor ?? 0, this.time.wallMicros())
       if ((request.begin.floor ?? 0) > 0 || request.timeoutMs !== 3000) this.begins.push(request)
-      this.delayProbe(() => session.answer(id, { begin: { timestamp } }))
+      this.delayProbe(() => session.answer(id, { begin: { timestamp } }), request.begin)
       return
     }
     const arrival: Arrival = {

@@ -82,6 +82,19 @@ describe('client: a node that gets more than it can do', () => {
     })
   }
 
+  it('is probed behind its writes, which it may read faster than it commits them', async () => {
+    const cluster = new FakeCluster(['a:1'])
+    const kv = await cluster.client()
+    serveInLine(cluster, () => 1_000)
+    const { delayProbe } = cluster
+    cluster.delayProbe = (answer, { behindCommits }) => {
+      if (behindCommits === true) delayProbe(answer, {})
+      else answer()
+    }
+    assert.deepEqual((await offer(cluster, kv, 4_000, 3)).codes(), ['OVERLOADED'])
+    await kv.close()
+  })
+
   it('works for nobody in vain when its pace jumps', async () => {
     const cluster = new FakeCluster(['a:1'])
     const kv = await cluster.client()

@@ -3,10 +3,11 @@
  * In the end it would only answer requests that nobody waits for any more, and so do nothing
  * useful. So a client sends only what can be answered in time (docs/decisions/0041).
  *
- * It finds that out by _probes_: requests that every node answers by itself, at once, and that
- * stand in line with all others. If a probe behind 1 000 requests takes 100 ms, one behind 2 000
- * will take 200. The time of the fastest probe is that of the network, and does not count. Requests
- * that wait for a lock, a leader or a change do not delay a probe, so they do not keep others out.
+ * It finds that out by _probes_: requests that every node answers by itself, and that stand in line
+ * with all others, first to be read and then to be committed. If a probe behind 1 000 requests
+ * takes 100 ms, one behind 2 000 will take 200. The time of the fastest probe is that of the
+ * network, and does not count. Requests that wait for a lock, a leader or a change do not delay a
+ * probe, so they do not keep others out.
  */
 
 /** A node may always owe so many. With no more than these it is not probed. */

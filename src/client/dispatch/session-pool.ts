@@ -94,6 +94,10 @@ export interface PoolEvents {
 
 const LEAVING = 'the node is stopping'
 
+/** Probes ask for the time, which every node tells alone: at once, or behind its writes. */
+const PROBE: WireRequest = { timeoutMs: SILENT_AFTER_MS, begin: { floor: 0 } }
+const PROBE_BEHIND_WRITES: WireRequest = { begin: { floor: 0, behindCommits: true } }
+
 const IGNORE_ANSWER: Receiver = { answered: () => undefined, broken: () => undefined }
 
 export class SessionPool {
@@ -252,7 +256,7 @@ export class SessionPool {
         this.events.doubtful()
       } else if (slot.silentMs > PROBE_AFTER_MS && !slot.isProbed) {
         slot.isProbed = true
-        this.probe(slot)
+        this.probe(slot, PROBE)
       }
     }
   }
@@ -266,7 +270,7 @@ export class SessionPool {
     if (outstanding <= OWED_ALWAYS) window.forget()
     else if (window.wantsProbe(this.ranMs)) {
       const ended = window.probeSent(outstanding, this.ranMs)
-      this.probe(slot, {
+      this.probe(slot, PROBE_BEHIND_WRITES, {
         answered: () => ended(this.ranMs + this.ranSinceLookMs(this.options.clock.monotonicMs())),
         broken: () => ended(undefined),
       })
@@ -320,7 +324,7 @@ export class SessionPool {
         if (slot.session !== session) return
         const sentMs = clock.monotonicMs()
         const answered = (): void => slot.window.opened(clock.monotonicMs() - sentMs)
-        this.probe(slot, { ...IGNORE_ANSWER, answered })
+        this.probe(slot, PROBE, { ...IGNORE_ANSWER, answered })
       },
       clock: (reading) => {
         if (slot.session !== session) return
@@ -347,11 +351,9 @@ export class SessionPool {
     slot.session = session
   }
 
-  /** Asks for the time: every node answers that alone, at once. */
-  private probe(slot: Slot, receiver = IGNORE_ANSWER): void {
-    const request: WireRequest = { timeoutMs: SILENT_AFTER_MS, begin: { floor: 0 } }
+  private probe(slot: Slot, request: WireRequest, receiver = IGNORE_ANSWER): void {
     try {
-      slot.session?.send(request, receiver)
+      slot.session?.send({ ...request }, receiver)
     } catch {
       // The session takes no more requests. Its silence will show.
       receiver.broken()

@@ -18,6 +18,7 @@ import type { wire } from '../../net/wire/protobuf.ts'
 import { actorOf } from '../../net/wire/request-context.ts'
 import type { Requester } from '../../net/session/request-handler.ts'
 import type { ShardMap } from '../../placement/map.ts'
+import type { CommitLine } from '../calls/commit-line.ts'
 import type { ClusterState } from '../cluster/cluster-state.ts'
 import type { AccessControl } from '../access/access-control.ts'
 import type { ShardRouter } from '../routing/shard-router.ts'
@@ -35,6 +36,7 @@ export interface GatewayOptions {
   readonly access: AccessControl
   readonly router: ShardRouter
   readonly transactions: TransactionRunner
+  readonly commits: CommitLine
   readonly clock: HybridClock
   /** Whether this node knows how late it is. */
   readonly timeKnown: () => boolean

@@ -56,13 +56,26 @@ export class GatewayTransactions implements TransactionWays {
     }
   }
 
-  /** An interactive transaction begins: it reads at this time. */
+  /** An interactive transaction begins: it reads at this time. Or a client probes this node. */
   begin(from: Requester, request: wire.Request, body: wire.BeginRequest.$Properties): void {
-    const { clock } = this.context.options
+    const { clock, commits, monotonic, router } = this.context.options
     const floor = timestamp(body.floor ?? 0)
     this.context.checkReadTime(floor)
     clock.mergeNear(floor, this.context.cluster.limits.clockMaxAheadMicros)
-    from.respond(request.id, { begin: { timestamp: clock.now() } })
+    const answer = (): void => from.respond(request.id, { begin: { timestamp: clock.now() } })
+    if (body.behindCommits !== true || commits.length === 0) {
+      answer()
+      return
+    }
+    const leftMs = this.context.deadlineOf(request) - monotonic.monotonicMs()
+    const stepOut = commits.wait(() => {
+      timer.cancel()
+      answer()
+    })
+    const timer = router.options.scheduler.after(leftMs, () => {
+      stepOut()
+      answer()
+    })
   }
 
   transact(from: Requester, request: wire.Request, body: wire.TransactRequest.$Properties): void {

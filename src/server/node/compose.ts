@@ -302,6 +302,7 @@ export class NodeParts extends Given {
       access: this.access,
       router: this.router,
       transactions: this.transactions,
+      commits: this.host.commits,
       clock: this.clock,
       timeKnown: () => this.time.known,
       timeGuessed: () => this.time.guessed,

@@ -22,6 +22,7 @@ import type { PlacementReplica } from '../control/placement-replica.ts'
 import { decodePlacementRow, PLACEMENT_ROW_KEY } from '../control/placement-row.ts'
 import { checkLogEnd } from '../multiraft/log-check.ts'
 import { LogKeeper } from '../multiraft/log-keeper.ts'
+import { CommitLine } from '../calls/commit-line.ts'
 import type { Replica } from '../multiraft/raft-group.ts'
 import type { Conditions } from '../replica/conditions.ts'
 import { KvReplica } from '../replica/kv-replica.ts'
@@ -41,6 +42,7 @@ export interface ReplicaHostOptions extends BirthsOptions, PlacementHostOptions 
 }
 
 export class ReplicaHost extends Replicas {
+  readonly commits = new CommitLine()
   private readonly options: ReplicaHostOptions
   private readonly caches: HeadCacheBudget
   private readonly keeper: LogKeeper
@@ -70,7 +72,7 @@ export class ReplicaHost extends Replicas {
     const environment = {
       ...{ engine, monotonic, clock: options.clock, self: options.self },
       ...{ conditions: options.conditions, tell: options.tell, fatal: options.fatal },
-      ...{ keeper: this.keeper, watched: this.watched },
+      ...{ keeper: this.keeper, watched: this.watched, commits: this.commits },
       readMode: config.reads,
       batchBytesMax: config.raftMaxMessage,
       newestEvaluation: stepAt(options.release, options.release.speaks.newest).evaluation,

@@ -5,6 +5,7 @@ import type { HybridClock } from '../../base/hybrid-clock.ts'
 import type { NodeId, ShardId } from '../../base/ids.ts'
 import type { ShardMachine } from '../../shard/machine.ts'
 import type { Engine } from '../../storage/engine.ts'
+import type { CommitLine } from '../calls/commit-line.ts'
 import type { LogKeeper } from '../multiraft/log-keeper.ts'
 import type { Conditions } from './conditions.ts'
 import type { ReplicaNews } from './news.ts'
@@ -22,6 +23,7 @@ export interface ReplicaEnvironment {
   readonly conditions: Conditions
   readonly keeper: Pick<LogKeeper, 'durablyApplied'>
   readonly watched: WatchedShards
+  readonly commits: CommitLine
   /** Asks for a turn of the driver for this shard. */
   wake(shard: ShardId): void
   tell(news: ReplicaNews): void

@@ -110,7 +110,7 @@ export class Proposals {
     this.open = []
     this.openBytes = 0
     this.splitsOpen = 0
-    for (const call of calls) this.drop(call, refusal)
+    for (const call of calls) this.dropGathered(call, refusal)
   }
 
   /**
@@ -127,6 +127,7 @@ export class Proposals {
     if (command.kind === 'commit') this.replica.environment.clock.merge(command.at)
     if (command.kind === 'split') this.splitsOpen++
     this.open.push(call)
+    this.replica.environment.commits.enter()
     this.openBytes += call.bytes.length
     if (!mayRide) this.isAwaited = true
     this.locks.proposed(command)
@@ -206,6 +207,7 @@ export class Proposals {
     const proposal = this.proposed.get(index)
     if (proposal === undefined) return undefined
     this.proposed.delete(index)
+    this.replica.environment.commits.leave(proposal.calls.length)
     for (const { command } of proposal.calls) this.locks.settled(command)
     if (endsWithSplit(proposal.calls)) this.splitProposed = false
     if (proposal.term === term) return proposal
@@ -230,6 +232,8 @@ export class Proposals {
     const { open } = this
     this.proposed.clear()
     this.open = []
+    const count = proposals.reduce((sum, { calls }) => sum + calls.length, open.length)
+    this.replica.environment.commits.leave(count)
     const perhapsLogged = { ...refusal, maybeLogged: true }
     for (const { calls } of proposals) for (const call of calls) call.answered(perhapsLogged)
     for (const call of open) call.answered(refusal)
@@ -260,6 +264,11 @@ export class Proposals {
     const maybeLogged = log || this.isKnown(command)
     // The reserve is there to bring what may be logged already to its end.
     return maybeLogged && !conditions.isDiskNearlyOut ? undefined : { ...refusal, maybeLogged }
+  }
+
+  private dropGathered(call: CommandCall, outcome: Refused): void {
+    this.replica.environment.commits.leave(1)
+    this.drop(call, outcome)
   }
 
   private drop(call: CommandCall, outcome: Refused): void {
@@ -337,7 +346,7 @@ export class Proposals {
       return
     }
     const outcome = result === 'uncommitted-limit' ? COMMITS_TOO_SLOWLY : ledElsewhere(this.replica)
-    for (const call of calls) this.drop(call, outcome)
+    for (const call of calls) this.dropGathered(call, outcome)
   }
 
   /**
@@ -348,7 +357,7 @@ export class Proposals {
     return calls.filter((call) => {
       const named = new Set<KeyspaceId>()
       collectKeyspaces(call.command, named)
-      if (named.has(keyspace)) this.drop(call, outcome)
+      if (named.has(keyspace)) this.dropGathered(call, outcome)
       return !named.has(keyspace)
     })
   }

@@ -184,6 +184,14 @@ export const IDENTITY: MutantGroup = {
       caughtBy: { tests: ['test/client/overload.test.ts'] },
     },
     {
+      name: 'deposed-commands-stay-in-line',
+      rule: 'the commands of a deposed leader leave the line that probes stand in',
+      where: 'src/server/replica/proposals.ts',
+      find: 'this.replica.environment.commits.leave(count)',
+      put: 'this.replica.environment.commits.leave(count - open.length)',
+      caughtBy: { tests: ['test/cluster/commit-line.test.ts'] },
+    },
+    {
       name: 'resent-not-said',
       rule: 'a client says that it has sent an id before',
       where: 'src/client/dispatch/dispatcher.ts',

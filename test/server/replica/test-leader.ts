@@ -21,6 +21,7 @@ import type {
   ReadCall,
   ReadOutcome,
 } from '../../../src/server/calls/calls.ts'
+import { CommitLine } from '../../../src/server/calls/commit-line.ts'
 import type { Conditions } from '../../../src/server/replica/conditions.ts'
 import type { ReplicaEnvironment } from '../../../src/server/replica/environment.ts'
 import { ShardLeader } from '../../../src/server/replica/leader.ts'
@@ -167,6 +168,7 @@ export class TestLedReplica implements LedReplica {
       conditions: this.conditions,
       keeper: { durablyApplied: () => undefined },
       watched: new WatchedShards(),
+      commits: new CommitLine(),
       wake: this.wake,
       tell: (news) => this.told.push(news),
       splitOff: () => false,

@@ -1,0 +1,49 @@
+/**
+ * The commands that a node's leaders have taken for their logs and not applied yet, as one line.
+ * A node may read requests much faster than its followers or disks commit them. A client's probe
+ * stands in this line, too, and so learns how long a write waits (docs/decisions/0041).
+ *
+ * Only numbers are kept. Who waits goes on when as many commands have left as stood there,
+ * whichever they are. So a shard that is stuck delays nobody for long while others work.
+ */
+import { assert } from '../../base/assert.ts'
+
+interface Waiter {
+  readonly behind: number
+  readonly goOn: () => void
+}
+
+export class CommitLine {
+  private entered = 0
+  private left = 0
+  /** In the order in which they came. */
+  private readonly waiters = new Set<Waiter>()
+
+  get length(): number {
+    return this.entered - this.left
+  }
+
+  enter(): void {
+    this.entered++
+  }
+
+  /** So many commands were applied or refused. */
+  leave(count: number): void {
+    this.left += count
+    assert(this.left <= this.entered, 'more commands have left the line than came')
+    if (this.waiters.size === 0) return
+    for (const waiter of this.waiters) {
+      if (waiter.behind > this.left) return
+      this.waiters.delete(waiter)
+      waiter.goOn()
+    }
+  }
+
+  /** Stands behind all commands; there must be some. Returns how to step out of the line. */
+  wait(goOn: () => void): () => void {
+    assert(this.length > 0, 'nothing to wait for')
+    const waiter = { behind: this.entered, goOn }
+    this.waiters.add(waiter)
+    return () => void this.waiters.delete(waiter)
+  }
+}
