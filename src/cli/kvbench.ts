@@ -1,12 +1,16 @@
 #!/usr/bin/env node
 /** kvbench: puts load on a cluster and says how fast it answers. */
-import { mkdirSync } from 'node:fs'
-import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { planOf, workersOf, type Flags } from './kvbench/flags.ts'
 import type { BenchPlan, BenchResult, Progress, Workload } from './kvbench/plan.ts'
 import { buildProgram } from './kvbench/program.ts'
-import { describeSummary, summarize, summaryJson, writeReport } from './kvbench/report.ts'
+import {
+  describeSummary,
+  prepareOut,
+  summarize,
+  summaryJson,
+  writeReport,
+} from './kvbench/report.ts'
 import { fillKeys } from './kvbench/runner.ts'
 import { isWorkerProcess, runWorkers, serveAsWorker } from './kvbench/workers.ts'
 import { isYcsb } from './kvbench/ycsb.ts'
@@ -54,7 +58,7 @@ async function main(): Promise<void> {
   const plan = planOf(program.args[0] as Workload, flags)
   const workers = workersOf(plan, flags)
   // Before the run: a bad path shall not cost its results.
-  if (flags.out !== undefined) mkdirSync(dirname(flags.out), { recursive: true })
+  if (flags.out !== undefined) prepareOut(flags.out)
   const reads = ['get', 'mixed', 'scan', 'txn'].includes(plan.workload) || isYcsb(plan.workload)
   if (flags.fill && reads) await fill(plan)
   const results = await measure(plan, workers)

@@ -1,10 +1,16 @@
 import assert from 'node:assert/strict'
+import { fileURLToPath } from 'node:url'
 import { planOf, workersOf, type Flags } from '../../src/cli/kvbench/flags.ts'
 import { buildProgram } from '../../src/cli/kvbench/program.ts'
 import { encodeHistogram, newHistogram, recordMicros } from '../../src/cli/kvbench/histogram.ts'
 import { keyPicker } from '../../src/cli/kvbench/keys.ts'
 import type { BenchPlan, BenchResult } from '../../src/cli/kvbench/plan.ts'
-import { describeSummary, summarize, summaryJson } from '../../src/cli/kvbench/report.ts'
+import {
+  describeSummary,
+  prepareOut,
+  summarize,
+  summaryJson,
+} from '../../src/cli/kvbench/report.ts'
 import { stepOf } from '../../src/cli/kvbench/ycsb.ts'
 import { SeededRandom } from '../../src/base/random.ts'
 
@@ -102,6 +108,12 @@ describe('kvbench', () => {
     assert.equal(summary.operations, 0)
     assert.equal(summary.latencyMs['max'], 0)
     assert.doesNotMatch(describeSummary(PLAN, 1, summary), /latency/)
+  })
+
+  it('says before the run that results cannot be written where they are to go', () => {
+    const belowFile = `${fileURLToPath(import.meta.url)}/results`
+    const message = /^--out: .*kvbench\.test\.ts is no directory to write to/
+    assert.throws(() => prepareOut(belowFile), { message, exitCode: 2 })
   })
 
   it('mixes the operations of YCSB by their shares', () => {

@@ -2,9 +2,11 @@
  * What a run measured, for people and as files: `.hgrm` for HdrHistogram's plotters, JSON for
  * programs.
  */
-import { writeFileSync } from 'node:fs'
+import { accessSync, constants, mkdirSync, writeFileSync } from 'node:fs'
 import { cpus } from 'node:os'
+import { dirname } from 'node:path'
 import type { Histogram } from 'hdr-histogram-js'
+import { usageError } from '../kvctl/exit.ts'
 import { mergeHistograms } from './histogram.ts'
 import type { BenchPlan, BenchResult } from './plan.ts'
 
@@ -83,6 +85,18 @@ export function describeSummary(plan: BenchPlan, workers: number, summary: Summa
       : `  errors      ${errors.map(([code, count]) => `${code} ${count}`).join(', ')}`,
   )
   return lines.join('\n')
+}
+
+/** Makes the directory for `writeReport`. Throws a usage error if nothing can be written there. */
+export function prepareOut(path: string): void {
+  const directory = dirname(path)
+  try {
+    mkdirSync(directory, { recursive: true })
+    accessSync(directory, constants.W_OK)
+  } catch (error) {
+    const why = (error as NodeJS.ErrnoException).code
+    throw usageError(`--out: ${directory} is no directory to write to (${why}); give another path`)
+  }
 }
 
 /** Writes `<path>.hgrm` and `<path>.json`. */
