@@ -7,9 +7,9 @@
  * row that changes again, or goes, meanwhile costs nothing, and what a shard repeats in each batch
  * (its row of meta and its marks) is shared by more. A batch takes the shards that are due, oldest
  * first, until it is large enough: small batches make every row dearer, and large ones would stop
- * the event loop while they are made. Shards that became dirty together stay together. So batches
- * that no caller waits for are spread over the steps of the delay: all at once would keep requests
- * waiting (docs/decisions/0018).
+ * the event loop while they are made. Shards that became dirty together are due together. So
+ * batches that no caller waits for are spread over the steps of the delay: all at once would keep
+ * requests waiting (docs/decisions/0018).
  *
  * Where more than one batch gathers, the oldest shards go before their time, so that each has one
  * turn in a delay (docs/decisions/0043, 0051).

@@ -32,7 +32,7 @@ import {
 import { Journal } from './journal.ts'
 
 /** Estimated bytes of an entry and its map slot, besides key and versions. */
-const ENTRY_BYTES = 200
+const ENTRY_BYTES = 232
 
 /** Each use gives an entry a chance. With two, a key in steady use outlives keys read once. */
 const CHANCES_MAX = 2
