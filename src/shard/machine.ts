@@ -247,6 +247,11 @@ export class ShardMachine {
     return this.state.outcomes.bytes
   }
 
+  /** Whether the command's low-water mark would take records out of the outcome table. */
+  relievesOutcomes(command: Command): boolean {
+    return 'lowWater' in command && this.state.outcomes.isRelievedBy(command.id, command.lowWater)
+  }
+
   /** Whether the keyspace is known here to be dropped. */
   wasDropped(keyspace: KeyspaceId): boolean {
     return this.state.dropped.has(keyspace)

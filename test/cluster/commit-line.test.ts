@@ -16,13 +16,14 @@ describe('a probe behind commits', () => {
     return () => isAnswered
   }
 
-  /** The first are proposed, the others gather behind them. */
-  async function putWithoutFollowers(): Promise<void> {
+  /** Most are proposed, the last gather behind them. */
+  async function putWithoutFollowers(count = 1_100): Promise<void> {
     cluster.network.isolate(leader.id)
-    for (let i = 0; i < 5; i++) {
+    for (let i = 0; i < count; i++) {
       client.put(`key ${i}`, 'v').catch(() => undefined)
-      await cluster.time.pass(1)
+      if (i % 100 === 0) await cluster.time.pass(1)
     }
+    await cluster.time.pass(1)
   }
 
   beforeEach(async () => {
@@ -34,7 +35,8 @@ describe('a probe behind commits', () => {
 
   afterEach(() => cluster.assertHealthy())
 
-  it('is answered at once where nothing waits', async () => {
+  it('is answered at once where one round can commit all that waits', async () => {
+    await putWithoutFollowers(1_000)
     const isAnswered = probe(true)
     await cluster.time.pass(1)
     assert(isAnswered())

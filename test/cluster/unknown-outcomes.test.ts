@@ -89,6 +89,12 @@ describe('unary writes without ids', () => {
 
   it('are not remembered once they are answered', () => putMany(3_000))
 
+  it('go on at once after a batch that has filled the tables', async () => {
+    const puts = Array.from({ length: 3_000 }, (_, at) => putOf(`key ${at}`))
+    await unary({ batchPut: { puts } })
+    await putMany(200)
+  })
+
   it('can be asked for if their outcome was unknown, however many came later', async () => {
     const put = putOf('in doubt')
     const first = await unary({ put, timeoutMs: 1 })

@@ -8,6 +8,12 @@
  */
 import { assert } from '../../base/assert.ts'
 
+/**
+ * So many commands are no line: they may share one round of consensus, which takes its time however
+ * few there are, and long between distant nodes.
+ */
+const ONE_ROUND = 1024
+
 interface Waiter {
   readonly behind: number
   readonly goOn: () => void
@@ -21,6 +27,11 @@ export class CommitLine {
 
   get length(): number {
     return this.entered - this.left
+  }
+
+  /** Whether a new command would wait for more than its own round. */
+  get isLong(): boolean {
+    return this.length > ONE_ROUND
   }
 
   enter(): void {
@@ -39,10 +50,10 @@ export class CommitLine {
     }
   }
 
-  /** Stands behind all commands; there must be some. Returns how to step out of the line. */
+  /** Waits in a long line until one round is left before it. Returns how to step out. */
   wait(goOn: () => void): () => void {
-    assert(this.length > 0, 'nothing to wait for')
-    const waiter = { behind: this.entered, goOn }
+    assert(this.isLong, 'nothing to wait for')
+    const waiter = { behind: this.entered - ONE_ROUND, goOn }
     this.waiters.add(waiter)
     return () => void this.waiters.delete(waiter)
   }

@@ -63,7 +63,7 @@ export class GatewayTransactions implements TransactionWays {
     this.context.checkReadTime(floor)
     clock.mergeNear(floor, this.context.cluster.limits.clockMaxAheadMicros)
     const answer = (): void => from.respond(request.id, { begin: { timestamp: clock.now() } })
-    if (body.behindCommits !== true || commits.length === 0) {
+    if (body.behindCommits !== true || !commits.isLong) {
       answer()
       return
     }

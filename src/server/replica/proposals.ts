@@ -249,7 +249,8 @@ export class Proposals {
     // Some replica might not know the command.
     if (evaluationNeededBy(command) > conditions.settings.evaluationVersion) return TOO_NEW
     if (!isRecorded(command)) return undefined
-    if (machine.outcomeBytes > conditions.outcomeBytesMax) {
+    // Marks travel only with commands: without them a full table would stay so until it expires.
+    if (machine.outcomeBytes > conditions.outcomeBytesMax && !machine.relievesOutcomes(command)) {
       // Shard time must move, or nothing in the table ever expires.
       this.raiseCeiling(clock.peek())
       return refused('OVERLOADED', 'the shard remembers as many outcomes as it may; try again', {

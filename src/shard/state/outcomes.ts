@@ -141,6 +141,14 @@ export class OutcomeTable {
     return client !== undefined && id.sequence < markAt(client, shardTime)
   }
 
+  /** Whether this mark is news here, and lies beyond the oldest record of the id's client. */
+  isRelievedBy(id: OperationId, lowWater: number): boolean {
+    const client = this.clients.get(id.client)
+    if (client === undefined || lowWater <= client.mark) return false
+    const [oldest] = client.records.keys()
+    return oldest !== undefined && oldest < lowWater
+  }
+
   /**
    * Records what became of an id that is not known yet, as an effect of log entry `index`.
    * `lowWater` is what the command says the client has seen; 0 where it says nothing.

@@ -192,6 +192,14 @@ export const IDENTITY: MutantGroup = {
       caughtBy: { tests: ['test/cluster/commit-line.test.ts'] },
     },
     {
+      name: 'full-table-takes-no-marks',
+      rule: 'a full outcome table takes a command whose low-water mark relieves it',
+      where: 'src/shard/state/outcomes.ts',
+      find: 'return oldest !== undefined && oldest < lowWater',
+      put: 'return oldest !== undefined && oldest < 0',
+      caughtBy: { tests: ['test/cluster/unknown-outcomes.test.ts'] },
+    },
+    {
       name: 'resent-not-said',
       rule: 'a client says that it has sent an id before',
       where: 'src/client/dispatch/dispatcher.ts',
