@@ -112,8 +112,9 @@ describe('kvbench', () => {
 
   it('says before the run that results cannot be written where they are to go', () => {
     const belowFile = `${fileURLToPath(import.meta.url)}/results`
-    const message = /^--out: .*kvbench\.test\.ts is no directory to write to/
+    const message = /^--out: cannot write to .*kvbench\.test\.ts/
     assert.throws(() => prepareOut(belowFile), { message, exitCode: 2 })
+    assert.throws(() => prepareOut('results/'), { message: /needs a name/, exitCode: 2 })
   })
 
   it('mixes the operations of YCSB by their shares', () => {

@@ -2,9 +2,9 @@
  * What a run measured, for people and as files: `.hgrm` for HdrHistogram's plotters, JSON for
  * programs.
  */
-import { accessSync, constants, mkdirSync, writeFileSync } from 'node:fs'
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { cpus } from 'node:os'
-import { dirname } from 'node:path'
+import { dirname, sep } from 'node:path'
 import type { Histogram } from 'hdr-histogram-js'
 import { usageError } from '../kvctl/exit.ts'
 import { mergeHistograms } from './histogram.ts'
@@ -89,13 +89,15 @@ export function describeSummary(plan: BenchPlan, workers: number, summary: Summa
 
 /** Makes the directory for `writeReport`. Throws a usage error if nothing can be written there. */
 export function prepareOut(path: string): void {
-  const directory = dirname(path)
+  if (path.endsWith(sep)) throw usageError(`--out needs a name for its files, as in ${path}run`)
+  const trial = `${path}.trial-${process.pid}`
   try {
-    mkdirSync(directory, { recursive: true })
-    accessSync(directory, constants.W_OK)
+    mkdirSync(dirname(path), { recursive: true })
+    writeFileSync(trial, '')
+    rmSync(trial)
   } catch (error) {
     const why = (error as NodeJS.ErrnoException).code
-    throw usageError(`--out: ${directory} is no directory to write to (${why}); give another path`)
+    throw usageError(`--out: cannot write to ${dirname(path)} (${why}); give another path`)
   }
 }
 

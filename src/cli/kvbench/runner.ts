@@ -225,8 +225,10 @@ class Run {
       const due = Math.floor((Math.min(nowMs, this.endMs) - startMs) / intervalMs)
       while (started < due) {
         const dueMs = startMs + started++ * intervalMs
-        if (this.underWay >= OPEN_LOOP_MAX) this.countError('TOO_SLOW', TOO_SLOW)
-        else (free.pop() ?? new Slot(this, this.nextLane(), free)).startAt(dueMs)
+        if (this.underWay < OPEN_LOOP_MAX) {
+          const slot = free.pop() ?? new Slot(this, this.nextLane(), free)
+          slot.startAt(dueMs)
+        } else if (dueMs >= this.recordFromMs) this.countError('TOO_SLOW', TOO_SLOW)
       }
       if (nowMs < this.endMs) setTimeout(begin, 1)
       else if (this.underWay === 0) this.finished()
