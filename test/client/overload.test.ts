@@ -117,6 +117,28 @@ describe('client: a node that gets more than it can do', () => {
     await kv.close()
   })
 
+  it('gets no new flood while the overload lasts, but a burst when it is over', async () => {
+    const cluster = new FakeCluster(['a:1'])
+    const kv = await cluster.client()
+    let rate = 1_000
+    serveInLine(cluster, () => rate)
+    const refusedOfBurst = async (): Promise<number> => {
+      const ends = new Ends(kv)
+      ends.put(4_000)
+      await cluster.time.settle()
+      return ends.errors.length
+    }
+    assert.equal(await refusedOfBurst(), 0)
+    await cluster.time.pass(TIMEOUT_MS / 4)
+    assert.equal(await refusedOfBurst(), 4_000)
+    rate = 100_000
+    await cluster.time.pass(500)
+    assert.ok((await refusedOfBurst()) > 0)
+    await cluster.time.pass(1_100)
+    assert.equal(await refusedOfBurst(), 0)
+    await kv.close()
+  })
+
   it('gets all of a burst that it can do in time, in order', async () => {
     const cluster = new FakeCluster(['a:1'])
     const kv = await cluster.client()

@@ -16,6 +16,11 @@ const HELD_SHARE = 0.75
  * the node was answering. After a pause of either side, a line may be gone in a moment.
  */
 const STANDS_SHARE = 0.1
+/**
+ * So long after a refusal a line stands at once. Else each new line would first take in a flood,
+ * which reaches the node with little time left.
+ */
+const OVERLOAD_LASTS_MS = 1000
 
 /** Where calls go from a line. */
 export interface LineExits {
@@ -43,6 +48,8 @@ export class HeldCalls {
   private readonly exits: LineExits
   /** None is empty. */
   private readonly lines = new Map<SessionSlot, Line>()
+  /** How long the line had stood when a call was refused last. */
+  private readonly overloads = new WeakMap<SessionSlot, { stoodMs: number; untilMs: number }>()
 
   constructor(exits: LineExits) {
     this.exits = exits
@@ -65,15 +72,11 @@ export class HeldCalls {
       this.exits.send(call, slot, remainingMs)
       return
     }
-    const { answeringMs } = slot
-    const isFull =
-      line !== undefined &&
-      line.length >= slot.outstanding &&
-      answeringMs - line.first.sinceAnsweringMs >= remainingMs * STANDS_SHARE
-    if (isFull) this.exits.refuse(call, slot)
+    if (line !== undefined && this.isFull(line, slot, remainingMs, nowMs))
+      this.exits.refuse(call, slot)
     else
       this.hold(
-        { call, sinceMs: nowMs, sinceAnsweringMs: answeringMs, next: undefined },
+        { call, sinceMs: nowMs, sinceAnsweringMs: slot.answeringMs, next: undefined },
         slot,
         line,
       )
@@ -102,6 +105,16 @@ export class HeldCalls {
     }
     this.lines.delete(slot)
     return calls
+  }
+
+  private isFull(line: Line, slot: SessionSlot, remainingMs: number, nowMs: number): boolean {
+    if (line.length < slot.outstanding) return false
+    const last = this.overloads.get(slot)
+    const beforeMs = last !== undefined && nowMs < last.untilMs ? last.stoodMs : 0
+    const stoodMs = Math.max(beforeMs, slot.answeringMs - line.first.sinceAnsweringMs)
+    if (stoodMs < remainingMs * STANDS_SHARE) return false
+    this.overloads.set(slot, { stoodMs, untilMs: nowMs + OVERLOAD_LASTS_MS })
+    return true
   }
 
   private hold(place: Place, slot: SessionSlot, line: Line | undefined): void {

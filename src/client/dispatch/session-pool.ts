@@ -271,7 +271,11 @@ export class SessionPool {
     else if (window.wantsProbe(this.ranMs)) {
       const ended = window.probeSent(outstanding, this.ranMs)
       this.probe(slot, PROBE_BEHIND_WRITES, {
-        answered: () => ended(this.ranMs + this.ranSinceLookMs(this.options.clock.monotonicMs())),
+        answered: ({ error }) => {
+          const sinceLookMs = this.ranSinceLookMs(this.options.clock.monotonicMs())
+          // A refused probe has not stood behind the writes.
+          ended(error ? undefined : this.ranMs + sinceLookMs)
+        },
         broken: () => ended(undefined),
       })
     }
