@@ -15,10 +15,11 @@ import { IdSeries } from './id-series.ts'
 
 /** How long an id can take effect by default, and at most (docs/design/05-transactions.md). */
 const EXPIRY_MICROS = 60_000_000
-const EXPIRY_MICROS_MAX = 600_000_000
+export const EXPIRY_MICROS_MAX = 600_000_000
 /** An id outlives its call's deadline by this much, so that its outcome can still be asked for. */
 const RESOLVE_MICROS = 30_000_000
-const CLIENT_BYTES = 16
+/** Length of a client id. */
+export const CLIENT_BYTES = 16
 /** The client ids of the series differ in this byte, which limits their number. */
 const SERIES_BYTE = CLIENT_BYTES - 1
 const SERIES_MAX = 256

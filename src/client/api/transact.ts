@@ -116,6 +116,7 @@ async function commit(
 ): Promise<void> {
   const keys = commitKeys(request)
   const first = keys[0]!
+  // The other keys were read: nodes have worked for this attempt already.
   const completes = keys.length > (request.writes?.length ?? 0)
   if (request.writes?.length === 0) {
     // Without writes nothing can happen twice, so the commit is repeated as a read is.

@@ -70,16 +70,9 @@ export class HeldCalls {
     const line = this.isEmpty ? undefined : this.lines.get(slot)
     if (line === undefined && slot.window.hasRoom(slot.outstanding, remainingMs)) {
       this.exits.send(call, slot, remainingMs)
-      return
-    }
-    if (line !== undefined && this.isFull(line, slot, remainingMs, nowMs))
+    } else if (line !== undefined && this.isFull(line, slot, remainingMs, nowMs)) {
       this.exits.refuse(call, slot)
-    else
-      this.hold(
-        { call, sinceMs: nowMs, sinceAnsweringMs: slot.answeringMs, next: undefined },
-        slot,
-        line,
-      )
+    } else this.hold(call, slot, nowMs)
   }
 
   /** Lets the first calls of this node's line go, as long as there is room or their time is up. */
@@ -117,8 +110,10 @@ export class HeldCalls {
     return true
   }
 
-  private hold(place: Place, slot: SessionSlot, line: Line | undefined): void {
-    place.call.isHeld = true
+  private hold(call: Call, slot: SessionSlot, nowMs: number): void {
+    call.isHeld = true
+    const place = { call, sinceMs: nowMs, sinceAnsweringMs: slot.answeringMs, next: undefined }
+    const line = this.lines.get(slot)
     if (line === undefined) this.lines.set(slot, { first: place, last: place, length: 1 })
     else {
       line.last.next = place

@@ -4,10 +4,9 @@
  * text of the id is made once a session, not once a request.
  */
 import { timestamp, type OperationId } from '../../base/ids.ts'
+import { CLIENT_BYTES } from '../../base/operation-ids.ts'
 import type { wire } from './protobuf.ts'
 import { bytesOf, invalid } from './request-context.ts'
-
-const CLIENT_BYTES = 16
 
 /** Header of a write as the gateway uses it. */
 export interface WriteHeader {

@@ -10,7 +10,7 @@ import {
   type Timestamp,
   type Token,
 } from '../../base/ids.ts'
-import { OperationIds } from '../../base/operation-ids.ts'
+import { EXPIRY_MICROS_MAX, OperationIds } from '../../base/operation-ids.ts'
 import { tokenOf } from '../../base/token.ts'
 import { asRingKvError, encodeError } from '../../net/wire/error-codec.ts'
 import { decodeHeader, type WriteHeader } from '../../net/wire/operation-id-codec.ts'
@@ -24,12 +24,6 @@ import type { AccessControl } from '../access/access-control.ts'
 import type { ShardRouter } from '../routing/shard-router.ts'
 import type { TransactionRunner } from './transaction-runner.ts'
 import { UnaryWriter } from './unary-writer.ts'
-
-/**
- * How long an operation id may live, at most (docs/design/05-transactions.md "One identity for
- * every write").
- */
-const EXPIRY_MAX_MICROS = 600_000_000
 
 export interface GatewayOptions {
   readonly cluster: ClusterState
@@ -118,7 +112,7 @@ export class GatewayContext {
     const author = from.client === '' ? actorOf(actor) : from.actor
     const { lowWater, resent } = decoded
     if (decoded.id !== undefined) {
-      if (decoded.id.expiry > this.options.clock.peek() + EXPIRY_MAX_MICROS) {
+      if (decoded.id.expiry > this.options.clock.peek() + EXPIRY_MICROS_MAX) {
         throw this.aheadOfTime(
           'the operation id expires more than 10 minutes from now; mint its expiry from a cluster clock reading',
         )
