@@ -1,7 +1,7 @@
 /**
  * How many answers a node may owe this client. A node that gets more than it can do answers late.
  * In the end it would only answer requests that nobody waits for any more, and so do nothing
- * useful. So a client sends only what can be answered in time (docs/decisions/0041).
+ * useful. So a client sends only what can be answered in time (docs/decisions/0053).
  *
  * It finds that out by _probes_: requests that every node answers by itself, and that stand in line
  * with all others, first to be read and then to be committed. If a probe behind 1 000 requests

@@ -1,10 +1,10 @@
 /**
  * The commands that a node's leaders have taken for their logs and not applied yet, as one line.
  * A node may read requests much faster than its followers or disks commit them. A client's probe
- * stands in this line, too, and so learns how long a write waits (docs/decisions/0041).
+ * stands in this line, too, and so learns how long a write waits (docs/decisions/0053).
  *
- * Only numbers are kept. Who waits goes on when as many commands have left as stood there,
- * whichever they are. So a shard that is stuck delays nobody for long while others work.
+ * Only numbers are kept. A waiter goes on when enough commands have left, whichever they are. So a
+ * shard that is stuck delays nobody for long while others work.
  */
 import { assert } from '../../base/assert.ts'
 
