@@ -15,7 +15,8 @@ describe('kvbench against a cluster', () => {
 
   /** The run is so short that its operations outlast it. They count all the same. */
   async function kvbench(line: string): Promise<Summary & { readonly stderr: string }> {
-    const words = `--duration 1ms --warm-up 0s --in-flight 2 -o json ${line}`.split(' ')
+    const load = line.includes('--rate') ? line : `--in-flight 2 ${line}`
+    const words = `--duration 1ms --warm-up 0s -o json ${load}`.split(' ')
     const environment = { RINGKV_ENDPOINTS: cluster.endpoints.join(',') }
     const child = new Child(kvbenchProgram(), words, { environment })
     await child.exit(60_000)
@@ -49,6 +50,14 @@ describe('kvbench against a cluster', () => {
       assert.ok(misses >= 2, `${misses} misses`)
     })
   }
+
+  it('begins all that was due, though that takes it many turns', async () => {
+    const flags = '--keys 1000000000 --no-fill --connections 3 --timeout 50s'
+    const { misses, errors } = await kvbench(`get --rate 4000000 ${flags}`)
+    assert.deepEqual(errors, {})
+    // The last one is due at the very end.
+    assert.ok(misses === 3999 || misses === 4000, `${misses} were answered`)
+  })
 
   it('says why operations fail', async () => {
     const { errors, stderr } = await kvbench('put --value-bytes 1025KiB')

@@ -14,7 +14,7 @@ Workloads:
 
 Closed loop (--in-flight) measures throughput; open loop (--rate) measures latency at a given load, from the moment
 each operation was due (no coordinated omission). Exit code 1 if any operation failed. TOO_SLOW counts those that
-were due and not begun, as 200 000 were under way.
+were due and not begun, as 200 000 were due or under way.
 
 An operation that ends after the measured time counts in the latencies, but not in the rate. Retries are transactions
 that lost against another one; a request that is sent again after a failover is none. All keys begin with "bench:",

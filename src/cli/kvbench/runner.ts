@@ -21,12 +21,17 @@ import { encodeHistogram, newHistogram, recordMicros } from './histogram.ts'
 import type { BenchPlan, BenchResult, Progress } from './plan.ts'
 import { MERGED_KEY, TaskSource, type NextTask, type Task } from './workloads.ts'
 
-/** Open loop: operations under way beyond this mean that the cluster cannot keep up at all. */
+/** Open loop: with more operations than these due or under way, some are left out. */
 const OPEN_LOOP_MAX = 200_000
+/**
+ * Open loop: a worker that is late begins so many, and then reads answers. Else each long turn
+ * would make the next one longer, until all operations run out of time in the worker itself.
+ */
+const STARTS_PER_TURN = 1024
 /** While keys are put for reads, so many puts are under way, with about so many bytes at most. */
 const FILL_IN_FLIGHT = 512
 const FILL_BYTES = 4 * 2 ** 20
-const TOO_SLOW = 'the cluster is far behind: lower --rate'
+const TOO_SLOW = 'the cluster or kvbench itself is far behind: lower --rate, or raise --workers'
 const NO_CONTEXT = new Uint8Array()
 const PROGRESS_MS = 1000
 
@@ -140,6 +145,8 @@ class Run {
   private retries = 0
   private misses = 0
   private underWay = 0
+  /** Open loop: what was due before the end is begun, however late. */
+  private hasMoreToBegin = false
   private turn = 0
   private recordFromMs = 0
   private endMs = 0
@@ -193,7 +200,7 @@ class Run {
         recordMicros(this.histogram, (nowMs - dueMs) * 1000)
       } else this.countError(error.code, error.message)
     }
-    if (nowMs >= this.endMs && this.underWay === 0) this.finished()
+    if (nowMs >= this.endMs && this.underWay === 0 && !this.hasMoreToBegin) this.finished()
   }
 
   answered(response: WireResponse): void {
@@ -223,16 +230,23 @@ class Run {
     const begin = (): void => {
       const nowMs = performance.now()
       const due = Math.floor((Math.min(nowMs, this.endMs) - startMs) / intervalMs)
-      while (started < due) {
-        const dueMs = startMs + started++ * intervalMs
-        if (this.underWay < OPEN_LOOP_MAX) {
-          const slot = free.pop() ?? new Slot(this, this.nextLane(), free)
-          slot.startAt(dueMs)
+      for (let room = STARTS_PER_TURN; started < due && room > 0; started++) {
+        const dueMs = startMs + started * intervalMs
+        if (this.underWay + due - started <= OPEN_LOOP_MAX) {
+          const lane = this.nextLane()
+          const slot = free.pop() ?? new Slot(this, lane, free)
+          slot.startAt(dueMs, lane)
+          room--
         } else if (dueMs >= this.recordFromMs) this.countError('TOO_SLOW', TOO_SLOW)
       }
-      if (nowMs < this.endMs) setTimeout(begin, 1)
-      else if (this.underWay === 0) this.finished()
+      if (started < due) setImmediate(begin)
+      else if (nowMs < this.endMs) setTimeout(begin, 1)
+      else {
+        this.hasMoreToBegin = false
+        if (this.underWay === 0) this.finished()
+      }
     }
+    this.hasMoreToBegin = true
     begin()
   }
 
@@ -254,7 +268,7 @@ class Run {
  */
 class Slot {
   private readonly run: Run
-  private readonly lane: Lane
+  private lane: Lane
   private readonly pool: Slot[] | undefined
   private dueMs = 0
   private task: Task | undefined
@@ -275,11 +289,12 @@ class Slot {
   }
 
   start(): void {
-    this.startAt(performance.now())
+    this.startAt(performance.now(), this.lane)
   }
 
-  startAt(dueMs: number): void {
+  startAt(dueMs: number, lane: Lane): void {
     this.dueMs = dueMs
+    this.lane = lane
     this.task = this.lane.next()
     this.losses = 0
     this.age = this.task.kind === 'transaction' ? this.lane.dispatcher.clusterClock.now() : 0
