@@ -105,6 +105,41 @@ describe('client: a node that gets more than it can do', () => {
     await kv.close()
   })
 
+  it('gets no more while it keeps a probe waiting', async () => {
+    const cluster = new FakeCluster(['a:1'])
+    const kv = await cluster.client()
+    serveInLine(cluster, () => 0)
+    const ends = new Ends(kv)
+    ends.put(100)
+    await cluster.time.pass(0.3 * TIMEOUT_MS)
+    ends.put(500)
+    await cluster.time.settle()
+    assert.equal(cluster.arrivals.length, 100)
+    await kv.close()
+  })
+
+  it('gets half as much again, and no more, for one probe that was lucky', async () => {
+    const cluster = new FakeCluster(['a:1'])
+    const kv = await cluster.client()
+    const probes: (() => void)[] = []
+    cluster.delayProbe = (answer, { behindCommits }) => {
+      if (behindCommits === true) probes.push(answer)
+      else answer()
+    }
+    const ends = new Ends(kv)
+    ends.put(100)
+    await cluster.time.pass(TIMEOUT_MS / 4)
+    probes.shift()!()
+    ends.put(500)
+    while (probes.length === 0) await cluster.time.pass(1)
+    const before = cluster.arrivals.length
+    probes.shift()!()
+    await cluster.time.pass(50)
+    const growth = cluster.arrivals.length / before
+    assert.ok(growth > 1.3 && growth < 1.6, `from ${before} to ${cluster.arrivals.length}`)
+    await kv.close()
+  })
+
   it('is refused at once, and not after a wait, once the overload lasts', async () => {
     const cluster = new FakeCluster(['a:1'])
     const kv = await cluster.client()

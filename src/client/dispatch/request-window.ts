@@ -8,26 +8,36 @@
  * takes 100 ms, one behind 2 000 will take 200. The time of the fastest probe is that of the
  * network, and does not count. Requests that wait for a lock, a leader or a change do not delay a
  * probe, so they do not keep others out.
+ *
+ * Bad news counts at once, even before the probe is back. Good news counts step by step: all
+ * clients of a node hear it together, and each would take the whole room for itself (0054).
  */
 
 /** A node may always owe so many. With no more than these it is not probed. */
 export const OWED_ALWAYS = 16
 /** And so many until a probe says otherwise. */
 const OWED_AT_FIRST = 1024
-/** A probe says nothing about a line that is more than so many times as long as its own. */
+/** From one probe to the next, a window grows by this factor at most. */
 const GROWTH_MAX = 1.5
 /** A request may spend this share of its time in the node's line: the rest is for bad luck. */
 const WAIT_SHARE = 0.25
 /** So long after an answered probe comes the next one, unless requests wait for it. */
 const PROBE_PAUSE_MS = 100
 
+interface Probe {
+  /** What the node owed when it was sent. */
+  readonly owed: number
+  readonly sentMs: number
+}
+
 export class RequestWindow {
-  /** What the node owed when the last answered probe was sent, and how long that waited there. */
-  private owedThen = 0
-  private waitedMs = 0
+  /** How long a request waits at the node for each answer that is owed before it. */
+  private msPerAnswer = 0
+  /** Of a longer line than this, no probe has told anything. */
+  private owedMax = OWED_AT_FIRST
   private roundTripMs = 0
   /** The probe under way. */
-  private probe: symbol | undefined
+  private probe: Probe | undefined
   private nextProbeMs = 0
 
   /**
@@ -36,10 +46,8 @@ export class RequestWindow {
    */
   hasRoom(owed: number, remainingMs: number): boolean {
     if (owed <= OWED_ALWAYS) return true
-    const { owedThen, waitedMs } = this
     const mayWaitMs = Math.max(0, remainingMs - this.roundTripMs) * WAIT_SHARE
-    const isKnown = owed < Math.max(OWED_AT_FIRST, owedThen * GROWTH_MAX)
-    if (isKnown && waitedMs * owed <= mayWaitMs * owedThen) return true
+    if (owed < this.owedMax && owed * this.msPerAnswer <= mayWaitMs) return true
     this.nextProbeMs = 0
     return false
   }
@@ -49,30 +57,37 @@ export class RequestWindow {
     this.roundTripMs = roundTripMs
   }
 
-  wantsProbe(nowMs: number): boolean {
-    return this.probe === undefined && nowMs >= this.nextProbeMs
+  /** Time has passed. Returns whether a probe is to be sent. */
+  tick(nowMs: number): boolean {
+    if (this.probe === undefined) return nowMs >= this.nextProbeMs
+    this.msPerAnswer = Math.max(this.msPerAnswer, this.msPerAnswerOf(this.probe, nowMs))
+    return false
   }
 
   /** Returns what to call with the time of its answer, or without one if it is lost. */
   probeSent(owed: number, sentMs: number): (nowMs: number | undefined) => void {
-    const probe = Symbol()
+    const probe = { owed, sentMs }
     this.probe = probe
     return (nowMs) => {
       if (this.probe !== probe) return
       this.probe = undefined
       if (nowMs === undefined) return
       this.roundTripMs = Math.min(this.roundTripMs, nowMs - sentMs)
-      this.owedThen = owed
-      this.waitedMs = nowMs - sentMs - this.roundTripMs
+      this.msPerAnswer = Math.max(this.msPerAnswer / GROWTH_MAX, this.msPerAnswerOf(probe, nowMs))
+      this.owedMax = Math.max(OWED_AT_FIRST, owed * GROWTH_MAX)
       this.nextProbeMs = nowMs + PROBE_PAUSE_MS
     }
   }
 
   /** What was found out says nothing any more. */
   forget(): void {
-    this.owedThen = 0
-    this.waitedMs = 0
+    this.msPerAnswer = 0
+    this.owedMax = OWED_AT_FIRST
     this.probe = undefined
     this.nextProbeMs = 0
+  }
+
+  private msPerAnswerOf({ owed, sentMs }: Probe, nowMs: number): number {
+    return (nowMs - sentMs - this.roundTripMs) / owed
   }
 }

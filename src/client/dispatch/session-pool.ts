@@ -268,7 +268,7 @@ export class SessionPool {
   private measureWait(slot: Slot): void {
     const { window, outstanding } = slot
     if (outstanding <= OWED_ALWAYS) window.forget()
-    else if (window.wantsProbe(this.ranMs)) {
+    else if (window.tick(this.ranMs)) {
       const ended = window.probeSent(outstanding, this.ranMs)
       this.probe(slot, PROBE_BEHIND_WRITES, {
         answered: ({ error }) => {
