@@ -118,27 +118,34 @@ describe('client: a node that gets more than it can do', () => {
     await kv.close()
   })
 
-  it('gets half as much again, and no more, for one probe that was lucky', async () => {
-    const cluster = new FakeCluster(['a:1'])
-    const kv = await cluster.client()
-    const probes: (() => void)[] = []
-    cluster.delayProbe = (answer, { behindCommits }) => {
-      if (behindCommits === true) probes.push(answer)
-      else answer()
-    }
-    const ends = new Ends(kv)
-    ends.put(100)
-    await cluster.time.pass(TIMEOUT_MS / 4)
-    probes.shift()!()
-    ends.put(500)
-    while (probes.length === 0) await cluster.time.pass(1)
-    const before = cluster.arrivals.length
-    probes.shift()!()
-    await cluster.time.pass(50)
-    const growth = cluster.arrivals.length / before
-    assert.ok(growth > 1.3 && growth < 1.6, `from ${before} to ${cluster.arrivals.length}`)
-    await kv.close()
-  })
+  for (const [what, luckyMs, least, most] of [
+    ['gets all at once when a probe meets no line, as after a pause', 0, 600, 600],
+    ['gets half as much again, and no more, for a probe that meets a short line', 30, 140, 165],
+  ] as const) {
+    it(what, async () => {
+      const cluster = new FakeCluster(['a:1'])
+      const kv = await cluster.client()
+      const probes: (() => void)[] = []
+      cluster.delayProbe = (answer, { behindCommits }) => {
+        if (behindCommits === true) probes.push(answer)
+        else answer()
+      }
+      const answerProbeAfter = async (ms: number): Promise<void> => {
+        while (probes.length === 0) await cluster.time.pass(1)
+        await cluster.time.pass(ms)
+        probes.shift()!()
+      }
+      const ends = new Ends(kv)
+      ends.put(100, 10_000)
+      await answerProbeAfter(TIMEOUT_MS / 4)
+      ends.put(500)
+      await answerProbeAfter(luckyMs)
+      await cluster.time.pass(50)
+      const sent = cluster.arrivals.length
+      assert.ok(sent >= least && sent <= most, `${sent} were sent`)
+      await kv.close()
+    })
+  }
 
   it('is refused at once, and not after a wait, once the overload lasts', async () => {
     const cluster = new FakeCluster(['a:1'])

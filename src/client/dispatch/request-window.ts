@@ -10,7 +10,8 @@
  * probe, so they do not keep others out.
  *
  * Bad news counts at once, even before the probe is back. Good news counts step by step: all
- * clients of a node hear it together, and each would take the whole room for itself (0054).
+ * clients of a node hear it together, and each would take the whole room for itself. Only a probe
+ * that meets no line at all opens the window at once, as after a pause (docs/decisions/0054).
  */
 
 /** A node may always owe so many. With no more than these it is not probed. */
@@ -19,6 +20,8 @@ export const OWED_ALWAYS = 16
 const OWED_AT_FIRST = 1024
 /** From one probe to the next, a window grows by this factor at most. */
 const GROWTH_MAX = 1.5
+/** A probe that waits no longer than this has met no line. */
+const NO_LINE_MS = 10
 /** A request may spend this share of its time in the node's line: the rest is for bad luck. */
 const WAIT_SHARE = 0.25
 /** So long after an answered probe comes the next one, unless requests wait for it. */
@@ -60,7 +63,8 @@ export class RequestWindow {
   /** Time has passed. Returns whether a probe is to be sent. */
   tick(nowMs: number): boolean {
     if (this.probe === undefined) return nowMs >= this.nextProbeMs
-    this.msPerAnswer = Math.max(this.msPerAnswer, this.msPerAnswerOf(this.probe, nowMs))
+    const soFar = this.waitedMs(this.probe, nowMs) / this.probe.owed
+    this.msPerAnswer = Math.max(this.msPerAnswer, soFar)
     return false
   }
 
@@ -73,7 +77,9 @@ export class RequestWindow {
       this.probe = undefined
       if (nowMs === undefined) return
       this.roundTripMs = Math.min(this.roundTripMs, nowMs - sentMs)
-      this.msPerAnswer = Math.max(this.msPerAnswer / GROWTH_MAX, this.msPerAnswerOf(probe, nowMs))
+      const waitedMs = this.waitedMs(probe, nowMs)
+      const atLeast = waitedMs <= NO_LINE_MS ? 0 : this.msPerAnswer / GROWTH_MAX
+      this.msPerAnswer = Math.max(atLeast, waitedMs / owed)
       this.owedMax = Math.max(OWED_AT_FIRST, owed * GROWTH_MAX)
       this.nextProbeMs = nowMs + PROBE_PAUSE_MS
     }
@@ -87,7 +93,7 @@ export class RequestWindow {
     this.nextProbeMs = 0
   }
 
-  private msPerAnswerOf({ owed, sentMs }: Probe, nowMs: number): number {
-    return (nowMs - sentMs - this.roundTripMs) / owed
+  private waitedMs({ sentMs }: Probe, nowMs: number): number {
+    return nowMs - sentMs - this.roundTripMs
   }
 }
