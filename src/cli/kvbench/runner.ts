@@ -31,7 +31,7 @@ const STARTS_PER_TURN = 1024
 /** While keys are put for reads, so many puts are under way, with about so many bytes at most. */
 const FILL_IN_FLIGHT = 512
 const FILL_BYTES = 4 * 2 ** 20
-const TOO_SLOW = 'the cluster or kvbench itself is far behind: lower --rate, or raise --workers'
+const TOO_SLOW = 'the cluster or this worker is far behind: lower --rate, or raise --workers'
 const NO_CONTEXT = new Uint8Array()
 const PROGRESS_MS = 1000
 
