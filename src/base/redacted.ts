@@ -2,6 +2,8 @@
  * Values as people may see them in logs. A field whose name says that it is secret keeps only its
  * name, as does a text that is a private key, whatever its field is called.
  */
+import { textPrefix } from './text.ts'
+
 const SECRET_NAME = /password|passphrase|secret|credential|private|sealed|joinToken/i
 const SECRET_TEXT = /-----BEGIN [A-Z ]*PRIVATE KEY-----/
 export const REDACTED = '(redacted)'
@@ -14,7 +16,7 @@ const TEXT_MAX = 1024
 export function redacted(value: unknown): unknown {
   if (typeof value === 'bigint') return value.toString()
   if (typeof value === 'string') {
-    return SECRET_TEXT.test(value) ? REDACTED : value.slice(0, TEXT_MAX)
+    return SECRET_TEXT.test(value) ? REDACTED : textPrefix(value, TEXT_MAX)
   }
   if (value instanceof Uint8Array) return redacted(Buffer.from(value).toString('utf8'))
   if (Array.isArray(value)) return value.map(redacted)

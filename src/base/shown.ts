@@ -1,3 +1,5 @@
+import { truncated } from './text.ts'
+
 /**
  * A value of unknown type, for an error message: a primitive as it is (long texts cut), anything
  * else by its kind only. Never throws, as `String(value)` does on an object whose `toString` is not
@@ -6,7 +8,7 @@
 export function shown(value: unknown): string {
   switch (typeof value) {
     case 'string':
-      return value.length > TEXT_MAX ? `${value.slice(0, TEXT_MAX)}…` : value
+      return truncated(value, TEXT_MAX)
     case 'number':
     case 'boolean':
     case 'bigint':

@@ -1,4 +1,5 @@
 /** The names of users, as certificates, placement and files know them. */
+import { textPrefix } from './text.ts'
 
 /** Nodes have this name in their certificates: no user may have it. */
 export const NODE_NAME = 'node'
@@ -12,5 +13,5 @@ const USER = /^[A-Za-z0-9][A-Za-z0-9._@-]{0,63}$/
 export function userNameProblem(user: string): string | undefined {
   if (user.toLowerCase() === NODE_NAME) return `"${user}" is the name of nodes: choose another one`
   if (USER.test(user)) return undefined
-  return `"${user.slice(0, 100)}" cannot be a user: a name has 1 to 64 letters, digits and ._@-, and begins with a letter or digit`
+  return `"${textPrefix(user, 100)}" cannot be a user: a name has 1 to 64 letters, digits and ._@-, and begins with a letter or digit`
 }

@@ -1,5 +1,6 @@
 /** Values on the command line: how arguments become values, and how values are shown. */
 import { printableJson } from '../../base/printable.ts'
+import { textPrefix } from '../../base/text.ts'
 import { isList, type Scalar, type Value } from '../../client/wire/values.ts'
 import { bytesOfBase64, intOfText, parseExactJson } from './exact-json.ts'
 import { usageError } from './exit.ts'
@@ -69,7 +70,7 @@ const CELL_WIDTH = 60
 /** For a table: a long value is cut. */
 export function valueCell(value: Value): string {
   const text = displayValue(value)
-  return text.length <= CELL_WIDTH ? text : `${text.slice(0, CELL_WIDTH - 1)}…`
+  return text.length <= CELL_WIDTH ? text : `${textPrefix(text, CELL_WIDTH - 1)}…`
 }
 
 // ---- JSON ---------------------------------------------------------------------------------------

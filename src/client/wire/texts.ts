@@ -4,6 +4,7 @@
  * text is refused where the program gives it.
  */
 import { RingKvError, type ErrorCode } from '../../base/errors.ts'
+import { textPrefix } from '../../base/text.ts'
 
 const LONE_SURROGATE = /[\ud800-\udbff](?![\udc00-\udfff])|(?<![\ud800-\udbff])[\udc00-\udfff]/
 
@@ -31,6 +32,6 @@ export function checkText(
 
 /** The text with its lone surrogates escaped, so that the message itself is well-formed. */
 function shown(text: string): string {
-  const cut = text.slice(0, SHOWN_MAX)
+  const cut = textPrefix(text, SHOWN_MAX)
   return `${JSON.stringify(cut)}${cut.length < text.length ? '…' : ''}`
 }

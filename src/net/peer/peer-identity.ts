@@ -6,6 +6,7 @@
  */
 import { status, type sendUnaryData, type ServerUnaryCall } from '@grpc/grpc-js'
 import type { NodeId } from '../../base/ids.ts'
+import { textPrefix } from '../../base/text.ts'
 import { isNodeCertificate } from '../../security/subject.ts'
 import type { NetLog } from '../grpc/net-log.ts'
 import { REVOKED, type Revocations } from '../grpc/revocations.ts'
@@ -33,7 +34,7 @@ export function refuseStranger(
     log({ kind: 'foreign-cluster', peer, clusterId: caller.clusterId })
     return {
       code: status.FAILED_PRECONDITION,
-      details: `this node belongs to cluster ${own.clusterId}, not to ${caller.clusterId.slice(0, 64)}`,
+      details: `this node belongs to cluster ${own.clusterId}, not to ${textPrefix(caller.clusterId, 64)}`,
     }
   }
   if (caller.to !== 0 && caller.to !== own.node) {

@@ -6,10 +6,12 @@
 import { Metadata } from '@grpc/grpc-js'
 import { ERROR_TABLE, errorCodeOfWire, RingKvError } from '../../base/errors.ts'
 import type { OperationId } from '../../base/ids.ts'
+import { truncated, wellFormed } from '../../base/text.ts'
 import type { RefusedWrite } from '../../txn/types.ts'
 import { encodeRefusedWrites, type KeyspaceNames } from './conflict-codec.ts'
 import { encodeOperationId } from './operation-id-codec.ts'
 import { encodeMessage, wire } from './protobuf.ts'
+import { statusDetails } from './status-details.ts'
 
 /** What `RingKvError.details` may hold on a server; all parts are optional. */
 interface ErrorDetails {
@@ -25,7 +27,7 @@ interface ErrorDetails {
 export const ERROR_TRAILER = 'ringkv-error-bin'
 /** Bytes of the trailer before base64, which adds a third. */
 const TRAILER_BYTES_MAX = 4096
-/** The text travels twice, the second time with three characters for each that is not ASCII. */
+/** UTF-16 code units of the text, which travels twice: in the trailer and in the status. */
 const MESSAGE_CHARACTERS_MAX = 512
 
 /**
@@ -48,7 +50,8 @@ export function encodeError(
   return {
     code: ERROR_TABLE[error.code].wire,
     name: error.code,
-    message: error.message,
+    // A protobuf string must be valid UTF-8, or the client cannot decode the whole frame.
+    message: wellFormed(error.message),
     conflicts: conflicts === undefined ? null : encodeRefusedWrites(conflicts, keyspaceName),
     retryAfterMs: retryAfterMs === undefined ? 0 : Math.ceil(retryAfterMs),
     id: operation === undefined ? null : encodeOperationId(operation),
@@ -71,7 +74,7 @@ export function statusOfError(error: wire.Error.$Properties): CallStatus {
   const grpcStatus: number = ERROR_TABLE[code].grpc
   return {
     code: grpcStatus,
-    details: `${code}: ${cutText(error.message ?? '')}`,
+    details: statusDetails(`${code}: ${cutText(error.message ?? '')}`),
     metadata,
   }
 }
@@ -103,7 +106,7 @@ function withoutValue(side: wire.ConflictSide.$Properties | null | undefined) {
 }
 
 function cutText(text: string): string {
-  return text.length > MESSAGE_CHARACTERS_MAX ? `${text.slice(0, MESSAGE_CHARACTERS_MAX)}…` : text
+  return truncated(text, MESSAGE_CHARACTERS_MAX)
 }
 
 /**

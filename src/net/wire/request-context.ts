@@ -7,6 +7,7 @@
 import { RingKvError } from '../../base/errors.ts'
 import { keyOfBytes, keyText, type Key, type KeyspaceId } from '../../base/ids.ts'
 import type { PartitionRule } from '../../base/token.ts'
+import { textPrefix } from '../../base/text.ts'
 import type { Limits } from '../../shard/messages/command.ts'
 import { actorProblem } from '../../versions/actor.ts'
 
@@ -64,7 +65,7 @@ export function unknownKeyspace(
 ): RingKvError {
   const message = context.wasDropped(name)
     ? `the keyspace "${name}" was dropped, with everything in it`
-    : `there is no keyspace "${name.slice(0, 100)}"; create it or check the name`
+    : `there is no keyspace "${textPrefix(name, 100)}"; create it or check the name`
   return new RingKvError('KEYSPACE_UNKNOWN', message)
 }
 

@@ -4,6 +4,7 @@
  */
 import { refusalError, type RingKvError } from '../../base/errors.ts'
 import { keyOfBytes, keyText } from '../../base/ids.ts'
+import { truncated } from '../../base/text.ts'
 import { bytesOf } from '../../net/wire/request-context.ts'
 import { endOfPrefix } from '../../net/wire/read-codec.ts'
 import { EVERY_KEYSPACE, type ClusterRight, type KeyRight } from '../../placement/access.ts'
@@ -86,5 +87,5 @@ function shownKey(key: Uint8Array): string {
 }
 
 function shown(text: string): string {
-  return text.length > SHOWN_CHARS ? `${text.slice(0, SHOWN_CHARS)}…` : text
+  return truncated(text, SHOWN_CHARS)
 }

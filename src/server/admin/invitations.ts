@@ -1,6 +1,7 @@
 /** Invitations of new machines in the Admin service. */
 import { RingKvError } from '../../base/errors.ts'
 import { timestamp } from '../../base/ids.ts'
+import { textPrefix } from '../../base/text.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { INVITATION_MS_MAX, takingProblem, type Invitation } from '../../placement/invitations.ts'
 import type { Node } from '../node/node.ts'
@@ -53,7 +54,7 @@ export class Invitations {
     const { id } = request
     const found = rulesOf(this.node).invitations.find((each) => idOf(each) === id)
     if (found === undefined) {
-      throw new RingKvError('NOT_FOUND', `there is no invitation "${id.slice(0, SHOWN_CHARS)}"`)
+      throw new RingKvError('NOT_FOUND', `there is no invitation "${textPrefix(id, SHOWN_CHARS)}"`)
     }
     if (found.takenBy !== undefined) {
       throw new RingKvError(

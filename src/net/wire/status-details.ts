@@ -1,0 +1,24 @@
+/** The text of a gRPC status, which travels percent-encoded in the `grpc-message` trailer. */
+import { wellFormed } from '../../base/text.ts'
+
+/**
+ * Bytes after percent-encoding, where one character takes up to 12. gRPC libraries accept 8 KiB of
+ * trailers in all, and the encoded error beside this text takes up to 5.4 KiB.
+ */
+const ENCODED_BYTES_MAX = 2048
+const ELLIPSIS_BYTES = encodeURI('…').length
+
+/** Any text, changed so that gRPC can send it: valid Unicode of bounded size. */
+export function statusDetails(text: string): string {
+  // A pair that this cut splits lies beyond the size limit, so it is removed below.
+  const valid = wellFormed(text.slice(0, ENCODED_BYTES_MAX + 1))
+  if (encodeURI(valid).length <= ENCODED_BYTES_MAX) return valid
+  let kept = ''
+  let bytes = ELLIPSIS_BYTES
+  for (const character of valid) {
+    bytes += encodeURI(character).length
+    if (bytes > ENCODED_BYTES_MAX) break
+    kept += character
+  }
+  return `${kept}…`
+}
