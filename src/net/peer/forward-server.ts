@@ -5,6 +5,7 @@
 import { Metadata, type ServerDuplexStream } from '@grpc/grpc-js'
 import type { Scheduler } from '../../base/clock.ts'
 import { nodeId, timestamp, type NodeId } from '../../base/ids.ts'
+import { runInScope, type RequestScope } from '../../base/request-scope.ts'
 import { ANSWER_BYTES_MAX, answerTooLarge } from '../wire/answer-size.ts'
 import { decodeForwardRequest, encodeForwardAnswer, localRefusal } from './forward-codec.ts'
 import { FrameQueue, MessageTooLarge } from '../grpc/frame-queue.ts'
@@ -90,9 +91,20 @@ export class ForwardServer {
 
   private handle(from: NodeId, request: wire.ForwardRequest.$Properties): void {
     const id = request.id ?? 0
-    this.handlers.forward(from, decodeForwardRequest(request), (answer) => {
-      if (!this.ended) this.answer(id, answer)
-    })
+    let isAnswered = false
+    const respond = (answer: ForwardAnswer): void => {
+      if (!this.ended && !isAnswered) this.answer(id, answer)
+      isAnswered = true
+    }
+    const scope: RequestScope = {
+      commandSent: () => undefined,
+      failed: (error) => {
+        this.options.log({ kind: 'handler-failed', where: 'forwarded request', error })
+        const message = `node ${this.options.node} failed on this request; see its log`
+        respond(localRefusal('INTERNAL', message, (request.command?.length ?? 0) > 0))
+      },
+    }
+    runInScope(scope, () => this.handlers.forward(from, decodeForwardRequest(request), respond))
   }
 
   /** One bad answer must not end the stream: it also carries answers to other requests. */

@@ -16,7 +16,7 @@ import { decodeMembersRequest } from './members-codec.ts'
 import { RingKvError } from '../../base/errors.ts'
 import { unknownRequest } from '../../base/version.ts'
 import { nodeId, shardId, type NodeId } from '../../base/ids.ts'
-import { encodeError, statusOfError } from '../wire/error-codec.ts'
+import { asRingKvError, encodeError, statusOfError } from '../wire/error-codec.ts'
 import { ForwardServer, type ForwardServerOptions } from './forward-server.ts'
 import { decodeContacts, decodeJoin, encodeContacts, encodeJoinAnswer } from './join-codec.ts'
 import { forNodesOnly, refuseStranger, type Introduction } from './peer-identity.ts'
@@ -89,6 +89,11 @@ function internalHandlers(services: NodeServices): Handlers<typeof INTERNAL_SERV
   const { options, handlers } = services
   const stranger = (call: { getPeer(): string; readonly request: Introduction }) =>
     refuseStranger(options, call.request, call.getPeer(), options.log) ?? null
+  /** For an exception in a handler's promise, which nothing else would catch. */
+  const failed = (where: string, callback: sendUnaryData<never>) => (error: unknown) => {
+    options.log({ kind: 'handler-failed', where, error })
+    callback(statusOfError(encodeError(asRingKvError(error))))
+  }
   return {
     Forward: (call: ServerDuplexStream<Buffer, Buffer>) => {
       new ForwardServer(call, options, handlers)
@@ -118,13 +123,16 @@ function internalHandlers(services: NodeServices): Handlers<typeof INTERNAL_SERV
         callback(refusal)
         return
       }
-      handlers.proposePlacement(call.request.command).then(
-        (answer) => callback(null, encodePlacementAnswer(answer)),
-        (error: unknown) => {
-          const details = error instanceof Error ? error.message : String(error)
-          callback({ code: status.UNAVAILABLE, details })
-        },
-      )
+      handlers
+        .proposePlacement(call.request.command)
+        .then(
+          (answer) => callback(null, encodePlacementAnswer(answer)),
+          (error: unknown) => {
+            const details = error instanceof Error ? error.message : String(error)
+            callback({ code: status.UNAVAILABLE, details })
+          },
+        )
+        .catch(failed('ProposePlacement', callback))
     },
     Reports: (
       call: Unary<wire.ReportsRequest, wire.ReportsResponse>,
@@ -156,9 +164,10 @@ function internalHandlers(services: NodeServices): Handlers<typeof INTERNAL_SERV
       call: Unary<wire.JoinRequest, wire.JoinResponse>,
       callback: sendUnaryData<wire.JoinResponse.$Properties>,
     ) => {
-      void handlers
+      handlers
         .join(decodeJoin(call.request))
         .then((answer) => callback(null, encodeJoinAnswer(answer)))
+        .catch(failed('Join', callback))
     },
     Meet: (
       call: Unary<wire.MeetRequest, wire.MeetResponse>,

@@ -13,8 +13,10 @@ import {
 import { answerMarginMs } from '../../base/answer-margin.ts'
 import type { Clock } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
+import { runInScope } from '../../base/request-scope.ts'
 import { ANSWER_BYTES_MAX, shrunkAnswer } from '../wire/answer-size.ts'
-import { asRingKvError, encodeError, statusOfError } from '../wire/error-codec.ts'
+import { encodeError, statusOfError } from '../wire/error-codec.ts'
+import { ClientRequest, type RequestOwner } from './client-request.ts'
 import { REQUEST_BYTES, tooManyOpen, type Reader } from './open-requests.ts'
 import { encodeMessage, wire, type MessageType } from '../wire/protobuf.ts'
 import { sizeOfRequest, UndecodableRequest } from '../wire/request-check.ts'
@@ -95,19 +97,14 @@ function handle(
   handler: RequestHandler,
   from: Requester,
   request: wire.Request,
-  options: KvServiceOptions,
+  scope: ClientRequest,
 ): void {
   const body: unknown = request.body === undefined ? undefined : request[request.body]
   if (body instanceof UndecodableRequest) {
     from.respond(ONLY_ID, { error: encodeError(body.error) })
     return
   }
-  try {
-    handler.request(from, request)
-  } catch (error) {
-    options.log({ kind: 'handler-failed', where: `unary ${request.body ?? ''}`, error })
-    from.respond(ONLY_ID, { error: encodeError(asRingKvError(error)) })
-  }
+  runInScope(scope, () => handler.request(from, request))
 }
 
 /**
@@ -127,7 +124,7 @@ function charged(request: unknown, { load, budget }: KvServiceOptions): (() => v
   }
 }
 
-class UnaryRequester implements Requester, Reader {
+class UnaryRequester implements Requester, Reader, RequestOwner {
   readonly client = ''
   readonly actor = ''
   identity: Identity | undefined
@@ -135,6 +132,7 @@ class UnaryRequester implements Requester, Reader {
   private readonly expected: ResponseBody
   private readonly callback: sendUnaryData<unknown>
   private answered = false
+  private scope: ClientRequest | undefined
   private over: (() => void) | undefined
   private untaken: KvServiceOptions['untaken']
 
@@ -165,15 +163,25 @@ class UnaryRequester implements Requester, Reader {
       this.respond(ONLY_ID, { error: encodeError(cameTooLate()) })
       return
     }
-    const timeoutMs = timeoutOf(leftMs)
-    handle(handler, this, requestOf(body, this.call.request, timeoutMs), options)
+    const request = requestOf(body, this.call.request, timeoutOf(leftMs))
+    this.scope = new ClientRequest(this, options.log, request)
+    handle(handler, this, request, this.scope)
   }
 
   respond(_id: number, response: wire.Response.$Properties): void {
+    runInScope(this.scope, () => this.send(this.scope?.checked(response) ?? response))
+  }
+
+  requestFailed(_request: ClientRequest, error: wire.Error.$Properties): void {
+    this.send({ error })
+  }
+
+  private send(response: wire.Response.$Properties): void {
     if (this.answered) return
+    // First, as it may throw: the error then takes the place of this response.
+    const encoded = encodeAnswer(this.expected, response)
     this.answered = true
     this.over?.()
-    const encoded = encodeAnswer(this.expected, response)
     if (!(encoded instanceof EncodedAnswer)) {
       this.callback(statusOfError(encoded))
       return
@@ -220,13 +228,14 @@ const NO_BYTES = Buffer.alloc(0)
  * Runs a scan or a watch answer by answer: the next is asked for when the client has taken the one
  * before.
  */
-class StreamRequester<Request, Response> implements Requester, Reader {
+class StreamRequester<Request, Response> implements Requester, Reader, RequestOwner {
   readonly client = ''
   readonly actor = ''
   identity: Identity | undefined
   private readonly call: ServerWritableStream<Request, EncodedAnswer>
   private readonly step: Step<Request, Response>
   private next: (() => void) | undefined
+  private scope: ClientRequest | undefined
   private over: () => void = () => undefined
   private untaken: KvServiceOptions['untaken']
 
@@ -250,12 +259,14 @@ class StreamRequester<Request, Response> implements Requester, Reader {
     // The margin of the whole stream, so that its last message is an error with a trailer, however
     // many answers came before.
     const marginMs = leftMs === undefined ? 0 : answerMarginMs(leftMs)
+    const scope = new ClientRequest(this, options.log, requestOf(this.step.body, request, 0))
+    this.scope = scope
     let first = true
     this.next = () => {
       const left = timeLeft(this.call, options.clock)
       const timeoutMs = left === undefined ? 0 : Math.max(TIMEOUT_MS_MIN, left - marginMs)
       if (!first && timeoutMs === TIMEOUT_MS_MIN) this.fail(encodeError(outOfTime(this.step.body)))
-      else handle(handler, this, requestOf(this.step.body, request, timeoutMs), options)
+      else handle(handler, this, requestOf(this.step.body, request, timeoutMs), scope)
       first = false
     }
     this.untaken = options.untaken
@@ -274,7 +285,15 @@ class StreamRequester<Request, Response> implements Requester, Reader {
   }
 
   respond(_id: number, response: wire.Response.$Properties): void {
-    if (!this.connected) return
+    runInScope(this.scope, () => this.send(response))
+  }
+
+  requestFailed(_request: ClientRequest, error: wire.Error.$Properties): void {
+    this.send({ error })
+  }
+
+  private send(response: wire.Response.$Properties): void {
+    if (!this.connected || this.call.writableEnded) return
     const answer = response[this.step.body] as Response | null | undefined
     const encoded = encodeAnswer(this.step.body, response)
     if (!(encoded instanceof EncodedAnswer)) {

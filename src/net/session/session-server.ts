@@ -20,6 +20,7 @@ import type { Scheduler, Timer } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
 import { unknownRequest } from '../../base/version.ts'
 import type { SharedRoom } from '../../base/shared-room.ts'
+import { runInScope } from '../../base/request-scope.ts'
 import { REQUEST_BYTES_MAX } from '../grpc/channel.ts'
 import { ANSWER_BYTES_MAX, shrunkAnswer } from '../wire/answer-size.ts'
 import { asRingKvError, encodeError } from '../wire/error-codec.ts'
@@ -31,6 +32,7 @@ import { decodeClientId } from '../wire/operation-id-codec.ts'
 import { readUint64, wire, wireReader, type WireReader } from '../wire/protobuf.ts'
 import { tooLarge, undecodable, unknownEnumInBody } from '../wire/request-check.ts'
 import { actorOf, invalid } from '../wire/request-context.ts'
+import { ClientRequest, type RequestOwner } from './client-request.ts'
 import {
   REQUEST_BYTES,
   RETRY_AFTER_MS,
@@ -111,7 +113,7 @@ export function serveSession(
   new ServerSession(call, handler, options).start()
 }
 
-class ServerSession implements SessionRequester, Reader {
+class ServerSession implements SessionRequester, Reader, RequestOwner {
   client = ''
   actor = ''
   wantsRoutes = false
@@ -124,8 +126,8 @@ class ServerSession implements SessionRequester, Reader {
   private readonly options: SessionServerOptions
   private readonly limits: SessionLimits
   private readonly answers: FrameQueue
-  /** Bytes of every open request, by id. */
-  private readonly open = new BusyMap<number, number>()
+  /** Requests without a response yet, by id. */
+  private readonly open = new BusyMap<number, ClientRequest>()
   private openBytes = 0
   private greeted = false
   private draining = false
@@ -167,13 +169,21 @@ class ServerSession implements SessionRequester, Reader {
   }
 
   respond(id: number, response: wire.Response.$Properties): void {
-    const size = this.open.get(id)
-    if (size === undefined) return
+    const request = this.open.get(id)
+    if (request === undefined) return
+    const { size } = request
     this.open.delete(id)
     this.openBytes -= size
     this.options.load?.done()
     this.options.budget?.giveBack(REQUEST_BYTES + size)
-    this.answer(id, response)
+    this.answer(id, request.checked(response), request)
+  }
+
+  requestFailed(request: ClientRequest, error: wire.Error.$Properties): void {
+    if (this.open.get(request.id) === request) this.respond(request.id, { error })
+    // A watch outlives the request that started it, and would now stall without an error. On a new
+    // session the client resumes it from its token.
+    else if (request.body === 'watch') this.endUnavailable('a watch failed on this node')
   }
 
   pushRoutes(routes: wire.Routes.$Properties): void {
@@ -194,9 +204,13 @@ class ServerSession implements SessionRequester, Reader {
   }
 
   dismiss(): void {
+    this.endUnavailable('your rights have changed, or what you have shown has expired')
+  }
+
+  private endUnavailable(reason: string): void {
     if (!this.connected) return
     this.answers.flush()
-    const details = 'your rights have changed, or what you have shown has expired: connect again'
+    const details = `${reason}: connect again`
     this.call.emit('error', { code: status.UNAVAILABLE, details })
     this.disconnect()
   }
@@ -319,7 +333,8 @@ class ServerSession implements SessionRequester, Reader {
       this.refuse(id, tooManyOpen())
       return
     }
-    this.open.set(id, size)
+    const scope = new ClientRequest(this, this.options.log, request, size)
+    this.open.set(id, scope)
     this.openBytes += size
     this.options.load?.begun()
     if (request.body === undefined) {
@@ -329,12 +344,7 @@ class ServerSession implements SessionRequester, Reader {
     }
     const { timeoutMs } = request
     if (timeoutMs > 0) request.timeoutMs = timeoutMs - answerMarginMs(timeoutMs)
-    try {
-      this.handler.request(this, request)
-    } catch (error) {
-      this.options.log({ kind: 'handler-failed', where: `session ${request.body}`, error })
-      this.respond(id, { error: encodeError(asRingKvError(error)) })
-    }
+    runInScope(scope, () => this.handler.request(this, request))
   }
 
   /** Refuses a request that cannot be decoded. Its id may still be readable. */
@@ -359,7 +369,7 @@ class ServerSession implements SessionRequester, Reader {
     this.answer(id, { error: encodeError(error) })
   }
 
-  private answer(id: number, response: wire.Response.$Properties): void {
+  private answer(id: number, response: wire.Response.$Properties, request?: ClientRequest): void {
     if (!this.connected) return
     response.id = id
     try {
@@ -371,7 +381,7 @@ class ServerSession implements SessionRequester, Reader {
         return
       }
       this.options.log({ kind: 'handler-failed', where: 'encoding an answer', error })
-      const failed = { id, error: encodeError(asRingKvError(error)) }
+      const failed = { id, error: request?.errorFor(error) ?? encodeError(asRingKvError(error)) }
       this.answers.add(SERVER_FRAME_RESPONSES, wire.Response, failed)
     }
   }

@@ -74,12 +74,13 @@ export function adminService(
   options: AdminServiceOptions,
 ): Handlers<typeof ADMIN_SERVICE> {
   const reads = <In, Out>(answer: (request: In) => Out | Promise<Out>) =>
-    unary(options, answer, false)
+    unary(options, node, answer, false)
   // A cluster that is being founded has nothing to change yet: the first commands wait for it.
   const isFounded = (): boolean => node.cluster.view.shards.size > 0
   const changes = <In, Out>(answer: (request: In) => Out | Promise<Out>) =>
     unary(
       options,
+      node,
       async (request: In) => {
         if (!isFounded()) await node.placement.heard(isFounded, FOUNDED_WITHIN_MS)
         return await answer(request)
@@ -161,6 +162,7 @@ export function adminService(
  */
 function unary<In, Out>(
   { clock, scheduler }: AdminServiceOptions,
+  node: Node,
   answer: (request: In) => Out | Promise<Out>,
   changes: boolean,
 ): Unary<In, Out> {
@@ -173,7 +175,9 @@ function unary<In, Out>(
       send()
     }
     const fail = (error: unknown): void => {
-      const known = encodeError(asRingKvError(error))
+      const isBug = !(error instanceof RingKvError)
+      if (isBug) node.environment.log('error', 'a request failed by a bug', { error })
+      const known = encodeError(isBug && changes ? failedChange() : asRingKvError(error))
       const status = { ...statusOfError(known), name: 'RingKvError', message: known.message ?? '' }
       once(() => callback(status))
     }
@@ -187,7 +191,14 @@ function unary<In, Out>(
         return answer(request)
       })
       .then((response) => once(() => callback(null, response)), fail)
+      .catch(fail)
   }
+}
+
+function failedChange(): RingKvError {
+  const message =
+    "the server failed on this change, which may have been applied; see the node's log"
+  return new RingKvError('OUTCOME_UNKNOWN', message)
 }
 
 function outOfTime(changes: boolean): RingKvError {

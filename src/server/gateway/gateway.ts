@@ -5,6 +5,7 @@
  */
 import { RingKvError } from '../../base/errors.ts'
 import { unknownRequest } from '../../base/version.ts'
+import { bindToScope } from '../../base/request-scope.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import type { Identity } from '../../net/grpc/caller.ts'
 import { UnheardKeyspace } from '../../net/wire/request-context.ts'
@@ -160,7 +161,7 @@ export class Gateway implements SessionHandler {
   private awaitKeyspace(from: Requester, request: wire.Request, name: string): void {
     const { cluster, router, options } = this.context
     const deadlineMs = this.context.deadlineOf(request)
-    const goOn = (): void => {
+    const goOn = bindToScope(() => {
       stop()
       timer.cancel()
       this.spendTime(request, deadlineMs)
@@ -169,7 +170,7 @@ export class Gateway implements SessionHandler {
       } catch (error) {
         this.context.respondError(from, request.id, error)
       }
-    }
+    })
     const stop = cluster.onChange(() => {
       if (cluster.keyspace(name) !== undefined) goOn()
     })

@@ -9,6 +9,7 @@ import { BusyMap } from '../../base/busy-map.ts'
 import type { Clock, Scheduler, Timer } from '../../base/clock.ts'
 import { operationKey, type OperationId, type Timestamp, type Token } from '../../base/ids.ts'
 import type { Random } from '../../base/random.ts'
+import { currentScope, runInScope } from '../../base/request-scope.ts'
 import type { Command } from '../../shard/messages/command.ts'
 import type { UnforgottenCommit } from '../../shard/state/outcomes.ts'
 import type { CommandReply } from '../../shard/messages/request.ts'
@@ -291,6 +292,8 @@ class Run implements RecoveryActions, Expiring {
   private readonly runner: TransactionRunner
   readonly id: OperationId
   private readonly parts: readonly TransactionPart[]
+  private readonly scope = currentScope()
+  private isAbandoned = false
   private inEvent = false
   private readonly queued: (() => void)[] = []
 
@@ -302,6 +305,10 @@ class Run implements RecoveryActions, Expiring {
 
   /** Runs one event of the machine, then the events that came during it. */
   event(run: () => void): void {
+    if (!this.isAbandoned) runInScope(this.scope, () => this.runEvents(run))
+  }
+
+  private runEvents(run: () => void): void {
     if (this.inEvent) {
       this.queued.push(run)
       return
@@ -310,6 +317,11 @@ class Run implements RecoveryActions, Expiring {
     try {
       run()
       for (let next = this.queued.shift(); next !== undefined; next = this.queued.shift()) next()
+    } catch (error) {
+      // As after a crash of this gateway, the participants' recovery finishes the transaction.
+      this.isAbandoned = true
+      this.done()
+      throw error
     } finally {
       this.inEvent = false
     }
@@ -371,6 +383,7 @@ class Run implements RecoveryActions, Expiring {
   done(): void {
     this.runner.ended(this)
     this.ended()
+    this.ended = () => undefined
   }
 
   // ----

@@ -7,7 +7,7 @@
  * that. The order also decides which part draws random numbers first, so simulated runs depend on
  * it.
  */
-import { AssertionError, unreachable } from '../../base/assert.ts'
+import { unreachable } from '../../base/assert.ts'
 import { HybridClock } from '../../base/hybrid-clock.ts'
 import { nodeId, PLACEMENT_SHARD, type NodeId, type ShardId } from '../../base/ids.ts'
 import { silentTrace } from '../../base/trace.ts'
@@ -309,7 +309,7 @@ export class NodeParts extends Given {
       monotonic: this.time,
       requestTimeoutMs: this.config.requestTimeout,
       clientId: this.environment.gatewayId,
-      onBug: (error) => this.requestFailed(error),
+      onBug: (error) => this.environment.log('error', 'a request failed by a bug', { error }),
     },
     this.routes,
   )
@@ -602,13 +602,6 @@ export class NodeParts extends Given {
     const isCurrent = this.cluster.view.version >= answer.mapVersion
     if (isCurrent) this.garbage.holdsKnown(ageMs, answer.wallMicros)
     if (answer.refusal === undefined) this.mapTrust.heard(isCurrent, ageMs)
-  }
-
-  private requestFailed(error: unknown): void {
-    const { log, fatal } = this.environment
-    log('error', 'a request failed by a bug', { error })
-    // An invariant is broken: what the request left behind must not be used.
-    if (error instanceof AssertionError) fatal(error)
   }
 }
 

@@ -3,6 +3,7 @@ import type { Clock } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
 import type { HybridClock } from '../../base/hybrid-clock.ts'
 import type { NodeId, ShardId } from '../../base/ids.ts'
+import { AssertionError } from '../../base/assert.ts'
 import type { ShardMachine } from '../../shard/machine.ts'
 import type { Engine } from '../../storage/engine.ts'
 import type { CommitLine } from '../calls/commit-line.ts'
@@ -41,4 +42,13 @@ export interface ReplicaEnvironment {
 export function readFailed(environment: ReplicaEnvironment, error: unknown): void {
   if (error instanceof RingKvError && error.code === 'SHUTTING_DOWN') return
   environment.fatal(error)
+}
+
+/**
+ * For an exception while a replica serves a request. A failed assertion puts the replica's state in
+ * doubt, and ends the node. Anything else fails only that request.
+ */
+export function servingFailed(environment: ReplicaEnvironment, error: unknown): never {
+  if (error instanceof AssertionError) environment.fatal(error)
+  throw error
 }

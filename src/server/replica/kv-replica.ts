@@ -34,7 +34,7 @@ import type { KnownLeader } from '../cluster/leader-table.ts'
 import type { Replica } from '../multiraft/raft-group.ts'
 import type { PendingRows, ReplicatedState } from '../multiraft/replicated-state.ts'
 import { ClosedReads } from './closed-reads.ts'
-import type { ReplicaEnvironment } from './environment.ts'
+import { servingFailed, type ReplicaEnvironment } from './environment.ts'
 import { ShardLeader } from './leader.ts'
 import { LoadMeter } from './load-meter.ts'
 import { notLedHere, rangeChanged, type LedReplica } from './led-replica.ts'
@@ -163,7 +163,11 @@ export class KvReplica implements Replica, ReplicatedState, LedReplica {
     const { leader } = this
     if (leader?.serving === true) {
       this.load.command(call.command)
-      leader.submit(call)
+      try {
+        leader.submit(call)
+      } catch (error) {
+        servingFailed(this.environment, error)
+      }
     } else call.answered(notLedHere(this))
   }
 

@@ -18,6 +18,7 @@
  * whether anything has changed or is locked, and then, last, at the lease.
  */
 import type { Timestamp } from '../../base/ids.ts'
+import { currentScope, runInScope } from '../../base/request-scope.ts'
 import { ANSWER_BYTES_MAX, answerTooLarge } from '../../net/wire/answer-size.ts'
 import type { KeyspaceRules } from '../../shard/messages/command.ts'
 import type { Read, ReadReply, ReadRow } from '../../shard/messages/request.ts'
@@ -27,7 +28,7 @@ import { refused, snapshotTooOld, type ReadCall, type ReadOutcome } from '../cal
 import { rowsBytes } from '../calls/row-bytes.ts'
 import { withoutRules } from '../cluster/shard-settings.ts'
 import { loadRows } from './engine-rows.ts'
-import { readFailed } from './environment.ts'
+import { readFailed, servingFailed } from './environment.ts'
 import { ledElsewhere, type LedReplica } from './led-replica.ts'
 import { scanPage } from './scan-page.ts'
 
@@ -83,6 +84,7 @@ export class ShardRead {
   /** The read waits until then, in monotonic milliseconds. */
   readonly untilMs: number
   private readonly place: ReadPlace
+  private readonly scope = currentScope()
   /** A heartbeat round that began after the call arrived was confirmed. */
   private isConfirmed = false
   /** The rows as of its time can never change again. */
@@ -101,6 +103,21 @@ export class ShardRead {
 
   /** Goes on until it is answered, or must wait. */
   step(): void {
+    this.isolated(() => this.advance())
+  }
+
+  /** Runs a part of this read, so that an exception in it fails no other request. */
+  private isolated(run: () => void): void {
+    runInScope(this.scope, () => {
+      try {
+        run()
+      } catch (error) {
+        servingFailed(this.place.replica.environment, error)
+      }
+    })
+  }
+
+  private advance(): void {
     const { place, call } = this
     const { read } = call
     if (!place.mayAnswer) this.sendElsewhere()
@@ -230,11 +247,12 @@ export class ShardRead {
       return
     }
     scanPage(planned.plan, environment.engine, read.limit, read.maxBytes).then(
-      (page) => {
-        if (!this.place.mayAnswer) this.sendElsewhere()
-        else if (read.at !== 0) this.answer({ kind: 'read', reply: page })
-        else this.vouch(page)
-      },
+      (page) =>
+        this.isolated(() => {
+          if (!this.place.mayAnswer) this.sendElsewhere()
+          else if (read.at !== 0) this.answer({ kind: 'read', reply: page })
+          else this.vouch(page)
+        }),
       (error: unknown) => readFailed(environment, error),
     )
   }
@@ -269,10 +287,11 @@ export class ShardRead {
     }
     const { clock, engine } = environment
     engine.iterate(plan.bounds).then(
-      (rows) => {
-        if (!this.place.mayAnswer) this.sendElsewhere()
-        else this.vouch({ kind: 'conflicts', ...plan.found(rows), readAt: clock.peek() })
-      },
+      (rows) =>
+        this.isolated(() => {
+          if (!this.place.mayAnswer) this.sendElsewhere()
+          else this.vouch({ kind: 'conflicts', ...plan.found(rows), readAt: clock.peek() })
+        }),
       (error: unknown) => readFailed(environment, error),
     )
   }

@@ -18,6 +18,7 @@ import type { Clock, Scheduler, Timer } from '../../base/clock.ts'
 import { ERROR_TABLE, errorCodeOfWire } from '../../base/errors.ts'
 import { PLACEMENT_SHARD, token, type NodeId, type ShardId } from '../../base/ids.ts'
 import type { Random } from '../../base/random.ts'
+import { currentScope, runInScope } from '../../base/request-scope.ts'
 import type { ForwardAnswer, Transport } from '../../net/peer/transport.ts'
 import { encodeCommand } from '../../shard/entries/command-codec.ts'
 import type { Command } from '../../shard/messages/command.ts'
@@ -76,6 +77,8 @@ export class Attempt implements CommandCall, ReadCall, WaitingRequest {
   rangeEpoch = 0
   private readonly routing: Routing
   private readonly request: RoutedRequest
+  /** The client request that this attempt belongs to, if any. */
+  private readonly scope = currentScope()
   private encoded: Uint8Array | undefined
   private registered = false
   private finished = false
@@ -100,6 +103,11 @@ export class Attempt implements CommandCall, ReadCall, WaitingRequest {
     this.routing = routing
     this.request = request
     this.deadlineMs = request.deadlineMs
+    const { command } = request
+    if (command === undefined) return
+    // Encoded here, so that a command that cannot be encoded fails before any leader has it.
+    this.encoded = encodeCommand(command)
+    this.scope?.commandSent('id' in command ? command.id : undefined)
   }
 
   get command(): Command {
@@ -210,7 +218,8 @@ export class Attempt implements CommandCall, ReadCall, WaitingRequest {
         log: this.log,
         relay: relayedTo !== undefined,
       },
-      (answer) => this.forwarded(node, answer, relayedTo !== undefined),
+      (answer) =>
+        runInScope(this.scope, () => this.forwarded(node, answer, relayedTo !== undefined)),
     )
   }
 
@@ -382,7 +391,7 @@ export class Attempt implements CommandCall, ReadCall, WaitingRequest {
     const crowd = searchers / SEARCHERS_AT_FULL_PACE
     const longestMs = Math.min(PAUSE_MAX_MS * Math.max(1, crowd), CROWDED_PAUSE_MAX_MS)
     const pauseMs = backoffMs(++this.rounds, PAUSE_MIN_MS, longestMs, random)
-    this.pause = scheduler.after(Math.max(pauseMs, atLeastMs), () => this.beginRound())
+    this.pause = scheduler.after(Math.max(pauseMs, atLeastMs), () => this.resume(true))
   }
 
   private beginRound(): void {
@@ -400,7 +409,11 @@ export class Attempt implements CommandCall, ReadCall, WaitingRequest {
     this.setSearching(false)
     this.register()
     this.pause?.cancel()
-    this.pause = this.routing.options.scheduler.after(0, () => {
+    this.pause = this.routing.options.scheduler.after(0, () => this.resume(newRound))
+  }
+
+  private resume(newRound: boolean): void {
+    runInScope(this.scope, () => {
       if (newRound) this.beginRound()
       else if (!this.finished) this.go()
     })
@@ -425,7 +438,7 @@ export class Attempt implements CommandCall, ReadCall, WaitingRequest {
     this.setSearching(false)
     if (this.registered) this.routing.waiting.remove(this)
     if (result.kind !== 'failed') this.routing.waiting.served(this.shard, this.sort)
-    this.request.done(result)
+    runInScope(this.scope, () => this.request.done(result))
   }
 }
 

@@ -5,6 +5,7 @@ import type { Clock, Scheduler } from '../../base/clock.ts'
 import { ERROR_TABLE } from '../../base/errors.ts'
 import { unknownRequest } from '../../base/version.ts'
 import { nodeId, type NodeId, type ShardId } from '../../base/ids.ts'
+import { currentScope, runInScope } from '../../base/request-scope.ts'
 import { ANSWER_BYTES_MAX } from '../../net/wire/answer-size.ts'
 import type { ForwardAnswer, ForwardRequest, Transport } from '../../net/peer/transport.ts'
 import type { Command } from '../../shard/messages/command.ts'
@@ -100,6 +101,7 @@ class Forwarded implements CommandCall, ReadCall, Expiring {
   readonly rangeEpoch: number
   readonly bytes: Uint8Array
   isAnswered = false
+  private readonly scope = currentScope()
   private readonly request: Command | Read
   private readonly shard: ShardId
   private readonly options: ForwardAnswersOptions
@@ -139,16 +141,20 @@ class Forwarded implements CommandCall, ReadCall, Expiring {
   answered(outcome: CommandOutcome): void {
     if (outcome.kind === 'refused') this.refuse(outcome)
     else {
-      const reply = encodeCommandReply(withoutLargeResults(outcome.reply))
-      this.settle({ kind: 'reply', reply, leaderTerm: this.ownTerm() })
+      runInScope(this.scope, () => {
+        const reply = encodeCommandReply(withoutLargeResults(outcome.reply))
+        this.settle({ kind: 'reply', reply, leaderTerm: this.ownTerm() })
+      })
     }
   }
 
   readAnswered(outcome: ReadOutcome): void {
     if (outcome.kind === 'refused') this.refuse(outcome)
     else {
-      const reply = encodeReadReply(outcome.reply)
-      this.settle({ kind: 'read-reply', reply, leaderTerm: this.ownTerm() })
+      runInScope(this.scope, () => {
+        const reply = encodeReadReply(outcome.reply)
+        this.settle({ kind: 'read-reply', reply, leaderTerm: this.ownTerm() })
+      })
     }
   }
 

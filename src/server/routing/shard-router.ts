@@ -12,6 +12,7 @@
  * waiting-requests.ts.
  */
 import type { NodeId, ShardId } from '../../base/ids.ts'
+import { scopedScheduler } from '../../base/request-scope.ts'
 import { LeaderTable, type KnownLeader } from '../cluster/leader-table.ts'
 import { Attempt, type Routing, type RoutingOptions } from './attempt.ts'
 import type { RoutedRequest } from './routed-request.ts'
@@ -30,7 +31,8 @@ export class ShardRouter implements Routing {
   private readonly stopListening: () => void
 
   constructor(options: ShardRouterOptions) {
-    this.options = options
+    // The gateway sets the timers of its requests on this scheduler.
+    this.options = { ...options, scheduler: scopedScheduler(options.scheduler) }
     this.waiting = new WaitingRequests(options.clock, options.scheduler)
     this.stopListening = options.cluster.onChange(({ descriptors }) => {
       if (descriptors.length > 0) this.waiting.mapChanged()

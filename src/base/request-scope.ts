@@ -1,0 +1,58 @@
+/**
+ * Confines an exception to the request that caused it (docs/design/10-operations.md "Failures while
+ * serving a request").
+ *
+ * The network layer starts each request in a scope. Code that continues the request later, from a
+ * timer, a promise or a response, saves `currentScope()` and resumes with `runInScope`. The scope
+ * is passed on explicitly, unlike with AsyncLocalStorage: a request also schedules work that is
+ * shared, such as a Raft turn, and a failure there must still end the process.
+ */
+import type { Scheduler } from './clock.ts'
+import { FatalError } from './errors.ts'
+import type { OperationId } from './ids.ts'
+
+export interface RequestScope {
+  /** A command of this request was handed to the router, so it may reach a log. */
+  commandSent(id: OperationId | undefined): void
+  /** `cleanUp` runs if the request fails by an exception. */
+  onFailure?(cleanUp: () => void): void
+  /** Logs the exception, and responds with an error unless the request has its response. */
+  failed(error: unknown): void
+}
+
+let current: RequestScope | undefined
+
+/** The scope of the running code; undefined = it serves no request. */
+export function currentScope(): RequestScope | undefined {
+  return current
+}
+
+/** An exception goes to `scope`. Without a scope it is thrown on, as is every `FatalError`. */
+export function runInScope(scope: RequestScope | undefined, run: () => void): void {
+  const outer = current
+  current = scope
+  try {
+    run()
+  } catch (error) {
+    if (scope === undefined || error instanceof FatalError) throw error
+    scope.failed(error)
+  } finally {
+    current = outer
+  }
+}
+
+/** Returns a callback that runs `run` in the scope that is current now. */
+export function bindToScope(run: () => void): () => void {
+  const scope = current
+  return () => runInScope(scope, run)
+}
+
+/** A scheduler whose one-shot timers continue the request that sets them. */
+export function scopedScheduler(scheduler: Scheduler): Scheduler {
+  return {
+    after: (delayMs, run) => scheduler.after(delayMs, bindToScope(run)),
+    every: (intervalMs, run) => scheduler.every(intervalMs, run),
+    endOfTurn: (run) => scheduler.endOfTurn(run),
+    afterTurn: (run) => scheduler.afterTurn(run),
+  }
+}
