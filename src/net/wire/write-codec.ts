@@ -72,7 +72,8 @@ export function decodeIncrement(
     op: 'increment',
     keyspace: keyspaceOf(context, request.keyspace).id,
     key: keyOf(context, request.key),
-    by: request.by ?? 0n,
+    // Zero is not on the wire, and the generated default is a number.
+    by: BigInt(request.by ?? 0),
   }
 }
 
