@@ -1,0 +1,237 @@
+/**
+ * Every method of Kv and Admin, valid and invalid, with awkward Unicode, through the gRPC server of
+ * real nodes. Each request gets a response or a typed error with readable text, and no node ends or
+ * logs a bug. FUZZ_SEED and FUZZ_RUNS explore further.
+ */
+import assert from 'node:assert/strict'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { Client, credentials, Metadata, type ServiceError } from '@grpc/grpc-js'
+import fc from 'fast-check'
+import protobuf from 'protobufjs'
+import { channelCredentials, nameOfServer } from '../../src/net/grpc/tls.ts'
+import { ERROR_TRAILER } from '../../src/net/wire/error-codec.ts'
+import { encodeMessage, wire } from '../../src/net/wire/protobuf.ts'
+import { readCredentials } from '../../src/security/credentials.ts'
+import { CertificateRoom, DAY_MS } from '../security/support.ts'
+import {
+  ADMIN_REQUESTS,
+  anyMessage,
+  awkwardText,
+  KV_REQUESTS,
+  methodsOf,
+  REJECTED_KV_REQUESTS,
+  SESSION_BODIES,
+  withInvalidUtf8,
+  type Known,
+} from './harness/awkward-requests.ts'
+import { RawSession } from './harness/raw-client.ts'
+import { Cluster } from './harness/real-cluster.ts'
+
+const SEED = Number(process.env['FUZZ_SEED'] ?? 33)
+const RUNS = Number(process.env['FUZZ_RUNS'] ?? 8)
+const TIMEOUT_MS = 30_000
+/** For requests that may wait for a keyspace, a time or a change that never comes. */
+const IMPATIENT_MS = 500
+
+const KV = methodsOf('Kv').filter(({ name }) => name !== 'Session')
+const ADMIN = methodsOf('Admin')
+const asIs = (bytes: Buffer): Buffer => bytes
+
+/** A request's error; undefined = it succeeded, or the client's own deadline came first. */
+type Failure = wire.Error.$Properties | undefined
+
+describe('requests with awkward text', () => {
+  it('cover every method of Kv and Admin, and every request of a session', () => {
+    const names = (methods: readonly protobuf.Method[]) => methods.map(({ name }) => name).sort()
+    assert.deepEqual(Object.keys(KV_REQUESTS).sort(), names(KV))
+    assert.deepEqual(Object.keys(ADMIN_REQUESTS).sort(), names(ADMIN))
+    const bodies = new Set(Object.keys(KV_REQUESTS).map(bodyOf))
+    assert.deepEqual([...bodies].sort(), SESSION_BODIES.map(({ name }) => name).sort())
+  })
+
+  describe('on three insecure nodes', () => sendEverything(3, false))
+  describe('on one secure node', () => sendEverything(1, true))
+})
+
+function bodyOf(method: string): string {
+  return method === 'ScanPage' ? 'scan' : method[0]!.toLowerCase() + method.slice(1)
+}
+
+function sendEverything(nodes: number, isSecure: boolean): void {
+  let room: CertificateRoom
+  let cluster: Cluster
+  let client: Client
+  let session: RawSession
+  let known: Known
+  let sequence = 0
+
+  before(async () => {
+    room = new CertificateRoom()
+    const tls = { node: room.files('node-127.0.0.1'), client: room.files('client-admin') }
+    if (isSecure) {
+      await room.store().createAuthority('test', DAY_MS)
+      await room.store().create({ hosts: ['127.0.0.1'] }, DAY_MS)
+      await room.store().create({ user: 'admin' }, DAY_MS)
+    }
+    cluster = await Cluster.start({ nodes, shards: 3, ...(isSecure ? { tls } : {}) })
+    const { listen } = cluster.node(1)
+    const shown = isSecure
+      ? channelCredentials(readCredentials(tls.client, Date.now()))
+      : credentials.createInsecure()
+    client = new Client(listen, shown, nameOfServer(listen))
+  })
+
+  // A change of users or roles ends the sessions that are open.
+  beforeEach(async () => {
+    const stream = client.makeBidiStreamRequest('/ringkv.v1.Kv/Session', asIs, asIs)
+    session = new RawSession(stream).hello('😀')
+    const { begin } = await session.ask({ begin: {} })
+    known = { now: begin!.timestamp!, shard: (await cluster.shardIds())[0]! }
+  })
+
+  afterEach(() => {
+    session.close()
+    for (const node of cluster.nodes) {
+      assert(node.running, `node ${node.id} has ended: ${node.process!.stderr}`)
+      assert.deepEqual(node.log().match(/^.*"level":[56]0.*$/gm), null)
+    }
+  })
+
+  after(async () => {
+    client.close()
+    await cluster.destroy()
+    room.remove()
+  })
+
+  function encode(type: protobuf.Type, message: object): Buffer {
+    return Buffer.from(type.encode(message).finish())
+  }
+
+  function checked(error: Failure): Failure {
+    assert.notEqual(error?.name, 'INTERNAL')
+    return error
+  }
+
+  /** Resolves at the first response or at the status, whichever comes first. */
+  async function call(method: protobuf.Method, bytes: Buffer, timeoutMs: number): Promise<Failure> {
+    const path = `/${method.parent!.fullName.slice(1)}/${method.name}`
+    const options = { deadline: Date.now() + timeoutMs }
+    const stream = client.makeServerStreamRequest(path, asIs, asIs, bytes, new Metadata(), options)
+    const outcome = await new Promise<Buffer | ServiceError>((resolve) => {
+      stream.on('data', resolve).on('error', resolve)
+    })
+    if (Buffer.isBuffer(outcome)) {
+      if (method.responseStream === true) stream.cancel()
+      method.resolvedResponseType!.decode(outcome)
+      return undefined
+    }
+    const [trailer] = outcome.metadata.get(ERROR_TRAILER)
+    const isLate = outcome.message.startsWith('4 DEADLINE_EXCEEDED')
+    if (trailer === undefined && isLate && timeoutMs === IMPATIENT_MS) return undefined
+    assert(Buffer.isBuffer(trailer), `${method.name} has no typed error: ${outcome.message}`)
+    const error = wire.Error.decode(trailer)
+    assert(outcome.details.startsWith(`${error.name}: `), outcome.details)
+    return checked(error)
+  }
+
+  function unary(name: string, message: object): Promise<Failure> {
+    const method = [...KV, ...ADMIN].find((each) => each.name === name)!
+    return call(method, encode(method.resolvedRequestType!, message), TIMEOUT_MS)
+  }
+
+  async function onSession(body: string, message: Buffer, timeoutMs: number): Promise<Failure> {
+    const id = ++sequence
+    const { id: field } = SESSION_BODIES.find(({ name }) => name === body)!
+    const start = encodeMessage(wire.Request, { id, timeoutMs })
+    session.sendBytes(embedded(2, Buffer.concat([start, embedded(field, message)])))
+    const ended = session.ended.then(({ details }) => assert.fail(`the session ended: ${details}`))
+    const late = sleep(2 * TIMEOUT_MS, undefined, { ref: false }).then(() =>
+      assert.fail(`no response to ${body} ${message.toString('hex', 0, 200)}`),
+    )
+    return checked((await Promise.race([session.answer(id), ended, late])).error ?? undefined)
+  }
+
+  /** A session must give each write its operation id, and each watch its number. */
+  function validOnSession(name: string, message: { puts?: object[] }): Promise<Failure> {
+    const header = () => ({ id: { sequence: ++sequence, expiry: known.now + 300_000_000 } })
+    const puts = message.puts?.map((put) => ({ ...put, header: header() }))
+    const whole = { ...message, puts, header: header(), watch: sequence }
+    const type = KV.find((method) => method.name === name)!.resolvedRequestType!
+    return onSession(bodyOf(name), encode(type, whole), TIMEOUT_MS)
+  }
+
+  /** Texts that end inside a character at even and at odd limits, and some of the seed. */
+  const texts = (count: number): string[] => [
+    ...['', 'k'].map((prefix) => prefix + '😀'.repeat(300)),
+    ...fc.sample(
+      awkwardText.filter((text) => Buffer.byteLength(text) < 4000),
+      { seed: SEED, numRuns: count },
+    ),
+  ]
+
+  it('succeed when they are valid, and name the key unharmed when a shard rejects them', async () => {
+    const send = async (text: string, by: typeof unary): Promise<void> => {
+      for (const [name, request] of Object.entries(KV_REQUESTS)) {
+        assert.equal(await by(name, request(text, known)), undefined, name)
+      }
+      for (const [name, request] of REJECTED_KV_REQUESTS) {
+        const error = await by(name, request(text, known))
+        assert(error !== undefined, name)
+        assert.doesNotMatch(error.message!, /\ufffd/)
+      }
+    }
+    const all = [...new Set(texts(RUNS / 4))]
+    await Promise.all(
+      all.flatMap((text) => [send(`u.${text}`, unary), send(`s.${text}`, validOnSession)]),
+    )
+  })
+
+  it('get a response or a typed error from Admin when they are well-formed', async () => {
+    const text = `k${'😀'.repeat(60)}`
+    for (const [name, request] of Object.entries(ADMIN_REQUESTS)) {
+      assert.doesNotMatch((await unary(name, request(text, known)))?.message ?? '', /\ufffd/)
+    }
+  })
+
+  /** Sends the samples of all types at once: many of them wait for their deadline. */
+  async function sendAny<Target extends { readonly name: string }>(
+    targets: readonly Target[],
+    typeOf: (target: Target) => protobuf.Type,
+    send: (target: Target, bytes: Buffer) => Promise<Failure>,
+  ): Promise<void> {
+    const requests = targets.map((target) => anyMessage(typeOf(target)))
+    const property = fc.asyncProperty(fc.tuple(...requests), fc.nat(7), async (messages, dice) => {
+      const sent = targets.map((target, at) => {
+        const bytes = encode(typeOf(target), messages[at]!)
+        return send(target, at % 8 === dice ? withInvalidUtf8(bytes) : bytes)
+      })
+      await Promise.all(sent)
+    })
+    await fc.assert(property, { seed: SEED, numRuns: RUNS, endOnFailure: true })
+  }
+
+  it('get a response or a typed error whatever they contain', async () => {
+    const requestType = (method: protobuf.Method) => method.resolvedRequestType!
+    const impatient = (method: protobuf.Method, bytes: Buffer) => call(method, bytes, IMPATIENT_MS)
+    await Promise.all([
+      sendAny(KV, requestType, impatient),
+      sendAny(
+        SESSION_BODIES,
+        (field) => field.resolvedType as protobuf.Type,
+        ({ name }, bytes) => onSession(name, bytes, IMPATIENT_MS),
+      ),
+    ])
+    await sendAny(ADMIN, requestType, (method, bytes) => call(method, bytes, TIMEOUT_MS))
+    assert.equal(await unary('Status', {}), undefined)
+  })
+}
+
+/** A length-delimited protobuf field. */
+function embedded(field: number, message: Buffer): Buffer {
+  return Buffer.from(
+    new protobuf.Writer()
+      .uint32((field << 3) | 2)
+      .bytes(message)
+      .finish(),
+  )
+}
