@@ -6,6 +6,8 @@
 import * as module from 'node:module'
 import { setUpCollector } from '../server/process/collector.ts'
 
+// SIGHUP asks for files to be read or opened again. By default it would end the process.
+process.on('SIGHUP', () => undefined)
 setUpCollector()
 const { enableCompileCache } = module as { readonly enableCompileCache?: () => unknown }
 enableCompileCache?.()

@@ -3,7 +3,7 @@
  * Prometheus asks, so metrics cost a request nothing. Metrics of Node.js itself (event loop,
  * garbage collection, memory) come from prom-client's defaults.
  */
-import { collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client'
+import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from 'prom-client'
 
 /** The figures of a node. */
 export interface NodeMeasures {
@@ -40,6 +40,26 @@ const HELP: Readonly<Record<keyof NodeMeasures, readonly [name: string, help: st
     'How far closed timestamps trail the applied state here, at most.',
   ],
 }
+
+/** Totals since the start of the process. */
+export interface ProcessCounters {
+  readonly logLinesDropped: number
+  readonly auditLinesDropped: number
+  readonly connectionsRejected: number
+}
+
+const COUNTER_HELP: Readonly<Record<keyof ProcessCounters, readonly [name: string, help: string]>> =
+  {
+    logLinesDropped: ['ringkv_logger_dropped_lines_total', 'Log lines that could not be written.'],
+    auditLinesDropped: [
+      'ringkv_audit_dropped_lines_total',
+      'Audit entries that could not be written.',
+    ],
+    connectionsRejected: [
+      'ringkv_connections_rejected_total',
+      'Connections that were rejected or closed to stay within the limit on open files.',
+    ],
+  }
 
 /** How long a certificate in use is still valid. */
 export interface CertificateMeasures {
@@ -119,6 +139,21 @@ export class Metrics {
         registers: [this.registry],
         collect() {
           this.set(measures()[key as keyof NodeMeasures])
+        },
+      })
+    }
+  }
+
+  addCounters(counters: () => ProcessCounters): void {
+    for (const [key, [name, help]] of Object.entries(COUNTER_HELP)) {
+      new Counter({
+        name,
+        help,
+        registers: [this.registry],
+        collect() {
+          // A counter cannot be set.
+          this.reset()
+          this.inc(counters()[key as keyof ProcessCounters])
         },
       })
     }

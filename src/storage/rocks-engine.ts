@@ -16,8 +16,10 @@ import { readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import RocksDB, { type CompactOptions } from 'rocksdb-native'
+import { systemScheduler } from '../base/clock.ts'
 import { FatalError, RingKvError } from '../base/errors.ts'
 import { freeBlobSpace, type BlobDatabase, type BlobFile } from './blob-space.ts'
+import { withDescriptorRetry } from './descriptor-retry.ts'
 import type { Engine, EngineSnapshot, Row, ScanRange } from './engine.ts'
 import { BLOB_MIN_BYTES, rowBytes } from './engine.ts'
 import { nodeFileSystem } from './node-files.ts'
@@ -46,6 +48,8 @@ interface RocksEngineOptions {
   readonly createIfMissing: boolean
   /** Size of one write buffer, 16 MiB if undefined. There are at most two. */
   readonly writeBufferBytes?: number
+  /** Table and blob files that RocksDB keeps open, 512 if undefined. */
+  readonly openFilesMax?: number
 }
 
 /**
@@ -57,7 +61,7 @@ export async function openRocksEngine(options: RocksEngineOptions): Promise<Engi
   const database = new RocksDB(options.path, {
     createIfMissing: options.createIfMissing,
     maxBackgroundJobs: BACKGROUND_JOBS_MAX,
-    maxOpenFiles: OPEN_FILES_MAX,
+    maxOpenFiles: options.openFilesMax ?? OPEN_FILES_MAX,
     enableBlobFiles: true,
     minBlobSize: BLOB_MIN_BYTES,
     blobFileSize: BLOB_FILE_BYTES,
@@ -196,7 +200,10 @@ class RocksReader {
 
   multiGet(keys: readonly Buffer[]): Promise<(Buffer | undefined)[]> {
     return this.gate.run('get', async () => {
-      const values = await Promise.all(this.gets.add(keys))
+      const values = await withDescriptorRetry(
+        () => Promise.all(this.gets.add(keys)),
+        systemScheduler,
+      )
       return values.map((value) => value ?? undefined)
     })
   }
@@ -204,7 +211,7 @@ class RocksReader {
   iterate(range: ScanRange): Promise<Row[]> {
     return this.gate.run('iterate', () => {
       if (range.limit === 0 || range.gte.compare(range.lt) >= 0) return Promise.resolve([])
-      return collectRows(this.database, range)
+      return withDescriptorRetry(() => collectRows(this.database, range), systemScheduler)
     })
   }
 }

@@ -1,5 +1,4 @@
 /** `kvd`: runs one node until it is told to stop. Exit codes: docs/ERRORS.md. */
-import { pino } from 'pino'
 import { systemScheduler } from '../../base/clock.ts'
 import { FATAL_EXIT_CODES, FatalError } from '../../base/errors.ts'
 import { VERSION } from '../../base/version.ts'
@@ -17,8 +16,9 @@ import { printedConfig, printedConfigJson } from '../../config/print.ts'
 import { StartCancelled } from '../../server/node/admission.ts'
 import { tendHeap } from '../../server/process/collector.ts'
 import { FORMATS } from '../../server/process/formats.ts'
+import { standardErrorOutput } from '../../server/process/log-output.ts'
 import { startNode, type RunningNode } from '../../server/process/node-process.ts'
-import type { NodeLog } from '../../server/node/environment.ts'
+import { ProcessLog, writeBeforeExit } from '../../server/process/process-log.ts'
 import { placementRecover, type RecoverFlags } from './placement-recover.ts'
 import { buildProgram } from './program.ts'
 import { tellServiceManager } from './service-manager.ts'
@@ -33,6 +33,8 @@ const EXIT_BUG = 99
 // The log's writes must not wait behind the engine's reads: libuv's four threads are too few for
 // both. libuv reads this variable when it starts its first thread, which is later.
 process.env.UV_THREADPOOL_SIZE ??= '8'
+
+const standardError = standardErrorOutput()
 
 interface Flags {
   readonly config?: string
@@ -99,21 +101,18 @@ function sourcesOf(flags: Flags): readonly Source[] {
 }
 
 async function serve(config: Config): Promise<void> {
-  const destination = pino.destination({
-    dest: config.logFile === '' ? 2 : config.logFile,
-    sync: true,
-  })
-  const logger = pino({ level: config.logLevel, base: { self: config.nodeId } }, destination)
-  const log: NodeLog = (level, message, fields) => logger[level](fields ?? {}, message)
+  const processLog = new ProcessLog(config, standardError)
+  const { log } = processLog
   const fatal = (error: unknown): void => {
-    logger.fatal({ err: error }, 'the node cannot go on')
-    exitWith(error)
+    processLog.finish({ error })
+    processLog.exit(explain(error))
   }
+  process.on('SIGHUP', () => processLog.reopen())
   process.on('uncaughtException', fatal)
   process.on('unhandledRejection', fatal)
   tendHeap(systemScheduler, config.memory)
   const cancelled = new AbortController()
-  const running = startNode(config, log, fatal, cancelled.signal)
+  const running = startNode(config, processLog, fatal, cancelled.signal)
   let node: RunningNode | undefined
   const manager = tellServiceManager(
     process.env,
@@ -122,7 +121,7 @@ async function serve(config: Config): Promise<void> {
     (reason) => log('warn', NOT_TOLD, { reason }),
   )
   const stop = async (signal: string): Promise<void> => {
-    logger.info({ signal }, 'stopping')
+    log('info', 'stopping', { signal })
     manager.stopping()
     cancelled.abort()
     try {
@@ -130,7 +129,9 @@ async function serve(config: Config): Promise<void> {
     } catch (error) {
       if (!(error instanceof StartCancelled)) throw error
     }
-    process.exit(0)
+    await processLog.flushed()
+    processLog.finish()
+    processLog.exit(0)
   }
   for (const signal of ['SIGTERM', 'SIGINT']) process.on(signal, () => void stop(signal))
   // A node of `kvctl dev` stops with it, even if `kvctl` ended before this line.
@@ -140,7 +141,9 @@ async function serve(config: Config): Promise<void> {
     node = await running
   } catch (error) {
     // The signal's handler ends the process.
-    if (!(error instanceof StartCancelled)) throw error
+    if (error instanceof StartCancelled) return
+    processLog.finish()
+    processLog.exit(explain(error))
   }
 }
 
@@ -150,14 +153,16 @@ function isOrphan(): boolean {
   return connected === false
 }
 
-/** A line for each mistake, a distinct code for scripts. */
 function exitWith(error: unknown): never {
-  if (error instanceof FatalError) {
-    process.stderr.write(`${error.message.replaceAll(/^/gm, 'kvd: ')}\n`)
-    process.exit(error.exitCode)
-  }
-  process.stderr.write(
-    `kvd: a bug: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}\n`,
-  )
-  process.exit(EXIT_BUG)
+  process.exit(explain(error))
+}
+
+/** Prints a line for each mistake, and returns a distinct exit code for scripts. */
+function explain(error: unknown): number {
+  const isKnown = error instanceof FatalError
+  const text = isKnown
+    ? error.message.replaceAll(/^/gm, 'kvd: ')
+    : `kvd: a bug: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`
+  writeBeforeExit(standardError, Buffer.from(`${text}\n`))
+  return isKnown ? error.exitCode : EXIT_BUG
 }

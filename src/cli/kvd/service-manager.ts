@@ -16,8 +16,12 @@ const BEAT_MS = 20_000
 /** How much longer than since the last beat a start may take: a node may wait for others. */
 const START_MS = 90_000
 
-/** A line has fields, a bar and the status. It says what has failed, and ends with this process. */
-const SPEAKER = `while IFS='|' read -r fields status; do
+/**
+ * A line has fields, a bar and the status. It says what has failed, and ends with this process.
+ * It ignores SIGHUP, which "systemctl kill" sends to all processes of the unit.
+ */
+const SPEAKER = `trap '' HUP
+while IFS='|' read -r fields status; do
   said=$(systemd-notify $fields "STATUS=$status" 2>&1 </dev/null) || echo "exit code $? $said"
 done`
 
@@ -38,7 +42,8 @@ export function tellServiceManager(
 ): ServiceManager {
   if (environment['NOTIFY_SOCKET'] === undefined) return { stopping: () => undefined }
   const speaker = spawn('sh', ['-c', SPEAKER], {
-    stdio: ['pipe', 'pipe', 'inherit'],
+    // To inherit standard error would put it into blocking mode, for this process too.
+    stdio: ['pipe', 'pipe', 'ignore'],
     env: environment,
   })
   let hasFailed = false

@@ -13,6 +13,7 @@ import type { Server, ServerInterceptingCallInterface, ServerInterceptor } from 
 import type { Scheduler, Timer } from '../../base/clock.ts'
 import { SharedRoom } from '../../base/shared-room.ts'
 import { isNodeCertificate } from '../../security/subject.ts'
+import { socketName } from './connection-limiter.ts'
 import {
   cutOff,
   http2ServersOf,
@@ -69,11 +70,18 @@ export class ConnectionGuard {
     return this.connections.size
   }
 
+  /** Whether the connection of this name has shown the certificate of a node. */
+  isNode(name: string): boolean {
+    return this.connections.get(name) === 'node'
+  }
+
   /** Give this to the server when it is made. */
   readonly interceptor = ((_method: unknown, call: ServerInterceptingCallInterface) => {
     const receiving = receivingOf(call)
     const { stream } = receiving
-    if (this.connections.get(nameOf(stream.session!.socket)) !== 'node') {
+    // The connection may have ended right after the headers of this call.
+    if (stream.session === undefined) return call
+    if (!this.isNode(socketName(stream.session.socket))) {
       stream.on('data', () => this.received(receiving))
       stream.once('close', () => {
         this.unfinished.holds(receiving, 0)
@@ -108,7 +116,7 @@ export class ConnectionGuard {
   }
 
   private connected(socket: Socket): void {
-    const name = nameOf(socket)
+    const name = socketName(socket)
     const address = socket.remoteAddress ?? ''
     this.connections.set(name, 'greeting')
     this.count(address, 'greeting', 1)
@@ -127,14 +135,14 @@ export class ConnectionGuard {
     session.once('close', () => timer.cancel())
     session.once('remoteSettings', () => {
       timer.cancel()
-      if (this.connections.get(nameOf(socket)) !== 'greeting') return
+      if (this.connections.get(socketName(socket)) !== 'greeting') return
       this.move(socket, 'client')
       this.checkCount(socket.remoteAddress ?? '', 'client', () => session.destroy())
     })
   }
 
   private move(socket: Socket, to: Stage): void {
-    const name = nameOf(socket)
+    const name = socketName(socket)
     const from = this.connections.get(name)
     if (from === undefined) return
     const address = socket.remoteAddress ?? ''
@@ -187,8 +195,4 @@ export class ConnectionGuard {
     this.begun = new Set()
     this.look = this.options.scheduler.after(SILENT_MS, () => this.cutOffSilent())
   }
-}
-
-function nameOf({ remoteAddress, remotePort }: Socket): string {
-  return `${remoteAddress}:${remotePort}`
 }

@@ -77,8 +77,11 @@ export interface ReplicaAlarm {
   readonly kind?: AlarmKind
 }
 
-/** `certificate`: it expires soon, or a new one cannot be used. `audit`: it cannot be written. */
-const ALARM_KINDS = ['certificate', 'audit'] as const
+/**
+ * `certificate`: it expires soon, or a new one cannot be used. `audit`, `log`: it cannot be written.
+ * `open-files`: the node is short of file descriptors.
+ */
+const ALARM_KINDS = ['certificate', 'audit', 'log', 'open-files'] as const
 export type AlarmKind = (typeof ALARM_KINDS)[number]
 
 export function encodeDigestRequest(request: DigestRequest): wire.DigestRequest.$Properties {

@@ -6,6 +6,7 @@ import type { Metadata } from '@grpc/grpc-js'
 import { isoTime, type Clock } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
 import { redacted } from '../../base/redacted.ts'
+import { textPrefix } from '../../base/text.ts'
 
 /** One line, besides its time and node. */
 export interface AuditEntry {
@@ -79,6 +80,10 @@ interface Denials {
 }
 
 export class Audit {
+  /** Entries that could not be written, since the start. */
+  droppedLines = 0
+  /** Those of them that no later entry has reported yet. */
+  private unreported = 0
   private readonly options: AuditOptions
   private readonly denials = new Map<string, Denials>()
   private isFailing = false
@@ -116,7 +121,7 @@ export class Audit {
   /** Something was refused. A guest that asks all the time fills no disk. */
   denied(denial: Denial): void {
     const nowMs = this.options.clock.monotonicMs()
-    const entry = { ...denial, subject: denial.subject.slice(0, SUBJECT_CHARS_MAX) }
+    const entry = { ...denial, subject: textPrefix(denial.subject, SUBJECT_CHARS_MAX) }
     const name = `${entry.subject} ${entry.address.replace(/:\d+$/, '')}`
     const isKnown = this.denials.has(name) || this.denials.size < DENIED_SUBJECTS_MAX
     const key = isKnown ? name : ''
@@ -146,13 +151,17 @@ export class Audit {
     const { node, clock, append, failing } = this.options
     const time = isoTime(clock.wallMicros())
     try {
-      const line = { time, node: node(), ...entry, target: redacted(entry.target) }
+      const dropped = this.unreported === 0 ? undefined : this.unreported
+      const line = { time, node: node(), ...entry, target: redacted(entry.target), dropped }
       append(`${JSON.stringify(line)}\n`)
       this.isFailing = false
+      this.unreported = 0
       return true
     } catch (error) {
       if (!this.isFailing) failing(error)
       this.isFailing = true
+      this.droppedLines++
+      this.unreported++
       return false
     }
   }

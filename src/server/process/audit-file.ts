@@ -1,8 +1,9 @@
 /**
  * The file of the audit log. It is opened for each line, so that other programs may move it away,
- * and only its owner can read it. Lines are few: nothing is gained by writing later.
+ * and only its owner can read it. Lines are written synchronously, since an action must be on record
+ * before it begins.
  */
-import { appendFileSync, renameSync, rmSync, statSync } from 'node:fs'
+import { closeSync, constants, openSync, renameSync, rmSync, statSync, writeSync } from 'node:fs'
 
 export interface AuditFileOptions {
   readonly path: string
@@ -13,9 +14,19 @@ export interface AuditFileOptions {
 }
 
 const MODE = 0o600
+/** O_NONBLOCK: a FIFO or terminal that is not read gives an error, and does not block the node. */
+const FLAGS =
+  constants.O_WRONLY |
+  constants.O_APPEND |
+  constants.O_CREAT |
+  constants.O_NONBLOCK |
+  constants.O_NOCTTY
+const NEWLINE = 0x0a
 
 export class AuditFile {
   private readonly options: AuditFileOptions
+  /** The last write failed part-way, as on a full disk. */
+  private isMidLine = false
 
   constructor(options: AuditFileOptions) {
     this.options = options
@@ -26,7 +37,17 @@ export class AuditFile {
     const { path, bytesMax } = this.options
     const { size } = statSync(path, { throwIfNoEntry: false }) ?? { size: 0 }
     if (size >= bytesMax) this.rotate()
-    appendFileSync(path, line, { mode: MODE })
+    // The fragment gets a line of its own, so that this entry can be parsed.
+    const bytes = Buffer.from(this.isMidLine ? `\n${line}` : line)
+    const descriptor = openSync(path, FLAGS, MODE)
+    try {
+      for (let written = 0; written < bytes.length;) {
+        written += writeSync(descriptor, bytes, written)
+        this.isMidLine = bytes[written - 1] !== NEWLINE
+      }
+    } finally {
+      closeSync(descriptor)
+    }
   }
 
   private rotate(): void {

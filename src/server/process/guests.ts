@@ -5,19 +5,28 @@ import { SharedRoom } from '../../base/shared-room.ts'
 import type { Config } from '../../config/config.ts'
 import { REQUEST_BYTES_MAX, SERVER_OPTIONS } from '../../net/grpc/channel.ts'
 import { ConnectionGuard } from '../../net/grpc/connection-guard.ts'
+import { ConnectionLimiter } from '../../net/grpc/connection-limiter.ts'
 import type { NetLog } from '../../net/grpc/net-log.ts'
-import type { Revocations } from '../../net/grpc/revocations.ts'
 import type { Reader } from '../../net/session/open-requests.ts'
 import type { SessionLimits } from '../../net/session/session-server.ts'
+import { errorCodeOf } from '../../storage/file-system.ts'
+import type { Links } from './links.ts'
+import type { Descriptors } from './descriptor-shortage.ts'
 
 export interface Guests {
   readonly serverOptions: ServerOptions
   readonly guard: ConnectionGuard
+  readonly limiter: ConnectionLimiter
   readonly limits: SessionLimits
   readonly untaken: SharedRoom<Reader>
 }
 
-export function guestsOf(config: Config, log: NetLog, revocations: Revocations): Guests {
+export function guestsOf(
+  config: Config,
+  log: NetLog,
+  { revocations, secure }: Pick<Links, 'revocations' | 'secure'>,
+  { plan, shortage }: Descriptors,
+): Guests {
   // One request of the largest size must always fit.
   const bytesMax = Math.max(config.requestsMax, 2 * REQUEST_BYTES_MAX)
   const guard = new ConnectionGuard({
@@ -26,12 +35,21 @@ export function guestsOf(config: Config, log: NetLog, revocations: Revocations):
     log,
     revocations,
   })
+  const limiter = new ConnectionLimiter({
+    limits: plan,
+    scheduler: systemScheduler,
+    // Without TLS, only its calls tell a peer from a client.
+    mayBePeer: (name) => !secure || guard.isNode(name),
+    rejected: () => shortage.connectionRejected('client', plan.clientConnections),
+    acceptFailed: (error) => shortage.callFailed(errorCodeOf(error) || error.message),
+  })
   return {
     guard,
+    limiter,
     serverOptions: {
       ...SERVER_OPTIONS,
       'grpc.max_concurrent_streams': config.connectionMaxStreams,
-      interceptors: [guard.interceptor],
+      interceptors: [guard.interceptor, limiter.interceptor],
     },
     limits: {
       openRequests: config.sessionMaxRequests,

@@ -1,46 +1,46 @@
 /**
  * The HTTP port: metrics for Prometheus, and probes (docs/design/10-operations.md "Observability").
  */
-import { createServer, type ServerResponse } from 'node:http'
+import { createServer, type Server, type ServerResponse } from 'node:http'
+import type { Socket } from 'node:net'
 import { FatalError } from '../../base/errors.ts'
-import { Metrics } from '../../metrics/definitions.ts'
+import { Metrics, type ProcessCounters } from '../../metrics/definitions.ts'
+import { errorCodeOf } from '../../storage/file-system.ts'
 import type { Node } from '../node/node.ts'
+import type { Descriptors } from './descriptor-shortage.ts'
 import type { Links } from './links.ts'
 
 export interface HttpServer {
   close(): Promise<void>
 }
 
+/** What the HTTP port needs of the process around the node. */
+export interface HttpSources {
+  readonly links: Pick<Links, 'lives'>
+  readonly descriptors: Descriptors
+  readonly counters: () => ProcessCounters
+}
+
 export async function startHttp(
   listen: string,
   node: Node,
-  links: Pick<Links, 'lives'>,
+  { links, descriptors, counters }: HttpSources,
 ): Promise<HttpServer> {
   const metrics = new Metrics(
     () => node.measures.ofNode(),
     () => node.measures.ofKeyspaces(),
     () => links.lives(),
   )
+  metrics.addCounters(counters)
   node.lateness.onTick((lateMs) => metrics.noteLateness(lateMs))
   const server = createServer((request, response) => {
-    const path = request.url?.split('?')[0]
-    switch (path) {
-      case '/livez':
-        answer(response, 200, 'ok\n')
-        break
-      case '/readyz':
-        ready(response, node)
-        break
-      case '/metrics':
-        metrics.text().then(
-          (text) => answer(response, 200, text, metrics.contentType),
-          (error: unknown) => answer(response, 500, `${String(error)}\n`),
-        )
-        break
-      default:
-        answer(response, 404, 'try /metrics, /livez or /readyz\n')
-    }
+    respond(request.url?.split('?')[0], response, node, metrics).catch((error: unknown) => {
+      node.environment.log('error', 'an HTTP request failed by a bug', { error })
+      if (response.headersSent) response.destroy()
+      else answer(response, 500, "the server failed on this request; see the node's log\n")
+    })
   })
+  limitConnections(server, descriptors)
   const cut = listen.lastIndexOf(':')
   const host = listen.slice(0, cut).replace(/^\[|\]$/g, '')
   const port = Number(listen.slice(cut + 1))
@@ -51,6 +51,9 @@ export async function startHttp(
     })
     server.listen(port, host, resolve)
   })
+  server.on('error', (error) =>
+    descriptors.shortage.callFailed(errorCodeOf(error) || error.message),
+  )
   return {
     close: () =>
       new Promise((resolve) => {
@@ -59,6 +62,44 @@ export async function startHttp(
         server.closeAllConnections()
       }),
   }
+}
+
+async function respond(
+  path: string | undefined,
+  response: ServerResponse,
+  node: Node,
+  metrics: Metrics,
+): Promise<void> {
+  switch (path) {
+    case '/livez':
+      answer(response, 200, 'ok\n')
+      break
+    case '/readyz':
+      ready(response, node)
+      break
+    case '/metrics':
+      answer(response, 200, await metrics.text(), metrics.contentType)
+      break
+    default:
+      answer(response, 404, 'try /metrics, /livez or /readyz\n')
+  }
+}
+
+/** A new connection replaces the least recently used one, so idle ones cannot keep a probe out. */
+function limitConnections(server: Server, { plan, shortage }: Descriptors): void {
+  const sockets = new Set<Socket>()
+  server.on('request', ({ socket }) => {
+    if (sockets.delete(socket)) sockets.add(socket)
+  })
+  server.on('connection', (socket: Socket) => {
+    sockets.add(socket)
+    socket.once('close', () => sockets.delete(socket))
+    if (sockets.size <= plan.httpConnections) return
+    const [oldest] = sockets
+    sockets.delete(oldest!)
+    oldest!.destroy()
+    shortage.connectionRejected('HTTP', plan.httpConnections)
+  })
 }
 
 function ready(response: ServerResponse, node: Node): void {

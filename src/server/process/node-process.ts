@@ -4,7 +4,7 @@
  * the reverse order.
  */
 import { randomBytes } from 'node:crypto'
-import { logVerbosity, Server, setLogVerbosity, type ServerCredentials } from '@grpc/grpc-js'
+import { logVerbosity, setLogVerbosity, type Server, type ServerCredentials } from '@grpc/grpc-js'
 import { ByteBudget } from '../../base/byte-budget.ts'
 import { systemClock, systemScheduler, type Timer } from '../../base/clock.ts'
 import { FatalError } from '../../base/errors.ts'
@@ -12,6 +12,7 @@ import { nodeId } from '../../base/ids.ts'
 import { SeededRandom } from '../../base/random.ts'
 import { RELEASE } from '../../base/release.ts'
 import type { Config, NodeConfig } from '../../config/config.ts'
+import { IsolatingServer } from '../../net/grpc/isolating-server.ts'
 import type { NetEvent, NetLog } from '../../net/grpc/net-log.ts'
 import { addHealthAndReflection } from '../../net/grpc/server-extras.ts'
 import { ADMIN_SERVICE, KV_SERVICE } from '../../net/grpc/services.ts'
@@ -22,7 +23,7 @@ import { kvService } from '../../net/session/kv-service.ts'
 import { OpenRequests } from '../../net/session/open-requests.ts'
 import { systemSecrets } from '../../security/secrets.ts'
 import { openDataDirectory, type DataDirectory } from '../../storage/data-directory.ts'
-import { fileErrorText } from '../../storage/file-system.ts'
+import { fileErrorText, type FileSystem } from '../../storage/file-system.ts'
 import { nodeFileSystem } from '../../storage/node-files.ts'
 import { RaftLog } from '../../storage/raft-log.ts'
 import { openRocksEngine } from '../../storage/rocks-engine.ts'
@@ -32,11 +33,14 @@ import { admit } from '../node/admission.ts'
 import type { NodeEnvironment, NodeLog } from '../node/environment.ts'
 import { Node } from '../node/node.ts'
 import { auditNetEvent, openAuditLog, type AuditLog } from './audit-log.ts'
+import { DescriptorShortage, type Descriptors } from './descriptor-shortage.ts'
 import { guestsOf, type Guests } from './guests.ts'
-import { startHttp, type HttpServer } from './http.ts'
+import { startHttp, type HttpServer, type HttpSources } from './http.ts'
 import { acceptInvitation, needsInvitation } from './invitation.ts'
 import { openLinks, type Links } from './links.ts'
 import { MemoryWatch } from './memory-limit.ts'
+import { openFilesLimit, planOpenFiles, type OpenFilesPlan } from './open-files.ts'
+import type { ProcessLog } from './process-log.ts'
 import { MeasuredResources } from './resources.ts'
 import { readRevoked, RevokedFile } from './revoked-file.ts'
 
@@ -56,7 +60,7 @@ export interface RunningNode {
 
 /** How the node tells what it does, and that it cannot go on. */
 interface Reporting {
-  readonly log: NodeLog
+  readonly processLog: ProcessLog
   readonly fatal: (error: unknown) => void
 }
 
@@ -65,6 +69,8 @@ interface Opened {
   readonly directory: DataDirectory
   readonly links: Links
   readonly auditLog: AuditLog | undefined
+  readonly descriptors: Descriptors
+  readonly fileSystem: FileSystem
 }
 
 /**
@@ -74,17 +80,22 @@ interface Opened {
  */
 export async function startNode(
   given: Config,
-  log: NodeLog,
+  processLog: ProcessLog,
   fatal: (error: unknown) => void,
   cancelled: AbortSignal,
 ): Promise<RunningNode> {
+  const { log } = processLog
+  const descriptors = descriptorsOf(given, log)
+  const fileSystem = descriptors.shortage.retrying(nodeFileSystem, systemScheduler)
   const auditLog = openAuditLog(given, log)
   // Wrong files are found before anything is written.
   let links = needsInvitation(given) ? undefined : openLinks(given, log, auditLog?.audit)
-  const directory = await openDirectory(given, fatal).catch((error: unknown) => {
-    links?.close()
-    throw error
-  })
+  const directory = await openDirectory(given, fatal, descriptors.plan, fileSystem).catch(
+    (error: unknown) => {
+      links?.close()
+      throw error
+    },
+  )
   const bootId = randomHex(8)
   try {
     const protectedConfig =
@@ -105,12 +116,27 @@ export async function startNode(
       log,
     })
     auditLog?.nodeIs(config.nodeId)
-    return await startIn({ directory, links: opened, auditLog }, config, bootId, { log, fatal })
+    return await startIn(
+      { directory, links: opened, auditLog, descriptors, fileSystem },
+      config,
+      bootId,
+      { processLog, fatal },
+    )
   } catch (error) {
     links?.close()
     await directory.close()
     throw error
   }
+}
+
+/** @throws FatalError `bad-configuration` if the limit on open files is too low */
+function descriptorsOf(config: Config, log: NodeLog): Descriptors {
+  const plan = planOpenFiles(openFilesLimit(), config)
+  if (plan.logMax < config.logMax) {
+    const message = 'logMax is reduced to fit the limit on open files: raise that, or logFileSize'
+    log('warn', message, { openFilesLimit: plan.limit, logMax: plan.logMax })
+  }
+  return { plan, shortage: new DescriptorShortage(systemClock, log) }
 }
 
 function invited(
@@ -132,9 +158,11 @@ function invited(
 export function openDirectory(
   config: Config,
   fatal: (error: unknown) => void,
+  { engineFiles, logMax }: OpenFilesPlan = planOpenFiles(openFilesLimit(), config),
+  fileSystem: FileSystem = nodeFileSystem,
 ): Promise<DataDirectory> {
   return openDataDirectory({
-    fileSystem: nodeFileSystem,
+    fileSystem,
     path: config.data,
     expected: {
       clusterId: config.clusterId,
@@ -144,16 +172,21 @@ export function openDirectory(
     newDirectoryId: () => randomHex(16),
     processId: process.pid,
     openEngine: (path, createIfMissing) =>
-      openRocksEngine({ path, createIfMissing, writeBufferBytes: config.writeBuffer }),
+      openRocksEngine({
+        path,
+        createIfMissing,
+        writeBufferBytes: config.writeBuffer,
+        openFilesMax: engineFiles,
+      }),
     openLog: (path, createIfMissing) =>
       RaftLog.open({
-        fileSystem: nodeFileSystem,
+        fileSystem,
         scheduler: systemScheduler,
         random: systemSeed(),
         directory: path,
         createIfMissing,
         fileBytes: config.logFileSize,
-        maxBytes: config.logMax,
+        maxBytes: logMax,
         cacheBytes: config.logCache,
         onFatal: fatal,
       }),
@@ -161,20 +194,22 @@ export function openDirectory(
 }
 
 async function startIn(
-  { directory, links, auditLog }: Opened,
+  { directory, links, auditLog, descriptors, fileSystem }: Opened,
   config: NodeConfig,
   bootId: string,
-  { log, fatal }: Reporting,
+  { processLog, fatal }: Reporting,
 ): Promise<RunningNode> {
+  const { log } = processLog
+  const { plan, shortage } = descriptors
   // grpc-js would write to standard error what kvd says in one line, or in its log.
   setLogVerbosity(logVerbosity.NONE)
   const netLog = (event: NetEvent): void => {
     if (auditLog !== undefined) auditNetEvent(auditLog.audit, event)
     logNetEvent(log, event)
   }
-  const guests = guestsOf(config, netLog, links.revocations)
-  const server = new Server(guests.serverOptions)
-  const revoked = new RevokedFile(nodeFileSystem, config.data, (error) => {
+  const guests = guestsOf(config, netLog, links, descriptors)
+  const server = new IsolatingServer(guests.serverOptions, netLog)
+  const revoked = new RevokedFile(fileSystem, config.data, (error) => {
     log('error', 'cannot keep the list of revoked certificates', { reason: fileErrorText(error) })
   })
   const resources = new MeasuredResources(config.data)
@@ -201,7 +236,12 @@ async function startIn(
         revoked.keep(links.revocations.all)
       },
     },
-    alarms: () => [...links.alarms(), ...(auditLog?.alarms() ?? [])],
+    alarms: () => [
+      ...links.alarms(),
+      ...(auditLog?.alarms() ?? []),
+      ...processLog.alarms(),
+      ...shortage.alarms(),
+    ],
     log,
     fatal,
   })
@@ -221,9 +261,21 @@ async function startIn(
   const health = addHealthAndReflection(server)
   await bind(server, config.listen, links.serving)
   guests.guard.watch(server)
-  const http = await startServing(node, server, links)
+  guests.limiter.watch(server)
+  const counters = () => ({
+    logLinesDropped: processLog.droppedLines,
+    auditLinesDropped: auditLog?.audit.droppedLines ?? 0,
+    connectionsRejected: shortage.rejectedConnections,
+  })
+  const http = await startServing(node, server, { links, descriptors, counters })
   const readiness = watchReadiness(node, (isReady) => health.setServing(isReady))
-  log('info', 'node started', { node: config.nodeId, listen: config.listen, http: config.http })
+  log('info', 'node started', {
+    node: config.nodeId,
+    listen: config.listen,
+    http: config.http,
+    openFilesLimit: plan.limit,
+    clientConnectionsMax: plan.clientConnections,
+  })
   const release = async (): Promise<void> => {
     readiness.cancel()
     health.setServing(false)
@@ -330,12 +382,12 @@ function addClientServices(server: Server, node: Node, { audit, ...clients }: Cl
 async function startServing(
   node: Node,
   server: Server,
-  links: Links,
+  sources: HttpSources,
 ): Promise<HttpServer | undefined> {
   const { http: listen } = node.config
   let http: HttpServer | undefined
   try {
-    http = listen === '' ? undefined : await startHttp(listen, node, links)
+    http = listen === '' ? undefined : await startHttp(listen, node, sources)
     await node.start()
     return http
   } catch (error) {

@@ -36,7 +36,7 @@ export class MeasuredResources {
   }
 
   async look(): Promise<void> {
-    const memoryBytes = process.memoryUsage.rss()
+    const memoryBytes = residentBytes() ?? this.now.memoryBytes
     this.now = { ...this.now, memoryBytes }
     const wasTight = this.memory?.isTight
     this.memory?.look(memoryBytes)
@@ -52,5 +52,14 @@ export class MeasuredResources {
 
   close(): void {
     this.timer.cancel()
+  }
+}
+
+/** Undefined while the process has no free file descriptor: on Linux the figure is read from /proc. */
+function residentBytes(): number | undefined {
+  try {
+    return process.memoryUsage.rss()
+  } catch {
+    return undefined
   }
 }

@@ -9,6 +9,7 @@ import { CONFLICTS } from './conflicts.ts'
 import { CONSENSUS } from './consensus.ts'
 import { GARBAGE_GROUP } from './garbage.ts'
 import { GUESTS } from './guests.ts'
+import { PROCESS_GROUP } from './process.ts'
 import { KEYSPACES } from './keyspaces.ts'
 import { LARGE_VALUES_GROUP } from './large-values.ts'
 import { LOST_SHARDS } from './lost-shards.ts'
@@ -46,6 +47,7 @@ export const GROUPS: readonly MutantGroup[] = [
   VERSIONS,
   ACCESS_GROUP,
   GUESTS,
+  PROCESS_GROUP,
 ]
 
 export const WITHOUT_MUTANT: readonly string[] = [

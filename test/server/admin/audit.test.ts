@@ -1,5 +1,17 @@
 import assert from 'node:assert/strict'
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
+import { execFileSync } from 'node:child_process'
+import {
+  closeSync,
+  constants,
+  openSync,
+  readSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Metadata } from '@grpc/grpc-js'
@@ -48,6 +60,19 @@ describe('the audit log', () => {
       { ...known, target: { node: 4, password: '(redacted)' }, outcome: 'begun' },
       { ...known, outcome: 'NO_QUORUM' },
     ])
+  })
+
+  it('counts entries that could not be written, and reports them in the next one', () => {
+    const audit = auditOf()
+    full = true
+    audit.begin(DRAIN)('ok')
+    full = false
+    audit.begin(DRAIN)('ok')
+    assert.deepEqual(
+      lines.map(({ dropped }) => dropped),
+      [2, undefined],
+    )
+    assert.equal(audit.droppedLines, 2)
   })
 
   it('names every request that has no name', () => {
@@ -114,6 +139,19 @@ describe('the file of the audit log', () => {
     const contents = names.map((name) => readFileSync(join(directory, name), 'utf8'))
     assert.deepEqual(contents, ['four\n', 'three\n', 'two\n'])
     assert.equal(statSync(path).mode & 0o777, 0o600)
+  })
+
+  it('begins a new line after a write that failed part-way', () => {
+    const path = join(directory, 'pipe')
+    execFileSync('mkfifo', [path])
+    const reader = openSync(path, constants.O_RDWR | constants.O_NONBLOCK)
+    const file = new AuditFile({ path, bytesMax: 1 << 20, kept: 1 })
+    const buffer = Buffer.alloc(4 << 20)
+    assert.throws(() => file.append(`${'x'.repeat(buffer.length)}\n`), { code: 'EAGAIN' })
+    readSync(reader, buffer)
+    file.append('next\n')
+    assert.equal(buffer.toString('utf8', 0, readSync(reader, buffer)), '\nnext\n')
+    closeSync(reader)
   })
 
   it('says so when it cannot be written', () => {

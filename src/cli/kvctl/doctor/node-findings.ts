@@ -25,6 +25,11 @@ const REPORTED: Readonly<Record<string, readonly [Finding['severity'], advice: s
     'warning',
     'Make room on its disk, or see who owns the audit file; its log has the reason.',
   ],
+  log: ['warning', 'Free space on its log disk, or restart the program that reads its log.'],
+  'open-files': [
+    'warning',
+    'Raise its open file limit (LimitNOFILE, ulimit -n) and restart it, or use fewer connections.',
+  ],
   stopping: ['warning', 'Wait until it has stopped, and start it again.'],
   stranger: ['warning', 'Stop it there, or start it with the settings of this cluster.'],
 }

@@ -1,0 +1,122 @@
+/**
+ * Applies `ConnectionSlots` to a gRPC server. A connection is classified by its calls: the Kv service
+ * needs a client slot, and the services between nodes give a peer slot. Health checks, logins and
+ * administration are served on a pending connection too, so they work while clients fill the node.
+ */
+import type { ServerHttp2Session } from 'node:http2'
+import type { Socket } from 'node:net'
+import type { Server, ServerInterceptingCallInterface, ServerInterceptor } from '@grpc/grpc-js'
+import type { Scheduler, Timer } from '../../base/clock.ts'
+import { RingKvError } from '../../base/errors.ts'
+import { encodeError, statusOfError } from '../wire/error-codec.ts'
+import { ConnectionSlots, type SlotLimits } from './connection-slots.ts'
+import { http2ServersOf, receivingOf } from './grpc-internals.ts'
+import { INTERNAL_SERVICE, KV_SERVICE, RAFT_SERVICE } from './services.ts'
+
+export interface ConnectionLimiterOptions {
+  readonly limits: SlotLimits
+  readonly scheduler: Scheduler
+  /** Whether the connection of this name (`socketName`) may call the services between nodes. */
+  readonly mayBePeer: (name: string) => boolean
+  /** A connection was rejected or evicted for lack of a slot. */
+  readonly rejected: () => void
+  readonly acceptFailed: (error: Error) => void
+}
+
+interface Connection {
+  readonly socket: Socket
+  session?: ServerHttp2Session
+  expiry?: Timer
+}
+
+/** A connection that has no slot after this time is closed when its calls have ended. */
+export const PENDING_MS = 10_000
+const RETRY_AFTER_MS = 1_000
+
+const KV_PATHS = pathsOf(KV_SERVICE)
+const PEER_PATHS = pathsOf({ ...RAFT_SERVICE, ...INTERNAL_SERVICE })
+
+export class ConnectionLimiter {
+  private readonly options: ConnectionLimiterOptions
+  private readonly slots: ConnectionSlots<Connection>
+  private readonly byName = new Map<string, Connection>()
+  private readonly bySession = new WeakMap<object, Connection>()
+
+  constructor(options: ConnectionLimiterOptions) {
+    this.options = options
+    this.slots = new ConnectionSlots(options.limits, ({ socket, session }) => {
+      options.rejected()
+      session?.destroy()
+      socket.destroy()
+    })
+  }
+
+  /** Give this to the server when it is made. */
+  readonly interceptor = (({ path }: { path: string }, call: ServerInterceptingCallInterface) => {
+    const { session } = receivingOf(call).stream
+    const connection = session && this.bySession.get(session)
+    if (connection === undefined) return call
+    if (PEER_PATHS.has(path) && this.options.mayBePeer(socketName(connection.socket))) {
+      this.slots.admitPeer(connection)
+    } else if (!this.slots.admitClient(connection) && KV_PATHS.has(path)) {
+      this.reject(connection, call)
+    }
+    return call
+  }) as unknown as ServerInterceptor
+
+  /** Call this when the server listens. */
+  watch(server: Server): void {
+    for (const listener of http2ServersOf(server)) {
+      // First, as without TLS the listener of the library emits `session` at once.
+      listener.prependListener('connection', (socket: Socket) => this.connected(socket))
+      listener.on('session', (session: ServerHttp2Session) => this.began(session))
+      listener.on('error', this.options.acceptFailed)
+    }
+  }
+
+  private connected(socket: Socket): void {
+    const name = socketName(socket)
+    const connection: Connection = { socket }
+    this.byName.set(name, connection)
+    this.slots.accept(connection)
+    socket.once('close', () => {
+      connection.expiry?.cancel()
+      this.slots.release(connection)
+      if (this.byName.get(name) === connection) this.byName.delete(name)
+    })
+  }
+
+  private began(session: ServerHttp2Session): void {
+    const connection = this.byName.get(socketName(session.socket))
+    if (connection === undefined) return
+    connection.session = session
+    this.bySession.set(session, connection)
+    connection.expiry = this.options.scheduler.after(PENDING_MS, () => {
+      // A client may connect long before its first call.
+      if (this.slots.admitClient(connection)) return
+      this.options.rejected()
+      session.close()
+    })
+  }
+
+  private reject(connection: Connection, call: ServerInterceptingCallInterface): void {
+    const message =
+      'this node has as many client connections as its limit on open files allows; use another node, or try again later'
+    const error = new RingKvError('OVERLOADED', message, { retryAfterMs: RETRY_AFTER_MS })
+    // The handler does not run for a call that has its status.
+    call.sendStatus(statusOfError(encodeError(error)))
+    this.options.rejected()
+    connection.expiry?.cancel()
+    // A turn later, so that other calls that have arrived on it get their status too.
+    this.options.scheduler.endOfTurn(() => connection.session?.close())
+  }
+}
+
+/** Address and port of the other side. */
+export function socketName({ remoteAddress, remotePort }: Socket): string {
+  return `${remoteAddress}:${remotePort}`
+}
+
+function pathsOf(service: Readonly<Record<string, { readonly path: string }>>): Set<string> {
+  return new Set(Object.values(service).map(({ path }) => path))
+}

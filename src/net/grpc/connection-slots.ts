@@ -1,0 +1,68 @@
+/**
+ * Bounds the connections of a server in total, with a reserve for peers.
+ *
+ * A new connection is pending: it is not known yet whether a client, a peer or a probe has made it.
+ * So it is always accepted, if need be in place of the oldest pending one. It then gets a slot as a
+ * client while there is one, or as a peer. Otherwise it stays pending for a short time.
+ */
+
+/** Numbers of file descriptors. */
+export interface SlotLimits {
+  readonly clientConnections: number
+  /** For connections to and from peers. Beyond it, peers reduce the share of clients. */
+  readonly peerConnections: number
+  /** Left for pending connections when clients have their whole share. */
+  readonly pendingConnections: number
+}
+
+/** For each connection from a peer, this node has about one to that peer. */
+const DESCRIPTORS_PER_PEER_CONNECTION = 2
+
+export class ConnectionSlots<Connection> {
+  private readonly limits: SlotLimits
+  private readonly evict: (connection: Connection) => void
+  /** Oldest first. */
+  private readonly pending = new Set<Connection>()
+  private readonly clients = new Set<Connection>()
+  private readonly peers = new Set<Connection>()
+
+  /** `evict` must close the connection. */
+  constructor(limits: SlotLimits, evict: (connection: Connection) => void) {
+    this.limits = limits
+    this.evict = evict
+  }
+
+  accept(connection: Connection): void {
+    const room = this.freeClientSlots + this.limits.pendingConnections
+    // Never less than half, so that peers which have outgrown their reserve can still reconnect.
+    const pendingMax = Math.max(room, this.limits.pendingConnections / 2)
+    for (const oldest of this.pending) {
+      if (this.pending.size < pendingMax) break
+      this.pending.delete(oldest)
+      this.evict(oldest)
+    }
+    this.pending.add(connection)
+  }
+
+  /** Returns whether the connection has a slot now. */
+  admitClient(connection: Connection): boolean {
+    if (this.freeClientSlots > 0 && this.pending.delete(connection)) this.clients.add(connection)
+    return this.clients.has(connection) || this.peers.has(connection)
+  }
+
+  admitPeer(connection: Connection): void {
+    if (this.pending.delete(connection) || this.clients.delete(connection)) {
+      this.peers.add(connection)
+    }
+  }
+
+  release(connection: Connection): void {
+    for (const set of [this.pending, this.clients, this.peers]) set.delete(connection)
+  }
+
+  private get freeClientSlots(): number {
+    const { clientConnections, peerConnections } = this.limits
+    const ofPeers = DESCRIPTORS_PER_PEER_CONNECTION * this.peers.size
+    return clientConnections - this.clients.size - Math.max(0, ofPeers - peerConnections)
+  }
+}

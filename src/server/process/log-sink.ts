@@ -1,0 +1,224 @@
+/**
+ * A bounded queue between the logger and its output, so that logging never delays or ends the node.
+ * While the output is slow, lines wait. When the queue is full, or the output returns an error, they
+ * are dropped and counted, and a line reports the count once the output works again.
+ */
+import type { Scheduler, Timer } from '../../base/clock.ts'
+import { errorCodeOf } from '../../storage/file-system.ts'
+import type { LogOutput, WriteResult } from './log-output.ts'
+
+export interface LogSinkOptions {
+  readonly output: LogOutput
+  readonly scheduler: Scheduler
+  /** Formats the line that reports `count` dropped lines. */
+  readonly droppedLine: (count: number) => string
+}
+
+export const QUEUE_BYTES_MAX = 1 << 20
+/** Pause before the next write to an output that is full. */
+const FULL_RETRY_MS = 20
+/** Pause before the next write to an output that is stalled or has returned an error. */
+const FAILED_RETRY_MS = 500
+/** An output that accepts nothing for this long counts as stalled. */
+export const STALL_MS = 2_000
+
+/** Lines that are written together. */
+interface Batch {
+  /** What remains to be written. */
+  bytes: Buffer
+  /** Dropped lines that its first line reports; 0 = it is a batch of ordinary lines. */
+  readonly reports: number
+  /** Whether the output ends in the middle of this batch's first remaining line. */
+  isMidLine: boolean
+}
+
+const NEWLINE = 0x0a
+
+export class LogSink {
+  /** Lines lost since the start. */
+  droppedLines = 0
+  /** Whether a thread is stuck in a write: the process would wait for it at exit. */
+  isHung = false
+  private readonly options: LogSinkOptions
+  /** Why the output does not accept lines; undefined = it does. */
+  private failure: string | undefined
+  private queue: Buffer[] = []
+  private queuedBytes = 0
+  private unreported = 0
+  private batch: Batch | undefined
+  /** A write or a reopen is in flight. */
+  private isBusy = false
+  private isPumping = false
+  private retry: Timer | undefined
+  private stall: Timer | undefined
+  private reopened: ((error: Error | null) => void) | undefined
+  private waiters: (() => void)[] = []
+
+  constructor(options: LogSinkOptions) {
+    this.options = options
+  }
+
+  /** Why lines do not get out; undefined = they do. */
+  get problem(): string | undefined {
+    return this.failure ?? (this.unreported > 0 ? 'its output is too slow' : undefined)
+  }
+
+  /** `line` ends with a line feed. */
+  write(line: string): void {
+    const bytes = Buffer.from(line)
+    if (this.queuedBytes + bytes.length > QUEUE_BYTES_MAX) this.drop(1)
+    else {
+      this.queue.push(bytes)
+      this.queuedBytes += bytes.length
+    }
+    this.pump()
+  }
+
+  /** Opens the output again between two writes, if it is a file. */
+  reopen(done: (error: Error | null) => void): void {
+    if (this.options.output.reopen === undefined) return
+    this.reopened = done
+    this.retry?.cancel()
+    this.retry = undefined
+    this.pump()
+  }
+
+  /** Resolves when every line is written, or the output has failed or stalled. */
+  flushed(): Promise<void> {
+    if (this.failure !== undefined || this.isIdle) return Promise.resolve()
+    return new Promise((resolve) => this.waiters.push(resolve))
+  }
+
+  /** Removes and returns all that is neither written nor being written. For a process that exits. */
+  takeUnwritten(): Buffer {
+    const parts = this.isBusy || this.batch === undefined ? [] : [this.batch.bytes]
+    if (this.unreported > 0) parts.push(Buffer.from(this.options.droppedLine(this.unreported)))
+    const all = Buffer.concat([...parts, ...this.queue])
+    if (!this.isBusy) this.batch = undefined
+    this.queue = []
+    this.queuedBytes = this.unreported = 0
+    return all
+  }
+
+  private get isIdle(): boolean {
+    return !this.isBusy && this.batch === undefined && this.queue.length + this.unreported === 0
+  }
+
+  /** A loop, not recursion: the output may complete a write before it returns. */
+  private pump(): void {
+    if (this.isPumping) return
+    this.isPumping = true
+    while (!this.isBusy && this.retry === undefined && (!this.isIdle || this.reopened)) this.start()
+    this.isPumping = false
+    if (this.isIdle) this.release()
+  }
+
+  private start(): void {
+    const { output, scheduler } = this.options
+    const { reopened } = this
+    this.isBusy = true
+    this.stall ??= scheduler.after(STALL_MS, () => this.checkStall())
+    if (reopened === undefined) {
+      const batch = (this.batch ??= this.nextBatch())
+      output.write(batch.bytes, (result) => this.written(batch, result))
+      return
+    }
+    this.reopened = undefined
+    output.reopen!((error) => {
+      this.isBusy = this.isHung = false
+      this.stopStallTimer()
+      // The rest of a line belongs to the previous file.
+      if (error === null && this.batch?.isMidLine === true) this.dropBatch(this.batch, 0)
+      reopened(error)
+      this.pump()
+    })
+  }
+
+  private nextBatch(): Batch {
+    const { output, droppedLine } = this.options
+    const reports = this.unreported
+    // Lines that waited are older than those that found the queue full, so the report comes last.
+    if (this.queue.length === 0) {
+      this.unreported = 0
+      return { bytes: Buffer.from(droppedLine(reports)), reports, isMidLine: false }
+    }
+    let size = 0
+    const end = this.queue.findIndex(({ length }, at) => {
+      size += length
+      return at > 0 && size > output.batchBytes
+    })
+    const bytes = Buffer.concat(this.queue.splice(0, end < 0 ? this.queue.length : end))
+    this.queuedBytes -= bytes.length
+    return { bytes, reports: 0, isMidLine: false }
+  }
+
+  private written(batch: Batch, result: WriteResult): void {
+    this.isBusy = this.isHung = false
+    if (typeof result === 'number' && result > 0) {
+      this.stopStallTimer()
+      batch.isMidLine = batch.bytes[result - 1] !== NEWLINE
+      batch.bytes = batch.bytes.subarray(result)
+      if (batch.bytes.length === 0) {
+        this.batch = undefined
+        this.failure = undefined
+      }
+    } else if (typeof result === 'number' || errorCodeOf(result) === 'EAGAIN') {
+      this.retryAfter(this.failure === undefined ? FULL_RETRY_MS : FAILED_RETRY_MS)
+    } else this.failed(batch, result)
+    this.pump()
+  }
+
+  private failed(batch: Batch, error: Error): void {
+    this.stopStallTimer()
+    // A line that was begun is finished later, or the next one would be joined to its first half.
+    this.dropBatch(batch, batch.isMidLine ? batch.bytes.indexOf(NEWLINE) + 1 : 0)
+    this.drop(this.queue.length)
+    this.queue = []
+    this.queuedBytes = 0
+    this.failure = error.message
+    this.retryAfter(FAILED_RETRY_MS)
+    this.release()
+  }
+
+  private dropBatch(batch: Batch, keptBytes: number): void {
+    const lost = batch.bytes.subarray(keptBytes)
+    if (batch.reports === 0) this.drop(lost.filter((byte) => byte === NEWLINE).length)
+    else if (keptBytes === 0) this.unreported += batch.reports
+    batch.bytes = batch.bytes.subarray(0, keptBytes)
+    if (keptBytes === 0) this.batch = undefined
+  }
+
+  private drop(lines: number): void {
+    this.droppedLines += lines
+    this.unreported += lines
+  }
+
+  private retryAfter(delayMs: number): void {
+    this.retry = this.options.scheduler.after(delayMs, () => {
+      this.retry = undefined
+      this.pump()
+    })
+  }
+
+  /** After a pause of the process, timers run before the completions of writes: those go first. */
+  private checkStall(): void {
+    const { stall } = this
+    this.options.scheduler.endOfTurn(() => {
+      if (this.stall !== stall) return
+      this.failure = STALLED
+      this.isHung = this.isBusy
+      this.release()
+    })
+  }
+
+  private stopStallTimer(): void {
+    this.stall?.cancel()
+    this.stall = undefined
+  }
+
+  private release(): void {
+    for (const resolve of this.waiters.splice(0)) resolve()
+  }
+}
+
+const STALLED = `its output has accepted nothing for ${STALL_MS / 1000} s or more`

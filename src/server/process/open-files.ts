@@ -1,0 +1,88 @@
+/**
+ * Divides the process's limit on open file descriptors, so that client connections cannot take those
+ * that storage and peers need (docs/design/10-operations.md "Open files").
+ */
+import { readFileSync } from 'node:fs'
+import { FatalError } from '../../base/errors.ts'
+import type { Config } from '../../config/config.ts'
+
+/** Numbers of descriptors, except where noted. */
+export interface OpenFilesPlan {
+  readonly limit: number
+  /** RocksDB's `max_open_files`. */
+  readonly engineFiles: number
+  /** Bytes: `logMax`, or less where that many Raft log files could not be open at once. */
+  readonly logMax: number
+  readonly httpConnections: number
+  /** Connections to and from other nodes. */
+  readonly peerConnections: number
+  /** Connections that have not been admitted as a client or a peer. */
+  readonly pendingConnections: number
+  readonly clientConnections: number
+}
+
+export const OPEN_FILES_MIN = 192
+/** Node.js itself, listening sockets, the log, and files that are open only briefly. */
+const PROCESS_FILES = 40
+/** RocksDB has no use for a larger table cache here. */
+const ENGINE_FILES_MAX = 512
+/** RocksDB's limit is soft: compactions and iterators keep files open beyond it. */
+const ENGINE_EXTRA_FILES = 16
+/** Raft log files beyond `logMax`: the current one, the next, and those about to be freed. */
+const LOG_EXTRA_FILES = 4
+
+/** @throws FatalError `bad-configuration` if the limit is too low to run */
+export function planOpenFiles(
+  limit: number,
+  { logMax, logFileSize }: Pick<Config, 'logMax' | 'logFileSize'>,
+): OpenFilesPlan {
+  if (limit < OPEN_FILES_MIN) {
+    throw new FatalError(
+      'bad-configuration',
+      `the limit on open files is ${limit}, and a node needs at least ${OPEN_FILES_MIN}: raise it with "ulimit -n" or LimitNOFILE`,
+    )
+  }
+  const share = (divisor: number, most = Infinity): number =>
+    Math.min(Math.floor(limit / divisor), most)
+  const logFiles = share(8, Math.ceil(logMax / logFileSize))
+  const shares = {
+    engineFiles: share(8, ENGINE_FILES_MAX),
+    httpConnections: share(32, 256),
+    peerConnections: share(8, 4096),
+    pendingConnections: share(16, 1024),
+  }
+  const fixed = PROCESS_FILES + ENGINE_EXTRA_FILES + LOG_EXTRA_FILES + logFiles
+  const reserved = Object.values(shares).reduce((sum, count) => sum + count, fixed)
+  return {
+    ...shares,
+    limit,
+    logMax: Math.min(logMax, logFiles * logFileSize),
+    clientConnections: limit - reserved,
+  }
+}
+
+/** Assumed where the system sets no limit. */
+const UNLIMITED = 2 ** 20
+
+/** The soft limit of this process. Node.js raises it to the hard limit when it starts. */
+export function openFilesLimit(): number {
+  const limit = Number(limitInProc() ?? limitInReport())
+  return Number.isInteger(limit) ? limit : UNLIMITED
+}
+
+function limitInProc(): string | undefined {
+  try {
+    return /^Max open files +(\S+)/m.exec(readFileSync('/proc/self/limits', 'utf8'))?.[1]
+  } catch {
+    // Only Linux has this file.
+    return undefined
+  }
+}
+
+/** Slower, and available on every POSIX system. */
+function limitInReport(): unknown {
+  const report = process.report.getReport() as {
+    readonly userLimits?: { readonly open_files?: { readonly soft: unknown } }
+  }
+  return report.userLimits?.open_files?.soft
+}

@@ -1,0 +1,32 @@
+/** What must not end or freeze a node (docs/design/10-operations.md). */
+import type { MutantGroup } from '../mutant.ts'
+
+export const PROCESS_GROUP: MutantGroup = {
+  title: 'The process',
+  mutants: [
+    {
+      name: 'failed-write-is-internal',
+      rule: 'a write that fails by an exception after it was sent has an unknown outcome',
+      where: 'src/net/session/client-request.ts',
+      find: 'this.mayBeLogged = true',
+      put: 'this.mayBeLogged = false',
+      caughtBy: { tests: ['test/net/session/request-failures.test.ts'] },
+    },
+    {
+      name: 'replica-survives-failed-assertion',
+      rule: 'a failed assertion in a replica ends the node, even within one request',
+      where: 'src/server/replica/environment.ts',
+      find: 'if (error instanceof AssertionError) environment.fatal(error)',
+      put: 'if (error instanceof RingKvError) environment.fatal(error)',
+      caughtBy: { tests: ['test/cluster/request-failures.test.ts'] },
+    },
+    {
+      name: 'clients-take-every-descriptor',
+      rule: 'client connections stay within their share of the limit on open files',
+      where: 'src/net/grpc/connection-slots.ts',
+      find: 'if (this.freeClientSlots > 0 && this.pending.delete(connection))',
+      put: 'if (this.pending.delete(connection))',
+      caughtBy: { tests: ['test/server/process/open-files.test.ts'] },
+    },
+  ],
+}

@@ -1,0 +1,83 @@
+/** A TLS server whose only client slot is taken. */
+import assert from 'node:assert/strict'
+import { Metadata, status, type Client, type sendUnaryData } from '@grpc/grpc-js'
+import { systemClock, systemScheduler } from '../../../src/base/clock.ts'
+import { configSchema } from '../../../src/config/config.ts'
+import { dial } from '../../../src/net/grpc/channel.ts'
+import { IsolatingServer } from '../../../src/net/grpc/isolating-server.ts'
+import { Revocations } from '../../../src/net/grpc/revocations.ts'
+import { INTERNAL_SERVICE, KV_SERVICE } from '../../../src/net/grpc/services.ts'
+import { channelCredentials, TlsServerCredentials } from '../../../src/net/grpc/tls.ts'
+import { readCredentials } from '../../../src/security/credentials.ts'
+import { DescriptorShortage } from '../../../src/server/process/descriptor-shortage.ts'
+import { guestsOf } from '../../../src/server/process/guests.ts'
+import { planOpenFiles } from '../../../src/server/process/open-files.ts'
+import { CertificateRoom, DAY_MS } from '../../security/support.ts'
+
+const ignore = (): void => undefined
+const asIs = (bytes: Buffer): Buffer => bytes
+
+function statusOf(client: Client, { path }: { readonly path: string }): Promise<status> {
+  return new Promise((resolve) => {
+    client.makeUnaryRequest(path, asIs, asIs, Buffer.alloc(0), new Metadata(), (error) =>
+      resolve(error?.code ?? status.OK),
+    )
+  })
+}
+
+describe('the connection limiter with TLS', () => {
+  const clients: Client[] = []
+  let room: CertificateRoom
+  let server: IsolatingServer | undefined
+
+  before(async () => {
+    room = new CertificateRoom()
+    await room.store().createAuthority('test', DAY_MS)
+    await room.store().create({ hosts: ['127.0.0.1'] }, DAY_MS)
+    await room.store().create({ user: 'ada' }, DAY_MS)
+  })
+
+  after(() => {
+    for (const client of clients) client.close()
+    server?.forceShutdown()
+    room.remove()
+  })
+
+  it('gives a peer slot to the certificate of a node, and not to that of a user', async () => {
+    const config = configSchema.parse({ data: 'unused', insecure: true })
+    const { guard, limiter, serverOptions } = guestsOf(
+      config,
+      ignore,
+      { secure: true, revocations: new Revocations(systemScheduler) },
+      {
+        plan: { ...planOpenFiles(1024, config), clientConnections: 1 },
+        shortage: new DescriptorShortage(systemClock, ignore),
+      },
+    )
+    const own = (server = new IsolatingServer(serverOptions, ignore))
+    let served = 0
+    const serve = (_call: unknown, callback: sendUnaryData<object>): void => {
+      served++
+      callback(null, {})
+    }
+    own.addService(KV_SERVICE, { Get: serve })
+    own.addService(INTERNAL_SERVICE, { Meet: serve })
+    const of = (name: string) => readCredentials(room.files(name), Date.now())
+    const port = await new Promise<number>((resolve) => {
+      const credentials = new TlsServerCredentials(of('node-127.0.0.1'))
+      own.bindAsync('127.0.0.1:0', credentials, (_error, bound) => resolve(bound))
+    })
+    guard.watch(own)
+    limiter.watch(own)
+
+    const statuses: status[] = []
+    for (const name of ['client-ada', 'client-ada', 'node-127.0.0.1']) {
+      const client = dial(`127.0.0.1:${port}`, channelCredentials(of(name)), 1 << 20)
+      clients.push(client)
+      assert.equal(await statusOf(client, INTERNAL_SERVICE.Meet), status.OK)
+      statuses.push(await statusOf(client, KV_SERVICE.Get))
+    }
+    assert.deepEqual(statuses, [status.OK, status.RESOURCE_EXHAUSTED, status.OK])
+    assert.equal(served, 5)
+  })
+})

@@ -1,0 +1,125 @@
+import assert from 'node:assert/strict'
+import fc from 'fast-check'
+import sinon from 'sinon'
+import { ConnectionSlots } from '../../../src/net/grpc/connection-slots.ts'
+import { ALARM_MS, DescriptorShortage } from '../../../src/server/process/descriptor-shortage.ts'
+import { OPEN_FILES_MIN, planOpenFiles } from '../../../src/server/process/open-files.ts'
+import { MeasuredResources } from '../../../src/server/process/resources.ts'
+import { RETRY_FOR_MS } from '../../../src/storage/descriptor-retry.ts'
+import { nodeFileSystem } from '../../../src/storage/node-files.ts'
+import { FakeTime } from '../../client/fake-time.ts'
+
+const MIB = 2 ** 20
+const DEFAULTS = { logMax: 512 * MIB, logFileSize: 64 * MIB }
+
+function systemError(code: string): Error {
+  return Object.assign(new Error(code), { code })
+}
+
+describe('the plan of open files', () => {
+  it('stays below every usable limit, and leaves room for clients', () => {
+    const limits = fc.integer({ min: OPEN_FILES_MIN, max: 2 ** 21 })
+    fc.assert(
+      fc.property(limits, fc.integer({ min: 16, max: 30 }), (limit, power) => {
+        const logFileSize = 2 ** power
+        const { limit: _, logMax, ...shares } = planOpenFiles(limit, { ...DEFAULTS, logFileSize })
+        const total = Object.values(shares).reduce((sum, count) => sum + count)
+        assert(total + logMax / logFileSize < limit - 32)
+        assert(shares.clientConnections >= 32)
+      }),
+      { seed: 11, examples: [[OPEN_FILES_MIN, 16]] },
+    )
+  })
+
+  it('takes nothing from storage under an ordinary limit', () => {
+    const { engineFiles, logMax } = planOpenFiles(4096, DEFAULTS)
+    assert.deepEqual([engineFiles, logMax], [512, DEFAULTS.logMax])
+  })
+
+  it('rejects a limit that is too low, and names the minimum', () => {
+    assert.throws(() => planOpenFiles(OPEN_FILES_MIN - 1, DEFAULTS), {
+      kind: 'bad-configuration',
+      message: /is 191, and a node needs at least 192/,
+    })
+  })
+})
+
+describe('connection slots', () => {
+  let evicted: number[]
+  let slots: ConnectionSlots<number>
+
+  beforeEach(() => {
+    evicted = []
+    const limits = { clientConnections: 2, peerConnections: 2, pendingConnections: 2 }
+    slots = new ConnectionSlots(limits, (connection) => evicted.push(connection))
+    for (const connection of [1, 2, 3, 4]) slots.accept(connection)
+  })
+
+  it('admit clients up to their share, and again when one has left', () => {
+    assert.deepEqual(
+      [1, 2, 3].map((each) => slots.admitClient(each)),
+      [true, true, false],
+    )
+    slots.release(1)
+    assert(slots.admitClient(3))
+    assert.deepEqual(evicted, [])
+  })
+
+  it('evict the oldest pending connection for a new one, never a client or a peer', () => {
+    slots.admitClient(1)
+    slots.admitPeer(2)
+    for (const connection of [5, 6, 7]) slots.accept(connection)
+    assert.deepEqual(evicted, [3, 4])
+  })
+
+  it('reduce the share of clients when peers exceed their reserve', () => {
+    slots.admitPeer(1)
+    slots.admitPeer(2)
+    assert.equal(slots.admitClient(3), false)
+  })
+})
+
+describe('a shortage of file descriptors', () => {
+  let time: FakeTime
+  let log: sinon.SinonSpy
+  let shortage: DescriptorShortage
+  let list: sinon.SinonStub<[string], Promise<string[]>>
+
+  beforeEach(() => {
+    time = new FakeTime()
+    log = sinon.spy()
+    shortage = new DescriptorShortage(time, log)
+    list = sinon.stub()
+  })
+
+  afterEach(() => sinon.restore())
+
+  const listed = () => shortage.retrying({ ...nodeFileSystem, list }, time).list('wal')
+
+  it('delays a file operation, is logged once, and raises an alarm that ends', async () => {
+    list.rejects(systemError('EMFILE')).onCall(5).resolves(['a'])
+    const [names] = await Promise.all([listed(), time.pass(1000)])
+    assert.deepEqual(names, ['a'])
+    sinon.assert.calledOnce(log)
+    assert.match(shortage.alarms()[0]!.text, /EMFILE/)
+    await time.pass(ALARM_MS)
+    assert.deepEqual(shortage.alarms(), [])
+  })
+
+  it('fails the operation if it lasts; other errors fail it at once', async () => {
+    list.rejects(systemError('ENFILE'))
+    await Promise.all([assert.rejects(listed(), { code: 'ENFILE' }), time.pass(RETRY_FOR_MS)])
+    list.rejects(systemError('EIO'))
+    await assert.rejects(listed(), { code: 'EIO' })
+  })
+
+  it('leaves the last measurement of memory in place', async () => {
+    const resources = new MeasuredResources('.')
+    resources.close()
+    await resources.look()
+    const { memoryBytes } = resources.now
+    sinon.stub(process.memoryUsage, 'rss').throws(systemError('EMFILE'))
+    await resources.look()
+    assert.equal(resources.now.memoryBytes, memoryBytes)
+  })
+})
