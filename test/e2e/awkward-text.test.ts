@@ -30,14 +30,14 @@ import { Cluster } from './harness/real-cluster.ts'
 const SEED = Number(process.env['FUZZ_SEED'] ?? 33)
 const RUNS = Number(process.env['FUZZ_RUNS'] ?? 8)
 const TIMEOUT_MS = 30_000
-/** For requests that may wait for a keyspace, a time or a change that never comes. */
-const IMPATIENT_MS = 500
+/** For requests without a deadline: random ones may wait for a keyspace or a time that never comes. */
+const FLAGS = ['--request-timeout', '300ms']
 
 const KV = methodsOf('Kv').filter(({ name }) => name !== 'Session')
 const ADMIN = methodsOf('Admin')
 const asIs = (bytes: Buffer): Buffer => bytes
 
-/** A request's error; undefined = it succeeded, or the client's own deadline came first. */
+/** A request's error; undefined = it succeeded. */
 type Failure = wire.Error.$Properties | undefined
 
 describe('requests with awkward text', () => {
@@ -73,7 +73,7 @@ function sendEverything(nodes: number, isSecure: boolean): void {
       await room.store().create({ hosts: ['127.0.0.1'] }, DAY_MS)
       await room.store().create({ user: 'admin' }, DAY_MS)
     }
-    cluster = await Cluster.start({ nodes, shards: 3, ...(isSecure ? { tls } : {}) })
+    cluster = await Cluster.start({ nodes, shards: 3, flags: FLAGS, ...(isSecure ? { tls } : {}) })
     const { listen } = cluster.node(1)
     const shown = isSecure
       ? channelCredentials(readCredentials(tls.client, Date.now()))
@@ -113,7 +113,11 @@ function sendEverything(nodes: number, isSecure: boolean): void {
   }
 
   /** Resolves at the first response or at the status, whichever comes first. */
-  async function call(method: protobuf.Method, bytes: Buffer, timeoutMs: number): Promise<Failure> {
+  async function call(
+    method: protobuf.Method,
+    bytes: Buffer,
+    timeoutMs = Infinity,
+  ): Promise<Failure> {
     const path = `/${method.parent!.fullName.slice(1)}/${method.name}`
     const options = { deadline: Date.now() + timeoutMs }
     const stream = client.makeServerStreamRequest(path, asIs, asIs, bytes, new Metadata(), options)
@@ -126,8 +130,6 @@ function sendEverything(nodes: number, isSecure: boolean): void {
       return undefined
     }
     const [trailer] = outcome.metadata.get(ERROR_TRAILER)
-    const isLate = outcome.message.startsWith('4 DEADLINE_EXCEEDED')
-    if (trailer === undefined && isLate && timeoutMs === IMPATIENT_MS) return undefined
     assert(Buffer.isBuffer(trailer), `${method.name} has no typed error: ${outcome.message}`)
     const error = wire.Error.decode(trailer)
     assert(outcome.details.startsWith(`${error.name}: `), outcome.details)
@@ -212,16 +214,15 @@ function sendEverything(nodes: number, isSecure: boolean): void {
 
   it('get a response or a typed error whatever they contain', async () => {
     const requestType = (method: protobuf.Method) => method.resolvedRequestType!
-    const impatient = (method: protobuf.Method, bytes: Buffer) => call(method, bytes, IMPATIENT_MS)
     await Promise.all([
-      sendAny(KV, requestType, impatient),
+      sendAny(KV, requestType, call),
       sendAny(
         SESSION_BODIES,
         (field) => field.resolvedType as protobuf.Type,
-        ({ name }, bytes) => onSession(name, bytes, IMPATIENT_MS),
+        ({ name }, bytes) => onSession(name, bytes, 0),
       ),
     ])
-    await sendAny(ADMIN, requestType, (method, bytes) => call(method, bytes, TIMEOUT_MS))
+    await sendAny(ADMIN, requestType, call)
     assert.equal(await unary('Status', {}), undefined)
   })
 }
