@@ -146,3 +146,9 @@ export const systemScheduler: Scheduler = {
     systemTurnEnd.addFlush(run)
   },
 }
+
+/** As `systemScheduler.every`, but the timer does not keep the process alive. */
+export function everyInBackground(intervalMs: number, run: () => void): Timer {
+  const timer = setInterval(run, intervalMs).unref()
+  return { cancel: () => clearInterval(timer) }
+}

@@ -5,7 +5,9 @@
  * everywhere: a request that gRPC sends twice on its own breaks the rule of when an answer is final
  * (docs/design/05-transactions.md "When an answer is final").
  */
-import { Client, type ChannelCredentials, type ChannelOptions } from '@grpc/grpc-js'
+import type { ChannelCredentials, ChannelOptions } from '@grpc/grpc-js'
+import { Connection } from './connection.ts'
+import { PING_INTERVAL_MS } from './keepalive.ts'
 import { nameOfServer } from './tls.ts'
 
 /** Largest gRPC message that a node or client takes as an answer. Frames are cut far below it. */
@@ -23,13 +25,13 @@ export const REQUEST_BYTES_MAX = 16 << 20
  */
 const MESSAGE_BYTES_MAX = 64 << 20
 
-const KEEPALIVE_MS = 10_000
-const KEEPALIVE_TIMEOUT_MS = 3_000
+/** Only a backstop, milliseconds: keepalive.ts detects a dead peer much earlier. */
+const PING_TIMEOUT_MS = 300_000
 
 const COMMON_OPTIONS: ChannelOptions = {
   'grpc.enable_retries': 0,
-  'grpc.keepalive_time_ms': KEEPALIVE_MS,
-  'grpc.keepalive_timeout_ms': KEEPALIVE_TIMEOUT_MS,
+  'grpc.keepalive_time_ms': PING_INTERVAL_MS,
+  'grpc.keepalive_timeout_ms': PING_TIMEOUT_MS,
 }
 
 /** Options of every server that speaks RingKV's services. */
@@ -49,8 +51,8 @@ export function dial(
   address: string,
   credentials: ChannelCredentials,
   windowBytes: number,
-): Client {
-  return new Client(address, credentials, {
+): Connection {
+  return new Connection(address, credentials, {
     ...COMMON_OPTIONS,
     'grpc.max_receive_message_length': RESPONSE_BYTES_MAX,
     'grpc.max_send_message_length': REQUEST_BYTES_MAX,

@@ -13,6 +13,7 @@ import { SeededRandom } from '../../base/random.ts'
 import { RELEASE } from '../../base/release.ts'
 import type { Config, NodeConfig } from '../../config/config.ts'
 import { IsolatingServer } from '../../net/grpc/isolating-server.ts'
+import { monitorConnections } from '../../net/grpc/keepalive.ts'
 import type { NetEvent, NetLog } from '../../net/grpc/net-log.ts'
 import { addHealthAndReflection } from '../../net/grpc/server-extras.ts'
 import { ADMIN_SERVICE, KV_SERVICE } from '../../net/grpc/services.ts'
@@ -262,6 +263,7 @@ async function startIn(
   await bind(server, config.listen, links.serving)
   guests.guard.watch(server)
   guests.limiter.watch(server)
+  monitorConnections(server)
   const counters = () => ({
     logLinesDropped: processLog.droppedLines,
     auditLinesDropped: auditLog?.audit.droppedLines ?? 0,
