@@ -86,6 +86,13 @@ export const ERROR_TABLE = {
     2,
     'the answer exceeds its limit; nothing happened: ask for less at once',
   ),
+  WRONG_CLUSTER: row(
+    31,
+    FAILED_PRECONDITION,
+    'no',
+    1,
+    'the node belongs to another cluster; nothing happened',
+  ),
   INTERNAL: row(29, INTERNAL, 'no', 1, 'a bug in the server; see its log'),
 } as const satisfies Record<string, ErrorRow>
 

@@ -52,6 +52,8 @@ class FakeSession implements Session {
   private readonly cluster: FakeCluster
   private readonly node: FakeNode
   readonly events: SessionEvents
+  /** Tests raise it to simulate a frame that is still in transit. */
+  receivedBytes = 0
   private lastId = 0
   private ended = false
 
@@ -115,6 +117,8 @@ export class FakeCluster {
     answer()
   /** Pushed to every new session. */
   routes: WireRoutes | undefined
+  /** The addresses that a client is given. Default: all. */
+  seeds: readonly string[] | undefined
 
   constructor(addresses: readonly string[]) {
     for (const address of addresses) this.nodes.set(address, new FakeNode(address))
@@ -166,7 +170,7 @@ export class FakeCluster {
       scheduler: this.time,
       random: new SeededRandom(seed),
       openSession: this.openSession,
-      seeds: [...this.nodes.keys()],
+      seeds: this.seeds ?? [...this.nodes.keys()],
       actor: defaults.actor,
       clientId: new Uint8Array(16).fill(seed),
     })

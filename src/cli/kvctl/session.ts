@@ -88,6 +88,7 @@ export class CliSession {
       timeoutMs: this.timeoutMs,
       connectTimeoutMs: Math.min(this.timeoutMs, CONNECT_TIMEOUT_MS),
       tls: this.tls,
+      clusterId: this.adminClient?.clusterId,
       ...this.login,
       ...(keyspace === undefined ? {} : { keyspace }),
       ...(actor === undefined ? {} : { actor }),
@@ -99,6 +100,8 @@ export class CliSession {
     this.adminClient ??= new AdminClient(this.endpoints, {
       timeoutMs: this.timeoutMs,
       tls: this.tls,
+      clusterId: this.kvClient?.clusterId,
+      discover: true,
       ...this.login,
     })
     return this.adminClient

@@ -1,19 +1,23 @@
-/** The gRPC side of AdminClient: a connection for each node that is asked, and one call on it. */
-import { Metadata, status, type Client, type ServiceError } from '@grpc/grpc-js'
-import { systemClock } from '../../base/clock.ts'
+/** The gRPC side of AdminClient: a connection for each node that is asked, and calls on it. */
+import { Metadata, status, type ChannelCredentials, type ServiceError } from '@grpc/grpc-js'
+import { systemClock, systemScheduler } from '../../base/clock.ts'
 import { VERSION } from '../../base/version.ts'
 import { RingKvError } from '../../base/errors.ts'
 import { dial } from '../../net/grpc/channel.ts'
-import { ADMIN_SERVICE, type Method } from '../../net/grpc/services.ts'
+import { clusterOfNode, expectCluster } from '../../net/grpc/cluster-id.ts'
+import type { Connection } from '../../net/grpc/connection.ts'
+import { ADMIN_SERVICE, KV_SERVICE, type Method } from '../../net/grpc/services.ts'
 import { showToken } from '../../net/grpc/caller.ts'
 import { ERROR_TRAILER } from '../../net/wire/error-codec.ts'
 import { wire } from '../../net/wire/protobuf.ts'
-import { decodeError } from '../wire/errors.ts'
+import { ClusterPin, SEEDS_AT_ONCE } from '../dispatch/cluster-pin.ts'
+import { closedError, decodeError } from '../wire/errors.ts'
 import { plainReason } from '../wire/reasons.ts'
 import { checkLogin, type LoginOptions } from './login-options.ts'
 import { diallingWith, type ClientFiles, type Dialling } from './tls.ts'
 
 const WINDOW_BYTES = 1 << 20
+const NO_RESPONSE = 'no answer in time'
 
 type AdminService = typeof ADMIN_SERVICE
 export type AdminMethod = keyof AdminService
@@ -22,36 +26,79 @@ export type AdminAnswer<Name extends AdminMethod> = ReturnType<
 >
 
 /**
- * The call did not reach a node that could answer. If one had no time to log the caller in, `cause`
- * is what it said.
+ * The call did not reach a node that could answer. `cause` is the error of a node that had no time
+ * to log the caller in, or that belongs to another cluster.
  */
-export class Unreachable extends Error {}
+export class Unreachable extends Error {
+  /** The error to report if no node succeeds: one of the right cluster says more than a mismatch. */
+  preferredTo(earlier: RingKvError | undefined): RingKvError | undefined {
+    const cause = this.cause as RingKvError | undefined
+    return earlier === undefined || earlier.code === 'WRONG_CLUSTER' ? (cause ?? earlier) : earlier
+  }
+}
+
+/** The request was sent and no response came: the node may have executed it. */
+export class Unanswered extends Unreachable {}
+
+interface Link {
+  readonly connection: Connection
+  readonly credentials: ChannelCredentials
+  /** Resolves when the node is known to be of the right cluster. */
+  readonly verified: Promise<void>
+  /** Calls that use the link. A replaced link is closed after the last one. */
+  calls: number
+}
 
 export class AdminConnections {
-  private readonly clients = new Map<string, Client>()
+  readonly cluster: ClusterPin
+  /** The current link to each address. */
+  private readonly links = new Map<string, Link>()
+  /** All open links, including replaced ones. */
+  private readonly open = new Set<Link>()
   private readonly dialling: Dialling
   private readonly login: LoginOptions
   private token: string
   /** When to log in again, by the monotonic clock. */
   private goodUntilMs = Infinity
+  private closed = false
 
-  /** Throws what `diallingWith` does. */
-  constructor(tls: ClientFiles | undefined, login: LoginOptions = {}) {
+  /** Throws what `diallingWith` and `ClusterPin` do. */
+  constructor(
+    tls: ClientFiles | undefined,
+    login: LoginOptions,
+    cluster: ClusterPin | string | undefined,
+  ) {
     checkLogin(login)
+    this.cluster =
+      cluster instanceof ClusterPin ? cluster : new ClusterPin(cluster, systemScheduler)
     this.dialling = diallingWith(tls)
     this.login = login
     this.token = login.token ?? ''
     if (login.password !== undefined) this.goodUntilMs = 0
   }
 
+  get isClosed(): boolean {
+    return this.closed
+  }
+
+  /** At first contact, dials several seeds together so that they vote on the cluster id. */
+  contact(seeds: readonly string[]): void {
+    if (this.closed || this.cluster.id !== undefined || this.links.size > 0) return
+    const distinct = [...new Set(seeds)]
+    this.cluster.beginVote(distinct.length)
+    for (const address of distinct.slice(0, SEEDS_AT_ONCE)) this.linkTo(address)
+  }
+
   /**
    * Gets a token for the password.
    * @throws Unreachable, and RingKvError UNAUTHENTICATED
    */
-  async logIn(address: string, timeoutMs: number): Promise<AdminAnswer<'Login'>> {
+  async logIn(address: string, timeoutMs: number, reachMs: number): Promise<AdminAnswer<'Login'>> {
     const { user, password } = this.login
-    const answer = await this.callNode(address, 'Login', { user, password }, timeoutMs).catch(
+    const request = { user, password }
+    const answer = await this.callNode(address, 'Login', request, timeoutMs, reachMs).catch(
       (error: unknown) => {
+        if (error instanceof Unanswered) throw new Unreachable(error.message)
         const isBusy = error instanceof RingKvError && error.code === 'OVERLOADED'
         throw isBusy ? new Unreachable(error.message, { cause: error }) : error
       },
@@ -61,73 +108,165 @@ export class AdminConnections {
     return answer
   }
 
-  /** @throws Unreachable, and RingKvError as the node says */
+  /**
+   * @param reachMs the part of `timeoutMs` within which the node must accept a new connection
+   * @throws Unreachable, and RingKvError as the node says
+   */
   async call<Name extends AdminMethod>(
     address: string,
     name: Name,
     request: object,
     timeoutMs: number,
+    reachMs: number,
   ): Promise<AdminAnswer<Name>> {
     const endMs = systemClock.monotonicMs() + timeoutMs
+    const leftMs = (): number => Math.max(1, endMs - systemClock.monotonicMs())
+    const logsIn = systemClock.monotonicMs() >= this.goodUntilMs
+    if (logsIn) await this.logIn(address, timeoutMs, reachMs)
     try {
-      if (systemClock.monotonicMs() >= this.goodUntilMs) await this.logIn(address, timeoutMs)
-      const leftMs = Math.max(1, endMs - systemClock.monotonicMs())
-      return await this.callNode(address, name, request, leftMs)
+      return await this.callNode(address, name, request, leftMs(), reachMs)
     } catch (error) {
-      // gRPC remembers the failure and would fail later calls too, so the next call makes a new
-      // connection.
-      if (error instanceof Unreachable) this.forget(address)
       const isVoid = error instanceof RingKvError && error.code === 'UNAUTHENTICATED'
-      if (isVoid && this.login.password !== undefined) this.goodUntilMs = 0
-      throw error
+      if (!isVoid || this.login.password === undefined) throw error
+      this.goodUntilMs = 0
+      if (logsIn) throw error
+      // The token was revoked, and the request was not executed.
+      return await this.call(address, name, request, leftMs(), reachMs)
     }
   }
 
+  /** Closes all connections; calls in flight fail. Later calls dial again. */
+  disconnect(): void {
+    for (const link of this.open) link.connection.destroy()
+    this.open.clear()
+    this.links.clear()
+  }
+
+  /** Calls in flight fail at once, and so do later ones. */
   close(): void {
-    for (const address of this.clients.keys()) this.forget(address)
+    this.closed = true
+    this.disconnect()
+    this.cluster.close()
   }
 
-  private forget(address: string): void {
-    this.clients.get(address)?.close()
-    this.clients.delete(address)
+  private linkTo(address: string): Link {
+    const credentials = this.dialling()
+    const known = this.links.get(address)
+    if (known?.credentials === credentials && !known.connection.wasInterrupted) return known
+    const connection = dial(address, credentials, WINDOW_BYTES)
+    const verified = this.verify(address, connection, credentials._isSecure())
+    const link = { connection, credentials, verified, calls: 0 }
+    verified.catch(() => this.drop(address, link))
+    this.links.set(address, link)
+    this.open.add(link)
+    if (known !== undefined) this.closeIfUnused(address, known)
+    return link
   }
 
-  private callNode<Name extends AdminMethod>(
+  /** gRPC remembers a failure and would fail later calls too, so the next call dials again. */
+  private drop(address: string, link: Link): void {
+    if (this.links.get(address) === link) this.links.delete(address)
+    this.closeIfUnused(address, link)
+  }
+
+  private closeIfUnused(address: string, link: Link): void {
+    if (link.calls > 0 || this.links.get(address) === link) return
+    link.connection.destroy()
+    this.open.delete(link)
+  }
+
+  private async verify(address: string, connection: Connection, isSecure: boolean): Promise<void> {
+    let id: string | undefined
+    try {
+      id = await clusterOfNode(connection, await sessionHeaders(connection), isSecure)
+    } catch (error) {
+      this.cluster.unreachable(address)
+      throw error
+    }
+    if (this.closed) throw new Unreachable(closedError().message)
+    await this.cluster.admit(address, id).catch((error: RingKvError) => {
+      throw new Unreachable(error.message, { cause: error })
+    })
+  }
+
+  private async callNode<Name extends AdminMethod>(
     address: string,
     name: Name,
     request: object,
     timeoutMs: number,
+    reachMs: number,
   ): Promise<AdminAnswer<Name>> {
-    let client = this.clients.get(address)
-    if (client === undefined) {
-      client = dial(address, this.dialling(), WINDOW_BYTES)
-      this.clients.set(address, client)
-    }
+    if (this.closed) throw new Unreachable(closedError().message)
+    const deadline = systemClock.wallMicros() / 1000 + timeoutMs
+    const link = this.linkTo(address)
     const method = ADMIN_SERVICE[name] as unknown as Method<object, AdminAnswer<Name>>
-    return new Promise((resolve, reject) => {
-      client.makeUnaryRequest(
-        method.path,
-        method.requestSerialize,
-        method.responseDeserialize,
-        request,
-        showToken(new Metadata(), name === 'Login' ? '' : this.token),
-        { deadline: systemClock.wallMicros() / 1000 + timeoutMs },
-        (error, response) => {
-          if (error === null) resolve(response!)
-          else reject(asClientError(error))
-        },
-      )
-    })
+    link.calls++
+    try {
+      await within(Math.min(reachMs, timeoutMs), link.verified)
+      if (!this.open.has(link)) throw new Unreachable('the connection was closed')
+      const metadata = showToken(new Metadata(), name === 'Login' ? '' : this.token)
+      return await new Promise((resolve, reject) => {
+        link.connection.makeUnaryRequest(
+          method.path,
+          method.requestSerialize,
+          method.responseDeserialize,
+          request,
+          expectCluster(metadata, this.cluster.id),
+          { deadline },
+          (error, response) => {
+            if (error === null) resolve(response!)
+            else if (this.open.has(link)) reject(asClientError(error))
+            else reject(new Unanswered('the connection was closed'))
+          },
+        )
+      })
+    } catch (error) {
+      if (error instanceof Unreachable) this.drop(address, link)
+      throw error
+    } finally {
+      link.calls--
+      this.closeIfUnused(address, link)
+    }
   }
+}
+
+/**
+ * The response headers of an empty session, which name the node's cluster. A node sends them at
+ * once and needs no permission for it.
+ * @throws Unreachable
+ */
+function sessionHeaders(connection: Connection): Promise<Metadata> {
+  const { path, requestSerialize, responseDeserialize } = KV_SERVICE.Session
+  const call = connection.makeBidiStreamRequest(path, requestSerialize, responseDeserialize)
+  return new Promise((resolve, reject) => {
+    call.on('metadata', resolve)
+    call.on('status', () => resolve(new Metadata()))
+    call.on('error', ({ code, details }: ServiceError) => {
+      if (code !== status.UNIMPLEMENTED) reject(new Unreachable(plainReason(details)))
+    })
+    call.resume()
+    call.end()
+  })
+}
+
+/** @throws Unreachable if `step` takes longer than `timeoutMs` */
+function within(timeoutMs: number, step: Promise<void>): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const timer = systemScheduler.after(timeoutMs, () => reject(new Unreachable(NO_RESPONSE)))
+    step.finally(() => timer.cancel()).then(resolve, reject)
+  })
 }
 
 function asClientError(error: ServiceError): Error {
   const [encoded] = error.metadata.get(ERROR_TRAILER)
   if (encoded !== undefined && typeof encoded !== 'string') {
-    return decodeError(wire.Error.decode(encoded))
+    const cause = decodeError(wire.Error.decode(encoded))
+    return cause.code === 'WRONG_CLUSTER' ? new Unreachable(cause.message, { cause }) : cause
   }
-  if (error.code === status.UNAVAILABLE) return new Unreachable(plainReason(error.details))
-  if (error.code === status.DEADLINE_EXCEEDED) return new Unreachable('no answer in time')
+  const isReset = error.code === status.CANCELLED || error.details.includes('RST_STREAM')
+  if (error.code === status.UNAVAILABLE || isReset)
+    return new Unanswered(plainReason(error.details))
+  if (error.code === status.DEADLINE_EXCEEDED) return new Unanswered(NO_RESPONSE)
   if (error.code === status.UNIMPLEMENTED) {
     return new RingKvError(
       'UNIMPLEMENTED',

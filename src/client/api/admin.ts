@@ -1,36 +1,19 @@
-/**
- * Calls of the Admin service. They are rare, so they are plain unary calls. The given nodes are
- * tried in order. A read goes on to the next node if one does not answer; a change only if it is
- * certain that no node has received it.
- *
- * gRPC is loaded at the first call: it takes longer than everything else that kvctl does.
- */
-import { systemClock } from '../../base/clock.ts'
-import { RingKvError } from '../../base/errors.ts'
+/** Calls of the Admin service. They are rare, so they are plain unary calls (admin-caller.ts). */
 import type { wire } from '../../net/wire/protobuf.ts'
-import type { LoginOptions } from './login-options.ts'
-import type { ClientFiles } from './tls.ts'
-import type { AdminAnswer, AdminConnections, AdminMethod } from './admin-connections.ts'
-
-export interface AdminOptions extends LoginOptions {
-  /** For the whole call, over all nodes that it tries. */
-  readonly timeoutMs: number
-  /** As in `ConnectOptions`. */
-  readonly tls?: ClientFiles | undefined
-}
-
-/** Methods that change nothing. */
-const READS = /^(List|Show|Status$|WhoAmI$|CheckRemoval$)/
+import { AdminCaller, type AdminOptions } from './admin-caller.ts'
+import type { AdminAnswer, AdminMethod } from './admin-connections.ts'
 
 /** Admin calls to a cluster. Connections are opened as needed; `close` ends them. */
 export class AdminClient {
-  private readonly addresses: readonly string[]
-  private readonly options: AdminOptions
-  private connections: AdminConnections | undefined
+  private readonly caller: AdminCaller
 
   constructor(addresses: readonly string[], options: AdminOptions) {
-    this.addresses = addresses
-    this.options = options
+    this.caller = new AdminCaller(addresses, options)
+  }
+
+  /** The id of the cluster that this client is bound to; undefined before the first contact. */
+  get clusterId(): string | undefined {
+    return this.caller.clusterId
   }
 
   status(): Promise<wire.StatusResponse> {
@@ -331,53 +314,12 @@ export class AdminClient {
     return this.call('ChangeRole', request)
   }
 
+  /** Ends all calls in flight and their connections. A later call connects again. */
   close(): void {
-    this.connections?.close()
+    this.caller.close()
   }
 
-  private async call<Name extends AdminMethod>(
-    name: Name,
-    request: object,
-  ): Promise<AdminAnswer<Name>> {
-    const deadlineMs = systemClock.monotonicMs() + this.options.timeoutMs
-    const { tls } = this.options
-    const { AdminConnections, Unreachable } = await import('./admin-connections.ts')
-    this.connections ??= new AdminConnections(tls, this.options)
-    const failures: string[] = []
-    let refusal: RingKvError | undefined
-    for (const [index, address] of this.addresses.entries()) {
-      const remainingMs = deadlineMs - systemClock.monotonicMs()
-      if (remainingMs <= 0) break
-      // A node that hangs must leave time for the others, where it does no harm to ask twice.
-      const nodesLeft = READS.test(name) ? this.addresses.length - index : 1
-      try {
-        return await this.connections.call(address, name, request, remainingMs / nodesLeft)
-      } catch (error) {
-        // A node that has answered nobody may have done it: then the old password is wrong now.
-        if (failures.length > 0 && isOnlyOnce(name, request) && !(error instanceof Unreachable)) {
-          throw new RingKvError(
-            'OUTCOME_UNKNOWN',
-            `${(error as Error).message}. An earlier try may have changed it: try the new password`,
-          )
-        }
-        // In the middle of an upgrade another node may know what this one does not.
-        if (error instanceof RingKvError && error.code === 'UNIMPLEMENTED') refusal ??= error
-        else if (!(error instanceof Unreachable)) throw error
-        else refusal ??= error.cause as RingKvError | undefined
-        failures.push(`${address}: ${error.message}`)
-      }
-    }
-    if (refusal !== undefined) throw refusal
-    const silence = new RingKvError(
-      'NO_QUORUM',
-      `no node answered (${failures.join('; ') || 'no time left'}). Is the cluster running, and are these its addresses?`,
-    )
-    const { explained } = await import('./tls-diagnosis.ts')
-    throw await explained(silence, this.addresses, tls)
+  private call<Name extends AdminMethod>(name: Name, request: object): Promise<AdminAnswer<Name>> {
+    return this.caller.call(name, request)
   }
-}
-
-/** Whether the second try would be refused for what the first one has done. */
-function isOnlyOnce(name: AdminMethod, request: object): boolean {
-  return name === 'SetPassword' && 'oldPassword' in request && request.oldPassword !== ''
 }

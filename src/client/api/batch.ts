@@ -154,10 +154,16 @@ export async function batchPut(
     return write
   })
   const settled = await Promise.allSettled(writes)
+  // The signal's reason says that nothing has changed, so it is thrown only if that is true.
+  const mayHaveWritten = settled.some(
+    (result) => result.status === 'fulfilled' || isOutcomeUnknown(result.reason),
+  )
   return settled.map((result) => {
     if (result.status === 'fulfilled') return result.value
     if (result.reason instanceof RingKvError) return result.reason
-    throw result.reason
+    if (!mayHaveWritten || options.signal?.aborted !== true) throw result.reason
+    const notWritten = new RingKvError('DEADLINE', 'the caller gave up; this put did not happen')
+    return Object.assign(notWritten, { cause: result.reason as unknown })
   })
 }
 

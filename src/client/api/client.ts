@@ -59,12 +59,18 @@ export interface ListResult extends WriteResult {
 export class Client implements AsyncDisposable {
   /** @internal For offline sessions. */
   readonly core: ClientCore
-  private readonly closed: () => void
 
   /** @internal */
-  constructor(dispatcher: Dispatcher, defaults: ClientDefaults, closed = (): void => undefined) {
+  constructor(dispatcher: Dispatcher, defaults: ClientDefaults) {
     this.core = new ClientCore(dispatcher, defaults)
-    this.closed = closed
+  }
+
+  /**
+   * The id of the cluster that this client is bound to. Undefined only with nodes of an earlier
+   * release that do not report it.
+   */
+  get clusterId(): string | undefined {
+    return this.core.dispatcher.clusterId
   }
 
   // ---- reads ------------------------------------------------------------------------------------
@@ -225,7 +231,8 @@ export class Client implements AsyncDisposable {
   /**
    * Many independent puts, all under way at once: each happens or fails by itself. One result per
    * put in the order given, an error where it failed. Of several puts of one key the last wins:
-   * they go one by one. For all or nothing use `transactOnce`.
+   * they go one by one. For all or nothing use `transactOnce`. An abort throws the signal's reason
+   * only if no put can have happened.
    */
   batchPut(
     entries: readonly BatchEntry[],
@@ -273,12 +280,11 @@ export class Client implements AsyncDisposable {
   // ---- life -------------------------------------------------------------------------------------
 
   /**
-   * Ends all sessions. Calls under way end at once: reads with an error, writes with
-   * `OUTCOME_UNKNOWN`.
+   * Closes all connections. Calls in flight end at once: with `OUTCOME_UNKNOWN` if a write was sent,
+   * else with `SHUTTING_DOWN`. Nothing is left that keeps the process alive.
    */
   close(): Promise<void> {
     this.core.dispatcher.close()
-    this.closed()
     return Promise.resolve()
   }
 

@@ -3,10 +3,12 @@ import { addressProblem } from '../../base/address.ts'
 import { systemClock, systemScheduler } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
 import { sessionDialer } from '../../net/session/session-client.ts'
+import { onAbort } from './abort.ts'
 import { Client } from './client.ts'
 import { SessionToken } from './login.ts'
 import { diallingWith } from './tls.ts'
 import { explained } from './tls-diagnosis.ts'
+import { ClusterPin } from '../dispatch/cluster-pin.ts'
 import { Dispatcher } from '../dispatch/dispatcher.ts'
 import { invalid, resolveConnectOptions, type ConnectOptions } from './options.ts'
 import { randomClientId, randomJitter } from '../dispatch/random.ts'
@@ -17,7 +19,8 @@ const SESSION_TIMEOUT_MS = 3000
 /**
  * Connects to a cluster by the addresses (`host:port`) of some of its nodes; the others are learnt.
  * Resolves when the first node has answered. Throws `NO_QUORUM` if none answers in time,
- * `INVALID_ARGUMENT` for a malformed address, and names the file of `tls` that is missing or wrong.
+ * `WRONG_CLUSTER` if only nodes of another cluster do or the addresses disagree, `INVALID_ARGUMENT`
+ * for a malformed address, and names the file of `tls` that is missing or wrong.
  */
 export async function connect(
   addresses: readonly string[],
@@ -28,7 +31,12 @@ export async function connect(
   const { signal } = options
   signal?.throwIfAborted()
   const dialling = diallingWith(options.tls)
-  const login = await SessionToken.begin(addresses, options.tls, options, defaults.connectTimeoutMs)
+  const seeds = [...new Set(addresses)]
+  const cluster = new ClusterPin(options.clusterId, systemScheduler)
+  const { connectTimeoutMs } = defaults
+  const context = { cluster, signal }
+  const login = await SessionToken.begin(seeds, options.tls, options, connectTimeoutMs, context)
+  cluster.beginVote(seeds.length)
   const dispatcher = new Dispatcher({
     clock: systemClock,
     scheduler: systemScheduler,
@@ -40,20 +48,28 @@ export async function connect(
       },
       connectTimeoutMs: SESSION_TIMEOUT_MS,
       login,
+      cluster,
     }),
-    seeds: [...new Set(addresses)],
+    seeds,
+    cluster,
     actor: defaults.actor,
     clientId: randomClientId(),
   })
+  dispatcher.onClose(() => {
+    login?.close()
+    cluster.close()
+  })
+  if (login !== undefined) {
+    login.knownAddresses = () => [...dispatcher.openAddresses(), ...dispatcher.routes.addresses()]
+  }
   try {
-    await firstSession(dispatcher, addresses, defaults.connectTimeoutMs, signal)
+    await firstSession(dispatcher, cluster, addresses, connectTimeoutMs, signal)
   } catch (error) {
     dispatcher.close()
-    login?.close()
-    if (!(error instanceof RingKvError)) throw error
+    if (!(error instanceof RingKvError) || error.code !== 'NO_QUORUM') throw error
     throw await explained(error, addresses, options.tls)
   }
-  return new Client(dispatcher, defaults, () => login?.close())
+  return new Client(dispatcher, defaults)
 }
 
 /** Throws `INVALID_ARGUMENT` unless these are addresses. */
@@ -71,32 +87,46 @@ function checkAddresses(addresses: unknown): void {
 
 function firstSession(
   dispatcher: Dispatcher,
+  cluster: ClusterPin,
   addresses: readonly string[],
   timeoutMs: number,
   signal: AbortSignal | undefined,
 ): Promise<void> {
   return new Promise((resolve, reject) => {
-    const timer = systemScheduler.after(timeoutMs, () => {
-      signal?.removeEventListener('abort', abort)
-      const reasons = dispatcher.connectionFailures()
-      reject(
-        new RingKvError(
-          'NO_QUORUM',
-          `could not reach any of ${addresses.join(', ')} within ${timeoutMs} ms` +
-            (reasons.length > 0 ? ` (${reasons.join('; ')})` : '') +
-            '. Is the cluster running, and are these its addresses?',
-        ),
-      )
-    })
-    const abort = (): void => {
+    signal?.throwIfAborted()
+    const stop = (): void => {
       timer.cancel()
-      reject(signal!.reason as Error)
+      unsubscribe?.()
     }
-    signal?.addEventListener('abort', abort, { once: true })
+    const fail = (error: Error): void => {
+      stop()
+      reject(error)
+    }
+    const timer = systemScheduler.after(timeoutMs, () => {
+      fail(dispatcher.clusterMismatch('any') ?? unreachable(dispatcher, addresses, timeoutMs))
+    })
+    const unsubscribe = signal && onAbort(signal, () => fail(signal.reason as Error))
+    dispatcher.onForeign(() => {
+      const mismatch = cluster.tie ?? dispatcher.clusterMismatch('all')
+      if (mismatch !== undefined) fail(mismatch)
+    })
     dispatcher.whenOpen(() => {
-      timer.cancel()
-      signal?.removeEventListener('abort', abort)
+      stop()
       resolve()
     })
   })
+}
+
+function unreachable(
+  dispatcher: Dispatcher,
+  addresses: readonly string[],
+  timeoutMs: number,
+): RingKvError {
+  const reasons = dispatcher.connectionFailures()
+  return new RingKvError(
+    'NO_QUORUM',
+    `could not reach any of ${addresses.join(', ')} within ${timeoutMs} ms` +
+      (reasons.length > 0 ? ` (${reasons.join('; ')})` : '') +
+      '. Is the cluster running, and are these its addresses?',
+  )
 }

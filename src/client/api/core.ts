@@ -2,11 +2,12 @@
  * What every part of the SDK works on: the dispatcher, the connection's defaults, and the one place
  * where a callback becomes a promise. Below it there are no promises at all.
  */
-import type { RingKvError } from '../../base/errors.ts'
+import { RingKvError } from '../../base/errors.ts'
 import type { Key } from '../../base/ids.ts'
 import type { CallKind, Header } from '../dispatch/call.ts'
 import type { Dispatcher } from '../dispatch/dispatcher.ts'
-import type { OperationKey } from '../wire/errors.ts'
+import { closedError, type OperationKey } from '../wire/errors.ts'
+import { onAbort, reasonOf } from './abort.ts'
 import { keyspaceOr } from './operations.ts'
 import {
   checkTimeout,
@@ -70,6 +71,16 @@ export class ClientCore {
     return this.dispatcher.newHeader(Math.max(1, deadlineMs - this.dispatcher.nowMs()))
   }
 
+  /** Throws `WRONG_CLUSTER` if `what` belongs to another cluster than this client. */
+  checkCluster(what: string, clusterId: string | undefined): void {
+    const own = this.dispatcher.clusterId
+    if (clusterId === undefined || own === undefined || clusterId === own) return
+    throw new RingKvError(
+      'WRONG_CLUSTER',
+      `${what} belongs to cluster ${clusterId}, and this client is connected to ${own}`,
+    )
+  }
+
   /** What a read's request says of its consistency: this client's own writes are always seen. */
   consistency(options: ReadOptions): ReturnType<typeof encodeConsistency> {
     return encodeConsistency(options, this.dispatcher.newestWriteTimestamp)
@@ -82,7 +93,9 @@ export class ClientCore {
     signal: AbortSignal | undefined,
     decode: (response: WireResponse) => Result,
   ): Promise<Result> {
-    if (signal?.aborted === true) {
+    // An operation that was sent before is not undone by the abort: it goes through the dispatcher,
+    // which reports its outcome as unknown.
+    if (signal?.aborted === true && invocation.sentBefore !== true) {
       if (invocation.header !== undefined) {
         this.dispatcher.ids.settle(invocation.header.id)
       }
@@ -102,28 +115,33 @@ export class ClientCore {
         completes: invocation.completes,
         deadlineMs,
         done: (error, response) => {
-          signal?.removeEventListener('abort', abort)
+          unsubscribe?.()
           if (error !== undefined) reject(signal?.aborted === true ? aborted(error, signal) : error)
           else resolveDecoded(response!, decode, resolve, reject)
         },
       })
       const abort = (): void => this.dispatcher.cancel(call, 'the caller gave up')
-      signal?.addEventListener('abort', abort, { once: true })
+      const unsubscribe = signal && onAbort(signal, abort)
+      if (signal?.aborted === true) abort()
     })
   }
 
-  /** Waits; ends early with the signal's reason. */
+  /** Waits; ends early with the signal's reason, or with `SHUTTING_DOWN` when the client closes. */
   pause(delayMs: number, signal: AbortSignal | undefined): Promise<void> {
+    const { dispatcher } = this
+    if (signal?.aborted === true) return Promise.reject(reasonOf(signal))
+    if (dispatcher.isClosed) return Promise.reject(closedError())
     return new Promise((resolve, reject) => {
-      const abort = (): void => {
+      const end = (error?: Error): void => {
         timer.cancel()
-        reject(reasonOf(signal!))
+        stopOnClose()
+        stopOnAbort?.()
+        if (error === undefined) resolve()
+        else reject(error)
       }
-      const timer = this.dispatcher.scheduler.after(delayMs, () => {
-        signal?.removeEventListener('abort', abort)
-        resolve()
-      })
-      signal?.addEventListener('abort', abort, { once: true })
+      const timer = dispatcher.scheduler.after(delayMs, () => end())
+      const stopOnClose = dispatcher.onClose(() => end(closedError()))
+      const stopOnAbort = signal && onAbort(signal, () => end(reasonOf(signal)))
     })
   }
 }
@@ -149,8 +167,4 @@ function aborted(error: RingKvError, signal: AbortSignal): Error {
   if (error.code !== 'OUTCOME_UNKNOWN') return reasonOf(signal)
   error.cause = signal.reason
   return error
-}
-
-function reasonOf(signal: AbortSignal): Error {
-  return signal.reason instanceof Error ? signal.reason : new Error(String(signal.reason))
 }

@@ -1,10 +1,13 @@
 /**
  * Who a client says to be without a certificate: it logs in with a password, and shows the token
- * that it gets, which it renews in time.
+ * that it gets, which it renews in time at any node of the cluster.
  */
 import { systemClock, systemScheduler, type Timer } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
 import type { TokenSource } from '../../net/session/session-client.ts'
+import type { ClusterPin } from '../dispatch/cluster-pin.ts'
+import { closedError, retryAfterMs } from '../wire/errors.ts'
+import { onAbort } from './abort.ts'
 import { AdminConnections, Unreachable } from './admin-connections.ts'
 import { checkLogin, type LoginOptions } from './login-options.ts'
 import type { ClientFiles } from './tls.ts'
@@ -12,52 +15,75 @@ import { explained } from './tls-diagnosis.ts'
 
 /** When so much of a token's life has passed, the next one is fetched. */
 const RENEWED_AT = 0.6
-const RETRY_MS = 5_000
+/** Time limit of one renewal, over all nodes that it tries; milliseconds. */
+const RENEWAL_TIMEOUT_MS = 5_000
+/** Minimum interval between two logins, milliseconds. */
+const RETRY_MS = 1_000
+/** The same after the cluster has rejected the password. */
+const RETRY_REJECTED_MS = 5_000
+/** A login's time is divided among at most this many nodes, so that each has enough. */
+const SHARES_MAX = 3
+
+/** What `connect` shares with the login. */
+export interface LoginContext {
+  readonly cluster?: ClusterPin
+  /** Ends the first login. */
+  readonly signal?: AbortSignal | undefined
+}
 
 /** The token of a client's sessions, for as long as the client lives. */
 export class SessionToken implements TokenSource {
   token: string
-  private readonly addresses: readonly string[]
-  private readonly tls: ClientFiles | undefined
+  /** Addresses to try before the seeds when the token is renewed, the most promising first. */
+  knownAddresses: () => readonly string[] = () => []
+  private readonly seeds: readonly string[]
   private readonly connections: AdminConnections
   private readonly listeners = new Set<(token: string) => void>()
-  private timer: Timer | undefined
   private readonly hasPassword: boolean
-  private askedMs = 0
-  private closed = false
+  private timer: Timer | undefined
+  /** `rejected`: the password was refused, and no login has succeeded since. */
+  private state: 'valid' | 'renewing' | 'rejected' = 'valid'
+  private loggedInMs = 0
 
   private constructor(
-    addresses: readonly string[],
-    tls: ClientFiles | undefined,
+    seeds: readonly string[],
+    connections: AdminConnections,
     login: LoginOptions,
   ) {
-    this.addresses = addresses
-    this.tls = tls
-    this.connections = new AdminConnections(tls, login)
+    this.seeds = seeds
+    this.connections = connections
     this.token = login.token ?? ''
     this.hasPassword = login.password !== undefined
   }
 
   /**
    * Logs in if there is a password; undefined = there is no token either. Throws `UNAUTHENTICATED`
-   * if the password is wrong, `NO_QUORUM` if no node answers in time, and `OVERLOADED` if too many
-   * log in everywhere.
+   * if the password is wrong, `NO_QUORUM` if no node answers in time, `WRONG_CLUSTER` if only nodes
+   * of another cluster do, and `OVERLOADED` if too many log in everywhere.
    */
   static async begin(
     addresses: readonly string[],
     tls: ClientFiles | undefined,
     login: LoginOptions,
     timeoutMs: number,
+    { cluster, signal }: LoginContext = {},
   ): Promise<SessionToken | undefined> {
     checkLogin(login)
     if (login.password === undefined && login.token === undefined) return undefined
-    const session = new SessionToken(addresses, tls, login)
+    const connections = new AdminConnections(tls, login, cluster)
+    const session = new SessionToken(addresses, connections, login)
     if (login.password === undefined) return session
+    const unsubscribe = signal && onAbort(signal, () => session.close())
     try {
+      connections.contact(addresses)
       await session.renew(timeoutMs)
     } catch (error) {
       session.close()
-      throw error
+      signal?.throwIfAborted()
+      const isSilence = error instanceof RingKvError && error.code === 'NO_QUORUM'
+      throw isSilence ? await explained(error, addresses, tls) : error
+    } finally {
+      unsubscribe?.()
     }
     return session
   }
@@ -68,58 +94,74 @@ export class SessionToken implements TokenSource {
   }
 
   /** The cluster may have made all tokens void: gets another one, if the password is still good. */
-  refused(): void {
-    const isNew = systemClock.monotonicMs() - this.askedMs < RETRY_MS
-    if (!this.hasPassword || this.closed || isNew) return
-    this.renewAfter(0)
+  refused(): boolean {
+    if (!this.hasPassword || this.connections.isClosed) return false
+    if (this.state === 'valid') {
+      this.state = 'renewing'
+      this.renewAfter(Math.max(0, this.loggedInMs + RETRY_MS - systemClock.monotonicMs()))
+    }
+    return this.state === 'renewing'
   }
 
   close(): void {
-    this.closed = true
     this.timer?.cancel()
     this.connections.close()
   }
 
   private async renew(timeoutMs: number): Promise<void> {
-    this.askedMs = systemClock.monotonicMs()
     const deadlineMs = systemClock.monotonicMs() + timeoutMs
+    const addresses = [...new Set([...this.knownAddresses(), ...this.seeds])]
     const failures: string[] = []
-    let busy: unknown
-    for (const [index, address] of this.addresses.entries()) {
+    let refusal: RingKvError | undefined
+    for (const [index, address] of addresses.entries()) {
       const leftMs = deadlineMs - systemClock.monotonicMs()
       if (leftMs <= 0) break
       // A node that hangs must leave time for the others.
-      const shareMs = leftMs / (this.addresses.length - index)
+      const shareMs = leftMs / Math.min(addresses.length - index, SHARES_MAX)
       try {
-        const { token, lifeMs } = await this.connections.logIn(address, shareMs)
+        const { token, lifeMs } = await this.connections.logIn(address, shareMs, shareMs)
         this.take(token, lifeMs)
         return
       } catch (error) {
+        if (this.connections.isClosed) throw closedError()
         if (!(error instanceof Unreachable)) throw error
-        busy ??= error.cause
+        refusal = error.preferredTo(refusal)
         failures.push(`${address}: ${error.message}`)
       }
     }
-    if (busy !== undefined) throw busy as RingKvError
-    const silence = new RingKvError(
-      'NO_QUORUM',
-      `no node answered to log in (${failures.join('; ')}). Is the cluster running, and are these its addresses?`,
+    throw (
+      refusal ??
+      new RingKvError(
+        'NO_QUORUM',
+        `no node answered to log in (${failures.join('; ')}). Is the cluster running, and are these its addresses?`,
+      )
     )
-    throw await explained(silence, this.addresses, this.tls)
   }
 
   private take(token: string, lifeMs: number): void {
     this.token = token
+    this.state = 'valid'
+    this.loggedInMs = systemClock.monotonicMs()
+    // The next login is minutes away.
+    this.connections.disconnect()
     for (const listener of this.listeners) listener(token)
     this.renewAfter(lifeMs * RENEWED_AT)
   }
 
   private renewAfter(delayMs: number): void {
-    if (this.closed) return
+    if (this.connections.isClosed) return
     this.timer?.cancel()
     this.timer = systemScheduler.after(delayMs, () => {
-      // A refusal is told by the requests that need the token.
-      this.renew(RETRY_MS).catch(() => this.renewAfter(RETRY_MS))
+      if (this.state === 'valid') this.state = 'renewing'
+      this.renew(RENEWAL_TIMEOUT_MS).catch((error: unknown) => this.renewalFailed(error))
     })
+  }
+
+  /** A rejected password is reported by the requests that need the token. */
+  private renewalFailed(error: unknown): void {
+    const known = error instanceof RingKvError ? error : undefined
+    if (known?.retry === 'no' && known.code !== 'WRONG_CLUSTER') this.state = 'rejected'
+    const pauseMs = this.state === 'rejected' ? RETRY_REJECTED_MS : RETRY_MS
+    this.renewAfter(Math.max(pauseMs, known === undefined ? 0 : retryAfterMs(known)))
   }
 }

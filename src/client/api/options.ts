@@ -30,6 +30,11 @@ export interface ConnectOptions extends LoginOptions {
    * renewed. Default: none, for an insecure cluster.
    */
   readonly tls?: ClientFiles | undefined
+  /**
+   * The id of the cluster, as `kvctl status` shows it. Nodes of other clusters are never used.
+   * Default: the cluster that most of the first addresses belong to.
+   */
+  readonly clusterId?: string | undefined
   /** Ends `connect`. */
   readonly signal?: AbortSignal
 }

@@ -24,6 +24,8 @@ export async function resolveOperation(
   deadlineMs: number,
   signal: AbortSignal | undefined,
 ): Promise<Resolution> {
+  // Another cluster has never seen the id, and would report it as aborted.
+  core.checkCluster('the operation', operation.clusterId)
   const { id } = operation
   const first = operation.keys[0]
   const request = {

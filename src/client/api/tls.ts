@@ -11,7 +11,7 @@ export type ClientFiles =
   | CredentialFiles
   | { readonly ca: string; readonly certificate?: undefined; readonly key?: undefined }
 
-/** Gives the credentials for the next connection. */
+/** Gives the credentials for the next connection: the same object until the files change. */
 export type Dialling = () => ChannelCredentials
 
 /**
@@ -24,10 +24,7 @@ export function diallingWith(files: ClientFiles | undefined): Dialling {
     const insecure = credentials.createInsecure()
     return () => insecure
   }
-  if (files.certificate === undefined) {
-    const { ca } = files
-    return () => channelCredentials({ ca: readPublic(ca, 'the CA certificate') })
-  }
+  if (files.certificate === undefined) return trusting(files.ca)
   const renewed = new RenewedCredentials({
     files,
     read: (given) => readCredentials(given, systemClock.wallMicros() / 1000),
@@ -38,6 +35,22 @@ export function diallingWith(files: ClientFiles | undefined): Dialling {
   let current = channelCredentials(renewed.current)
   return () => {
     renewed.look()
+    return current
+  }
+}
+
+function trusting(file: string): Dialling {
+  const read = (): string => readPublic(file, 'the CA certificate')
+  let ca = read()
+  let current = channelCredentials({ ca })
+  return () => {
+    try {
+      const next = read()
+      if (next !== ca) current = channelCredentials({ ca: next })
+      ca = next
+    } catch {
+      // The file may be in the middle of a replacement: the last good one stays.
+    }
     return current
   }
 }

@@ -299,15 +299,22 @@ async function resolveDoubt(
   signal: AbortSignal | undefined,
 ): Promise<Resolution> {
   const operation = doubt.details!
+  // The transaction may have committed, so an abort or a close must not surface as a plain failure.
+  const interrupted = (): RingKvError => {
+    if (signal?.aborted !== true) return doubt
+    return Object.assign(outcomeUnknown(operation, 'the caller gave up'), {
+      cause: signal.reason as unknown,
+    })
+  }
   for (;;) {
     if (core.dispatcher.nowMs() >= deadlineMs) throw doubt
     try {
       return await resolveOperation(core, operation, deadlineMs, signal)
     } catch (error) {
-      if (!(error instanceof RingKvError)) throw outcomeUnknown(operation, 'the caller gave up')
+      if (!(error instanceof RingKvError)) throw interrupted()
       if (error.code === 'OUTCOME_EXPIRED' || error.retry === 'no') throw doubt
     }
-    await core.pause(RESOLVE_PAUSE_MS, signal)
+    await core.pause(RESOLVE_PAUSE_MS, signal).catch(() => Promise.reject(interrupted()))
   }
 }
 

@@ -2,6 +2,7 @@
  * One request on its way, over all its tries. The object itself receives the answer, so a request
  * costs no closure inside the client; the caller's callback is the only one.
  */
+import type { Timer } from '../../base/clock.ts'
 import type { RingKvError } from '../../base/errors.ts'
 import type { Key } from '../../base/ids.ts'
 import type { SentId } from '../../base/operation-ids.ts'
@@ -88,6 +89,10 @@ export class Call implements Way {
   /** Tries that ended without a final answer. */
   failures = 0
   lastError: RingKvError | undefined = undefined
+  /** Runs until the next try. */
+  retryTimer: Timer | undefined = undefined
+  /** A watch's long poll. It waits at the node without being work there. */
+  readonly isLongPoll: boolean
   /** Whether its first send waits for room in its node's window. */
   readonly mayBeHeld: boolean
   /** It waits in the client because its node is too busy. */
@@ -115,7 +120,9 @@ export class Call implements Way {
     this.done = init.done
     this.keys = init.keys
     this.uncertain = init.sentBefore
-    this.mayBeHeld = !init.sentBefore && init.completes !== true && init.kind !== 'once'
+    this.isLongPoll = init.request.watch !== undefined
+    this.mayBeHeld =
+      !init.sentBefore && init.completes !== true && init.kind !== 'once' && !this.isLongPoll
   }
 
   answered(response: WireResponse): void {

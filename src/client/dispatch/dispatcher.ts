@@ -17,8 +17,15 @@ import type { Random } from '../../base/random.ts'
 import { backoffMs } from '../../base/backoff.ts'
 import { Call, Detour, type CallInit, type CallOwner, type Header, type Way } from './call.ts'
 import { ClusterClock } from './cluster-clock.ts'
-import { decodeError, outcomeUnknown, type RetryAfterDetails } from '../wire/errors.ts'
+import {
+  closedError,
+  decodeError,
+  outcomeUnknown,
+  retryAfterMs,
+  type RetryAfterDetails,
+} from '../wire/errors.ts'
 import { HeldCalls } from './held-calls.ts'
+import { OpenCalls } from './open-calls.ts'
 import { Routes } from './routes.ts'
 import { SessionPool, type SessionSlot } from './session-pool.ts'
 import type { OpenSession, WireResponse } from './session.ts'
@@ -59,6 +66,8 @@ export interface DispatcherOptions {
   readonly actor: string
   /** 16 random bytes. */
   readonly clientId: Uint8Array
+  /** The cluster that `openSession` is restricted to. */
+  readonly cluster?: { readonly id: string | undefined }
 }
 
 export class Dispatcher implements CallOwner {
@@ -85,11 +94,15 @@ export class Dispatcher implements CallOwner {
   private watches = 0
   private closed = false
   private readonly openWaiters: (() => void)[] = []
+  private readonly foreignListeners: (() => void)[] = []
+  private readonly closeListeners = new Set<() => void>()
+  private readonly cluster: DispatcherOptions['cluster']
 
   constructor(options: DispatcherOptions) {
     this.clock = options.clock
     this.scheduler = options.scheduler
     this.random = options.random
+    this.cluster = options.cluster
     this.clusterClock = new ClusterClock(options.clock)
     this.ids = new OperationIds(options.clientId, options.clock, () => this.clusterClock.now())
     const hello = { client: options.clientId, actor: options.actor }
@@ -98,6 +111,7 @@ export class Dispatcher implements CallOwner {
       {
         opened: () => this.sessionOpened(),
         doubtful: () => this.becameDoubtful(),
+        foreign: () => this.foundForeign(),
         clock: (reading) => this.clusterClock.merge(reading),
         routes: (routes) => this.routes.apply(routes),
         addresses: () => this.routes.addresses(),
@@ -128,6 +142,29 @@ export class Dispatcher implements CallOwner {
   whenOpen(run: () => void): void {
     if (this.pool.openCount > 0) run()
     else this.openWaiters.push(run)
+  }
+
+  /** Calls back whenever a node of another cluster is found at an address. */
+  onForeign(run: () => void): void {
+    this.foreignListeners.push(run)
+  }
+
+  /** Calls back when the client is closed. Returns the function that unsubscribes. */
+  onClose(run: () => void): () => void {
+    this.closeListeners.add(run)
+    return () => this.closeListeners.delete(run)
+  }
+
+  /** Undefined if no node has reported one. */
+  get clusterId(): string | undefined {
+    return this.cluster?.id
+  }
+
+  /** `WRONG_CLUSTER` if nodes of other clusters have all addresses, or any of them. */
+  clusterMismatch(of: 'all' | 'any'): RingKvError | undefined {
+    if (!(of === 'all' ? this.pool.isAllForeign : this.pool.hasForeign)) return undefined
+    const reasons = this.pool.failures().join('; ')
+    return refusalError('WRONG_CLUSTER', `no node of the cluster can be reached (${reasons})`)
   }
 
   /** Addresses of the nodes that can be used now. */
@@ -181,14 +218,16 @@ export class Dispatcher implements CallOwner {
     for (const call of this.openCalls.expired(Infinity)) {
       this.giveUp(call, closedError())
     }
+    this.parked = []
     this.pool.close()
+    for (const run of this.closeListeners) run()
   }
 
   // ---- answers ----------------------------------------------------------------------------------
 
   answered(call: Call, response: WireResponse, way: Way): void {
     const { slot } = way
-    this.release(way)
+    this.release(call, way)
     if (slot !== undefined && !this.held.isEmpty) this.advanceLine(slot)
     if (call.finished) return
     const { error } = response
@@ -207,7 +246,7 @@ export class Dispatcher implements CallOwner {
 
   broken(call: Call, way: Way): void {
     const address = way.slot?.address
-    this.release(way)
+    this.release(call, way)
     if (call.finished || way !== call.way) return
     call.failures++
     call.uncertain = true
@@ -220,10 +259,10 @@ export class Dispatcher implements CallOwner {
     else this.sendLater(call, address, 0)
   }
 
-  private release(way: Way): void {
+  private release(call: Call, way: Way): void {
     const { slot } = way
     way.slot = undefined
-    if (slot !== undefined) this.pool.released(slot)
+    if (slot !== undefined) this.pool.released(slot, call.isLongPoll)
   }
 
   private refused(call: Call, error: RingKvError, by: string | undefined): void {
@@ -279,7 +318,7 @@ export class Dispatcher implements CallOwner {
     }
     call.sends++
     call.way.slot = slot
-    this.pool.asked(slot)
+    this.pool.asked(slot, call.isLongPoll)
     return true
   }
 
@@ -308,7 +347,9 @@ export class Dispatcher implements CallOwner {
 
   private sendLater(call: Call, avoid: string | undefined, atLeastMs: number): void {
     const delayMs = backoffMs(call.failures, RETRY_BASE_MS, RETRY_MAX_MS, this.random)
-    this.scheduler.after(Math.max(delayMs, atLeastMs), () => this.send(call, avoid))
+    call.retryTimer = this.scheduler.after(Math.max(delayMs, atLeastMs), () =>
+      this.send(call, avoid),
+    )
   }
 
   private sessionOpened(): void {
@@ -317,6 +358,14 @@ export class Dispatcher implements CallOwner {
     this.parked = []
     for (const call of parked) this.send(call, undefined)
     if (this.pool.openCount > 0 && this.pool.hasDoubtful) this.leaveDoubtful()
+  }
+
+  /** Calls do not wait for their deadline if no address is left that could be the cluster's. */
+  private foundForeign(): void {
+    const mismatch = this.clusterMismatch('all')
+    if (mismatch !== undefined)
+      for (const call of this.parked.splice(0)) this.giveUp(call, mismatch)
+    for (const run of this.foreignListeners) run()
   }
 
   /**
@@ -392,7 +441,9 @@ export class Dispatcher implements CallOwner {
     const id = this.ids.operationId(header.id)
     const keys = call.keys ?? [{ keyspace: call.keyspace, key: keyBytes(call.key) }]
     this.ids.giveUp(header.id)
-    this.finish(call, outcomeUnknown({ id, keys }, why), undefined)
+    const { clusterId } = this
+    const operation = clusterId === undefined ? { id, keys } : { id, keys, clusterId }
+    this.finish(call, outcomeUnknown(operation, why), undefined)
   }
 
   private finish(
@@ -401,43 +452,9 @@ export class Dispatcher implements CallOwner {
     response: WireResponse | undefined,
   ): void {
     call.finished = true
+    call.retryTimer?.cancel()
     this.openCalls.remove(call)
     call.done(error, response)
-  }
-}
-
-/**
- * The calls that are not finished, as a list threaded through them: adding and removing allocates
- * nothing.
- */
-class OpenCalls {
-  private first: Call | undefined = undefined
-
-  get isEmpty(): boolean {
-    return this.first === undefined
-  }
-
-  add(call: Call): void {
-    call.next = this.first
-    if (this.first !== undefined) this.first.previous = call
-    this.first = call
-  }
-
-  remove(call: Call): void {
-    if (call.previous !== undefined) call.previous.next = call.next
-    else if (this.first === call) this.first = call.next
-    if (call.next !== undefined) call.next.previous = call.previous
-    call.previous = undefined
-    call.next = undefined
-  }
-
-  /** Those whose deadline is at or before `nowMs`. */
-  expired(nowMs: number): Call[] {
-    const calls: Call[] = []
-    for (let call = this.first; call !== undefined; call = call.next) {
-      if (call.deadlineMs <= nowMs) calls.push(call)
-    }
-    return calls
   }
 }
 
@@ -447,11 +464,6 @@ function timestampOf(response: WireResponse): number {
   if (get) return get.readAt ?? 0
   if (transact) return transact.timestamp ?? 0
   return response.batchGet?.readAt ?? response.scan?.readAt ?? response.resolve?.timestamp ?? 0
-}
-
-function retryAfterMs(error: RingKvError): number {
-  const details = error.details as Partial<RetryAfterDetails> | undefined
-  return details?.retryAfterMs ?? 0
 }
 
 function deadlineError(call: Call, connectionFailures: readonly string[]): RingKvError {
@@ -473,8 +485,4 @@ function tooBusy(node: string): RingKvError {
     `${node} has more requests than it can answer in time`,
     TOO_BUSY,
   )
-}
-
-function closedError(): RingKvError {
-  return refusalError('SHUTTING_DOWN', 'this client was closed')
 }

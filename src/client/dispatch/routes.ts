@@ -39,7 +39,8 @@ export class Routes {
   apply(update: WireRoutes): void {
     const before = this.shards
     if (update.full === true) {
-      this.nodes.clear()
+      // A node that has just started knows no map yet; the client must not forget its addresses.
+      if ((update.nodes?.length ?? 0) > 0) this.nodes.clear()
       this.shards = new Map()
       this.keyspaces.clear()
     }

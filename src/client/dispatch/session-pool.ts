@@ -6,13 +6,16 @@
  * A node can fall silent without its connection breaking (stopped process, lost route). A session
  * that owes answers and is silent is probed with a request that every node answers by itself. If it
  * stays silent, it gets no new requests, and its open requests go to another node as well. It is
- * closed only later, as a large answer may be on its way over a slow line. Silence counts only
- * while this process runs: a client that was stopped itself must not take all nodes for dead.
+ * closed only later. Any received byte ends the silence, so a long transfer is not taken for a dead
+ * node. Silence counts only while this process runs: a client that was stopped itself must not take
+ * all nodes for dead.
  */
 import type { Clock, Scheduler, Timer } from '../../base/clock.ts'
 import type { Random } from '../../base/random.ts'
 import { backoffMs } from '../../base/backoff.ts'
 import { plainReason } from '../wire/reasons.ts'
+import { SEEDS_AT_ONCE } from './cluster-pin.ts'
+import { LinkProgress } from './link-progress.ts'
 import { OWED_ALWAYS, RequestWindow } from './request-window.ts'
 import type {
   OpenSession,
@@ -36,16 +39,20 @@ const CLOSE_AFTER_MS = 3000
  * If two looks are further apart, this process stood still, and the time is not the node's silence.
  */
 const LOOK_MS_MAX = 50
-/** How many of the addresses given to `connect` are dialled at once. */
-const SEEDS_AT_ONCE = 3
+/** A session that receives this many bytes per `OPEN_TIMEOUT_MS` is still reading its routes. */
+const OPENING_BYTES_MIN = 8 << 10
+/** How many other nodes are dialled when the last open session breaks. */
+const REPLACEMENTS_AT_ONCE = 3
 
 type SlotState = 'idle' | 'opening' | 'open' | 'silent'
 
 /** One node as the pool knows it. */
 export interface SessionSlot {
   readonly address: string
-  /** Requests that the node has not answered yet. */
+  /** Requests that the node has not answered yet, without long polls. The window limits these. */
   outstanding: number
+  /** Long polls of watches that the node has not answered yet. */
+  longPolls: number
   /** Time since the node was last heard, or since it began to owe answers if that was later. */
   silentMs: number
   /** A clock that runs only while the node is answering, and this process is running. */
@@ -60,6 +67,9 @@ interface Slot extends SessionSlot {
   leaving: boolean
   /** Most other nodes do not answer this one: it gets requests only if no other session is open. */
   cutOff: boolean
+  /** At the last dial a node of another cluster had this address. */
+  isForeign: boolean
+  progress: LinkProgress
   failures: number
   /** Whether a probe was sent since the node was last heard. */
   isProbed: boolean
@@ -83,6 +93,8 @@ export interface PoolEvents {
   routes(routes: WireRoutes): void
   /** A node owes answers and is silent, or is cut off from the others. */
   doubtful(): void
+  /** A node of another cluster was found at an address. */
+  foreign(): void
   /**
    * Whether the address is still one of the cluster's: a broken session to another one is
    * forgotten.
@@ -139,6 +151,17 @@ export class SessionPool {
   /** Addresses of the open sessions. */
   openAddresses(): string[] {
     return this.open.map((slot) => slot.address)
+  }
+
+  /** Whether a node of another cluster has one of the addresses. */
+  get hasForeign(): boolean {
+    return [...this.slots.values()].some(({ isForeign }) => isForeign)
+  }
+
+  /** Whether nodes of other clusters have all addresses. */
+  get isAllForeign(): boolean {
+    for (const { isForeign } of this.slots.values()) if (!isForeign) return false
+    return this.slots.size > 0
   }
 
   /** What went wrong with each address that is not open. */
@@ -202,8 +225,10 @@ export class SessionPool {
    * A request was given to the session of this slot. Its silence counts from the first that is not
    * answered.
    */
-  asked(slot: SessionSlot): void {
-    if (slot.outstanding++ === 0) slot.silentMs = 0
+  asked(slot: SessionSlot, isLongPoll: boolean): void {
+    if (!isAwaited(slot)) slot.silentMs = 0
+    if (isLongPoll) slot.longPolls++
+    else slot.outstanding++
   }
 
   /** Whether `pick` would still give this session for a request to its node. */
@@ -213,8 +238,9 @@ export class SessionPool {
   }
 
   /** The session of this slot has answered a request, or broken. */
-  released(slot: SessionSlot): void {
-    if (slot.outstanding > 0) slot.outstanding--
+  released(slot: SessionSlot, isLongPoll: boolean): void {
+    if (isLongPoll) slot.longPolls = Math.max(0, slot.longPolls - 1)
+    else if (slot.outstanding > 0) slot.outstanding--
     const left = this.shunned.find((it) => it === slot)
     if (left !== undefined) this.partIfIdle(left)
   }
@@ -222,7 +248,7 @@ export class SessionPool {
   /** Whether `tick` has something to watch. */
   get owesAnswers(): boolean {
     const sessions = [...this.open, ...this.shunned]
-    return this.silent.size > 0 || sessions.some((slot) => slot.outstanding > 0)
+    return this.silent.size > 0 || sessions.some(isAwaited)
   }
 
   /** Whether some session may never answer its open requests. */
@@ -242,12 +268,17 @@ export class SessionPool {
     this.ranMs += passedMs
     for (const slot of [...this.open, ...this.shunned, ...this.silent]) {
       this.measureWait(slot)
-      if (slot.outstanding === 0 && slot.state === 'open') continue
+      if (!isAwaited(slot) && slot.state === 'open') continue
+      if (slot.progress.hasAdvanced(slot.session, slot.silentMs, nowMs)) {
+        slot.silentMs = 0
+        if (slot.state === 'silent') this.speaksAgain(slot)
+      }
+      const graceMs = slot.progress.graceMs(nowMs)
       if (slot.silentMs === 0) slot.answeringMs += passedMs
       slot.silentMs += passedMs
-      if (slot.silentMs > CLOSE_AFTER_MS) {
+      if (slot.silentMs > CLOSE_AFTER_MS + graceMs) {
         this.fail(slot, `no answer for ${Math.round(slot.silentMs)} ms`)
-      } else if (slot.silentMs > SILENT_AFTER_MS && slot.state === 'open') {
+      } else if (slot.silentMs > SILENT_AFTER_MS + graceMs && slot.state === 'open') {
         slot.state = 'silent'
         slot.lastFailure = `no answer for ${Math.round(slot.silentMs)} ms`
         this.open = this.open.filter((other) => other !== slot)
@@ -299,11 +330,14 @@ export class SessionPool {
     const slot: Slot = {
       address,
       outstanding: 0,
+      longPolls: 0,
       window: new RequestWindow(),
       session: undefined,
       state: 'idle',
       leaving: false,
       cutOff: false,
+      isForeign: false,
+      progress: new LinkProgress(),
       failures: 0,
       silentMs: 0,
       answeringMs: 0,
@@ -316,16 +350,16 @@ export class SessionPool {
   }
 
   private dial(slot: Slot): void {
-    const { openSession, hello, scheduler, clock } = this.options
+    const { openSession, hello, clock } = this.options
     slot.state = 'opening'
     slot.leaving = false
     slot.cutOff = false
-    slot.timer = scheduler.after(OPEN_TIMEOUT_MS, () => {
-      this.fail(slot, `no answer within ${OPEN_TIMEOUT_MS} ms`)
-    })
+    slot.progress = new LinkProgress()
+    this.limitOpening(slot, 0)
     const events: SessionEvents = {
       opened: () => {
         if (slot.session !== session) return
+        slot.isForeign = false
         const sentMs = clock.monotonicMs()
         const answered = (): void => slot.window.opened(clock.monotonicMs() - sentMs)
         this.probe(slot, PROBE, { ...IGNORE_ANSWER, answered })
@@ -334,6 +368,7 @@ export class SessionPool {
         if (slot.session !== session) return
         slot.silentMs = 0
         slot.isProbed = false
+        slot.progress.frameReceived()
         this.events.clock(reading)
         if (slot.state === 'opening') this.becomeOpen(slot)
         else if (slot.state === 'silent') this.speaksAgain(slot)
@@ -347,12 +382,20 @@ export class SessionPool {
       cutOff: (isCutOff) => {
         if (slot.session === session) this.nodeCutOff(slot, isCutOff)
       },
-      closed: (reason) => {
-        if (slot.session === session) this.retire(slot, reason)
+      closed: (reason, isForeign) => {
+        if (slot.session === session) this.retire(slot, reason, isForeign)
       },
     }
     const session = openSession(slot.address, hello, events)
     slot.session = session
+  }
+
+  private limitOpening(slot: Slot, bytesBefore: number): void {
+    slot.timer = this.options.scheduler.after(OPEN_TIMEOUT_MS, () => {
+      const bytes = slot.session?.receivedBytes ?? 0
+      if (bytes - bytesBefore >= OPENING_BYTES_MIN) this.limitOpening(slot, bytes)
+      else this.fail(slot, `no answer within ${OPEN_TIMEOUT_MS} ms`)
+    })
   }
 
   private probe(slot: Slot, request: WireRequest, receiver = IGNORE_ANSWER): void {
@@ -371,6 +414,7 @@ export class SessionPool {
     slot.failures = 0
     slot.lastFailure = ''
     slot.outstanding = 0
+    slot.longPolls = 0
     slot.window.forget()
     if (slot.cutOff) this.shunned.push(slot)
     else this.open.push(slot)
@@ -434,7 +478,7 @@ export class SessionPool {
 
   /** Closes the session of a node that stops if it owes no answers and another session is open. */
   private partIfIdle(slot: Slot): void {
-    if (slot.leaving && slot.outstanding === 0 && this.open.length > 0) this.fail(slot, LEAVING)
+    if (slot.leaving && !isAwaited(slot) && this.open.length > 0) this.fail(slot, LEAVING)
   }
 
   /** Gives up on a session that did not report its end by itself. */
@@ -445,14 +489,17 @@ export class SessionPool {
   }
 
   /** The session has ended: dial again after a while. */
-  private retire(slot: Slot, reason: string): void {
+  private retire(slot: Slot, reason: string, isForeign = false): void {
     if (this.closed) return
+    const wasOpen = slot.state !== 'opening'
+    slot.isForeign = isForeign
     this.open = this.open.filter((other) => other !== slot)
     this.silent.delete(slot)
     this.shunned = this.shunned.filter((other) => other !== slot)
     slot.session = undefined
     slot.state = 'idle'
     slot.outstanding = 0
+    slot.longPolls = 0
     slot.failures++
     slot.lastFailure = plainReason(reason)
     slot.timer?.cancel()
@@ -464,14 +511,20 @@ export class SessionPool {
       else this.slots.delete(slot.address)
     })
     // Those that were dialled first may be gone for ever.
-    if (this.open.length === 0) this.dialAnother()
+    if (this.open.length === 0) this.dialOthers(wasOpen ? REPLACEMENTS_AT_ONCE : 1)
+    if (isForeign) this.events.foreign()
   }
 
-  private dialAnother(): void {
-    for (const slot of this.slots.values()) {
-      if (slot.state !== 'idle' || slot.timer !== undefined) continue
-      this.dial(slot)
-      return
+  /** Dials up to `count` addresses that are not being tried: seeds first, then any known node. */
+  private dialOthers(count: number): void {
+    let dialled = 0
+    for (const address of [...this.slots.keys(), ...this.events.addresses()]) {
+      if (this.prepare(address) && ++dialled === count) return
     }
   }
+}
+
+/** Whether any request waits for a response of this node. */
+function isAwaited({ outstanding, longPolls }: SessionSlot): boolean {
+  return outstanding + longPolls > 0
 }

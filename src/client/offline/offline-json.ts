@@ -23,6 +23,8 @@ export interface OfflineState {
   readonly actor: string
   /** The keyspace of calls that name none. */
   readonly keyspace: string
+  /** The cluster that the versions were read from; undefined = not known. */
+  readonly clusterId?: string | undefined
   readonly clock: OfflineClockState
   readonly keys: readonly OfflineKeyState[]
 }
@@ -91,6 +93,7 @@ function makeSchema({ z }: typeof zod) {
     format: z.literal(FORMAT),
     actor: z.string().refine((actor) => actorProblem(actor) === undefined, 'no actor'),
     keyspace: z.string(),
+    clusterId: z.string().min(1).optional(),
     clock: z.strictObject({ reading: count, wall: count, last: count }),
     keys: z.array(key),
   })
@@ -113,8 +116,8 @@ export function fromJson(text: string): OfflineState {
   schema ??= makeSchema(library)
   const parsed = schema.safeParse(json)
   if (!parsed.success) throw damaged(library.z.prettifyError(parsed.error))
-  const { actor, keyspace, clock, keys } = parsed.data
-  return { actor, keyspace, clock, keys }
+  const { actor, keyspace, clusterId, clock, keys } = parsed.data
+  return { actor, keyspace, clusterId, clock, keys }
 }
 
 function damaged(why: string): RingKvError {

@@ -10,7 +10,8 @@
  * the session's actor, and the store knows by these dates what it has: a commit whose answer was
  * lost may simply be repeated, also by another run of the program, and nothing happens twice.
  *
- * One actor, one session at a time: two devices need two actors.
+ * One actor, one session at a time: two devices need two actors. A session belongs to the first
+ * cluster that it is used with; with a client of another one its calls throw `WRONG_CLUSTER`.
  */
 import { systemClock } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
@@ -102,6 +103,7 @@ export class OfflineSession {
   private readonly keyspace: string
   private readonly clock: OfflineClock
   private readonly keys: Map<string, OfflineKeyState>
+  private clusterId: string | undefined
 
   constructor(options: OfflineOptions, state?: OfflineState) {
     const { actor, wallMicros = systemWallMicros } = options
@@ -112,6 +114,7 @@ export class OfflineSession {
     this.clock = new OfflineClock(wallMicros, state?.clock)
     const keys = state?.keys ?? []
     this.keys = byIdentity(keys)
+    this.clusterId = state?.clusterId
   }
 
   /** The session that `export` gave. Throws `INVALID_ARGUMENT` for anything else. */
@@ -124,8 +127,8 @@ export class OfflineSession {
   /** All of it as JSON. Keep it after every change that must survive, and before a commit. */
   export(): string {
     const keys = [...this.keys.values()]
-    const { actor, keyspace } = this
-    return toJson({ actor, keyspace, clock: this.clock.state, keys })
+    const { actor, keyspace, clusterId } = this
+    return toJson({ actor, keyspace, clusterId, clock: this.clock.state, keys })
   }
 
   // ---- taking along -----------------------------------------------------------------------------
@@ -253,6 +256,7 @@ export class OfflineSession {
    */
   async commit(kv: Client, options: OfflineCommitOptions = {}): Promise<readonly OfflineResult[]> {
     this.checkActor(kv)
+    this.bindTo(kv)
     const before = new Map([...this.keys].filter(([, { edit }]) => edit !== undefined))
     if (before.size === 0) return []
     this.clock.heard(kv.core.dispatcher.clusterClock.now())
@@ -325,7 +329,8 @@ export class OfflineSession {
         if (this.keys.get(id)?.edit === undefined) this.keys.set(id, freshKey(keyspace, key, read))
       }
     } catch (error) {
-      if (!(error instanceof RingKvError)) throw error
+      // The commit has happened: an abort must not report it as failed.
+      if (!(error instanceof RingKvError) && options.signal?.aborted !== true) throw error
     }
   }
 
@@ -351,6 +356,7 @@ export class OfflineSession {
     keys: readonly KeyInput[],
     options: FetchOptions,
   ): Promise<{ id: string; fresh: OfflineKeyState }[]> {
+    this.bindTo(kv)
     const keyspace = this.keyspaceOf(options)
     const targets = keys.map((key) => ({ keyspace, key: toKey(key) }))
     const versions = await readVersions(kv.core, targets, callOptions(options))
@@ -362,6 +368,11 @@ export class OfflineSession {
 
   private keyspaceOf({ keyspace }: KeyspaceOption): string {
     return keyspace === undefined ? this.keyspace : spelling(keyspace)
+  }
+
+  private bindTo(kv: Client): void {
+    kv.core.checkCluster('the offline session', this.clusterId)
+    this.clusterId ??= kv.clusterId
   }
 
   private checkActor(kv: Client): void {

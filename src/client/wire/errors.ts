@@ -33,6 +33,8 @@ export interface OperationKey {
 export interface UnresolvedOperation {
   readonly id: OperationId
   readonly keys: readonly OperationKey[]
+  /** The cluster that it was sent to, if known. Only that one can resolve it. */
+  readonly clusterId?: string
 }
 
 /** `details` of errors that say when to try again. */
@@ -60,8 +62,8 @@ export function decodeError(encoded: WireError): RingKvError {
     const details: ConflictDetails = { conflicts: (encoded.conflicts ?? []).map(decodeConflict) }
     return refusalError(code, message, details)
   }
-  const retryAfterMs = encoded.retryAfterMs ?? 0
-  const details: RetryAfterDetails | undefined = retryAfterMs > 0 ? { retryAfterMs } : undefined
+  const delayMs = encoded.retryAfterMs ?? 0
+  const details: RetryAfterDetails | undefined = delayMs > 0 ? { retryAfterMs: delayMs } : undefined
   return refusalError(code, message, details)
 }
 
@@ -87,4 +89,14 @@ export function outcomeUnknown(
       `Ask with resolve(error.details) before doing it again`,
     operation,
   )
+}
+
+/** The delay that an error asks for before the next try, milliseconds; 0 = none. */
+export function retryAfterMs(error: RingKvError): number {
+  const details = error.details as Partial<RetryAfterDetails> | undefined
+  return details?.retryAfterMs ?? 0
+}
+
+export function closedError(): RingKvError {
+  return refusalError('SHUTTING_DOWN', 'this client was closed')
 }

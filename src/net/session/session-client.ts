@@ -6,15 +6,20 @@
  * A session does not reconnect. When it breaks, every open request is reported as `broken`: the
  * node may have received it or not. The session's owner decides what to do then, and when to dial
  * again.
+ *
+ * A session takes no requests and reports no frames until its node is known to be of the right
+ * cluster.
  */
 import { BusyMap } from '../../base/busy-map.ts'
 import { Metadata, status, type ChannelCredentials, type ClientDuplexStream } from '@grpc/grpc-js'
-import type { Client } from '@grpc/grpc-js'
 import type { Scheduler, Timer } from '../../base/clock.ts'
 import { ERROR_TABLE, RingKvError } from '../../base/errors.ts'
 import { dial, REQUEST_BYTES_MAX } from '../grpc/channel.ts'
 import { showToken } from '../grpc/caller.ts'
+import { clusterOfNode } from '../grpc/cluster-id.ts'
+import type { Connection } from '../grpc/connection.ts'
 import { FrameQueue } from '../grpc/frame-queue.ts'
+import { encodeError } from '../wire/error-codec.ts'
 import { wire } from '../wire/protobuf.ts'
 import { invalid } from '../wire/request-context.ts'
 import { KV_SERVICE } from '../grpc/services.ts'
@@ -38,8 +43,11 @@ export interface SessionEvents {
   leaving(): void
   /** Most other nodes do not answer it, or do again. Called when that changes. */
   cutOff(isCutOff: boolean): void
-  /** The session failed or never came up; called once, after every open request is `broken`. */
-  closed(reason: string): void
+  /**
+   * The session failed or never came up; called once, after every open request is `broken`.
+   * @param isForeign the node belongs to another cluster
+   */
+  closed(reason: string, isForeign?: boolean): void
 }
 
 export interface SessionHello {
@@ -53,20 +61,33 @@ export interface TokenSource {
   readonly token: string
   /** Returns how to stop it. */
   onRenewed(listener: (token: string) => void): () => void
-  /** A node does not take the token, though it should still be good. */
-  refused(): void
+  /** A node has rejected the token. Returns whether a new one is being fetched. */
+  refused(): boolean
+}
+
+/** Decides whether a node is of the client's cluster. */
+export interface ClusterCheck {
+  /** Rejects with `WRONG_CLUSTER` if not. `id` is undefined if the node reports none. */
+  admit(address: string, id: string | undefined): Promise<void>
+  /** A session to this address has ended. */
+  unreachable(address: string): void
 }
 
 export interface SessionDialOptions {
   readonly scheduler: Scheduler
+  /** Read for every connection. Another object than before means that they were renewed. */
   readonly credentials: ChannelCredentials
   /** How long a session may take to come up, milliseconds. */
   readonly connectTimeoutMs: number
   /** Undefined = the client shows a certificate, or nothing. */
   readonly login?: TokenSource | undefined
+  /** Undefined = a node of any cluster is accepted. */
+  readonly cluster?: ClusterCheck
 }
 
 export interface ClientSession {
+  /** Bytes received so far. It also rises while a long message is in transit in either direction. */
+  readonly receivedBytes?: number
   /**
    * Sends in the frame of this turn, under an id of its own (`request.id` is overwritten). The
    * request is encoded before this returns.
@@ -103,15 +124,18 @@ type Call = ClientDuplexStream<Buffer, Buffer>
 
 class GrpcSession implements ClientSession {
   private readonly events: SessionEvents
-  private readonly client: Client
+  private readonly address: string
+  private readonly options: SessionDialOptions
+  /** The credentials and the token that the session was opened with. */
+  private readonly credentials: ChannelCredentials
+  private readonly token: string
+  private readonly client: Connection
   private readonly call: Call
   private readonly connectTimer: Timer
   private readonly waiting = new BusyMap<number, SessionReceiver>()
   private readonly requests: FrameQueue
-  private readonly login: TokenSource | undefined
   private readonly stopRenewing: (() => void) | undefined
   private lastId = 0
-  private up = false
   private ended = false
   private isCutOff = false
 
@@ -122,14 +146,17 @@ class GrpcSession implements ClientSession {
     options: SessionDialOptions,
   ) {
     this.events = events
-    this.login = options.login
-    this.client = dial(address, options.credentials, WINDOW_BYTES)
+    this.address = address
+    this.options = options
+    this.credentials = options.credentials
+    this.token = options.login?.token ?? ''
+    this.client = dial(address, this.credentials, WINDOW_BYTES)
     const { path, requestSerialize, responseDeserialize } = KV_SERVICE.Session
     this.call = this.client.makeBidiStreamRequest(
       path,
       requestSerialize,
       responseDeserialize,
-      showToken(new Metadata(), options.login?.token ?? ''),
+      showToken(new Metadata(), this.token),
     )
     this.requests = new FrameQueue(this.call, {
       scheduler: options.scheduler,
@@ -143,6 +170,10 @@ class GrpcSession implements ClientSession {
     })
     this.listen()
     this.requests.add(CLIENT_FRAME_HELLO, wire.Hello, { ...hello, wantRoutes: true })
+  }
+
+  get receivedBytes(): number {
+    return this.client.receivedBytes
   }
 
   send(request: wire.Request.$Properties, receiver: SessionReceiver): void {
@@ -173,17 +204,31 @@ class GrpcSession implements ClientSession {
 
   private listen(): void {
     const { call } = this
-    call.on('metadata', () => this.opened())
-    call.on('data', (frame: Buffer) => this.received(frame))
+    call.once('metadata', (headers: Metadata) => this.accepted(headers))
     call.on('error', (error: Error) => this.fail(error.message))
     call.on('end', () => this.fail('the node ended the session'))
     call.on('status', (result) => this.fail(`the node ended the session: ${status[result.code]}`))
   }
 
+  private accepted(headers: Metadata): void {
+    const { cluster } = this.options
+    if (this.ended) return
+    if (cluster === undefined) {
+      this.opened()
+      return
+    }
+    clusterOfNode(this.client, headers, this.credentials._isSecure())
+      .then((id) => (this.ended ? undefined : cluster.admit(this.address, id)))
+      .then(
+        () => this.opened(),
+        (error: Error) => this.fail(error.message, true),
+      )
+  }
+
   private opened(): void {
-    if (this.ended || this.up) return
-    this.up = true
+    if (this.ended) return
     this.connectTimer.cancel()
+    this.call.on('data', (frame: Buffer) => this.received(frame))
     this.events.opened()
   }
 
@@ -203,21 +248,35 @@ class GrpcSession implements ClientSession {
     }
     if (frame.clock !== 0) this.events.clock(frame.clock)
     if (frame.routes !== null && frame.routes !== undefined) this.events.routes(frame.routes)
+    let isRejected = false
     for (const response of frame.responses) {
       const id = response.id ?? 0
       const receiver = this.waiting.get(id)
       if (receiver === undefined) continue
+      if (response.error?.code === ERROR_TABLE.UNAUTHENTICATED.wire) {
+        // Checked once per frame, as it reads files. The owner resends on a new session.
+        if (!isRejected && this.hasNewerCredentials()) {
+          this.fail('the credentials were renewed')
+          return
+        }
+        isRejected = true
+        if (this.options.login?.refused() === true) response.error = loggingIn(response.error)
+      }
       this.waiting.delete(id)
-      if (response.error?.code === ERROR_TABLE.UNAUTHENTICATED.wire) this.login?.refused()
       receiver.answered(response)
     }
   }
 
-  private fail(reason: string): void {
+  private hasNewerCredentials(): boolean {
+    const { credentials, login } = this.options
+    return credentials !== this.credentials || (login?.token ?? '') !== this.token
+  }
+
+  private fail(reason: string, isForeign = false): void {
     if (this.ended) return
     this.end()
     this.breakWaiting()
-    this.events.closed(reason)
+    this.events.closed(reason, isForeign)
   }
 
   private end(): void {
@@ -226,7 +285,8 @@ class GrpcSession implements ClientSession {
     this.connectTimer.cancel()
     this.requests.stop()
     this.call.cancel()
-    this.client.close()
+    this.client.destroy()
+    this.options.cluster?.unreachable(this.address)
   }
 
   private breakWaiting(): void {
@@ -234,4 +294,11 @@ class GrpcSession implements ClientSession {
     this.waiting.clear()
     for (const receiver of receivers) receiver.broken()
   }
+}
+
+/** Makes the rejection of a token retryable while the client fetches a new one. */
+function loggingIn({ message }: wire.Error.$Properties): wire.Error.$Properties {
+  return encodeError(
+    new RingKvError('NO_QUORUM', `${message ?? ''}; the new login is not done yet`),
+  )
 }

@@ -2,8 +2,9 @@
 import type { ServerOptions } from '@grpc/grpc-js'
 import { systemScheduler } from '../../base/clock.ts'
 import { SharedRoom } from '../../base/shared-room.ts'
-import type { Config } from '../../config/config.ts'
+import type { NodeConfig } from '../../config/config.ts'
 import { REQUEST_BYTES_MAX, SERVER_OPTIONS } from '../../net/grpc/channel.ts'
+import { clusterIdInterceptor } from '../../net/grpc/cluster-id.ts'
 import { ConnectionGuard } from '../../net/grpc/connection-guard.ts'
 import { ConnectionLimiter } from '../../net/grpc/connection-limiter.ts'
 import type { NetLog } from '../../net/grpc/net-log.ts'
@@ -22,7 +23,7 @@ export interface Guests {
 }
 
 export function guestsOf(
-  config: Config,
+  config: NodeConfig,
   log: NetLog,
   { revocations, secure }: Pick<Links, 'revocations' | 'secure'>,
   { plan, shortage }: Descriptors,
@@ -49,7 +50,7 @@ export function guestsOf(
     serverOptions: {
       ...SERVER_OPTIONS,
       'grpc.max_concurrent_streams': config.connectionMaxStreams,
-      interceptors: [guard.interceptor, limiter.interceptor],
+      interceptors: [guard.interceptor, limiter.interceptor, clusterIdInterceptor(config.clusterId)],
     },
     limits: {
       openRequests: config.sessionMaxRequests,

@@ -3,6 +3,7 @@ import type { MutantGroup } from '../mutant.ts'
 import { ACCESS_GROUP } from './access.ts'
 import { IDENTITY, LOCKS, STAMPS } from './apply.ts'
 import { CERTIFICATES_GROUP } from './certificates.ts'
+import { CLIENTS } from './clients.ts'
 import { CLOCKS } from './clocks.ts'
 import { COMMIT } from './commit.ts'
 import { CONFLICTS } from './conflicts.ts'
@@ -48,6 +49,7 @@ export const GROUPS: readonly MutantGroup[] = [
   ACCESS_GROUP,
   GUESTS,
   PROCESS_GROUP,
+  CLIENTS,
 ]
 
 export const WITHOUT_MUTANT: readonly string[] = [

@@ -1,0 +1,41 @@
+/**
+ * One listener per AbortSignal, however many calls share the signal. Node warns of a leak beyond
+ * ten listeners, and adding one takes time in proportion to their number.
+ */
+
+interface Subscription {
+  readonly callbacks: Set<() => void>
+  readonly listener: () => void
+}
+
+const subscriptions = new WeakMap<AbortSignal, Subscription>()
+
+/**
+ * Runs `callback` when `signal` is aborted; not if it has been already. Returns the function that
+ * unsubscribes. The listener is removed with the last callback.
+ */
+export function onAbort(signal: AbortSignal, callback: () => void): () => void {
+  const { callbacks, listener } = subscriptions.get(signal) ?? subscribe(signal)
+  callbacks.add(callback)
+  return () => {
+    if (!callbacks.delete(callback) || callbacks.size > 0) return
+    subscriptions.delete(signal)
+    signal.removeEventListener('abort', listener)
+  }
+}
+
+/** The reason of an aborted signal, as an error. */
+export function reasonOf(signal: AbortSignal): Error {
+  return signal.reason instanceof Error ? signal.reason : new Error(String(signal.reason))
+}
+
+function subscribe(signal: AbortSignal): Subscription {
+  const callbacks = new Set<() => void>()
+  const listener = (): void => {
+    for (const callback of callbacks) callback()
+  }
+  const subscription = { callbacks, listener }
+  subscriptions.set(signal, subscription)
+  signal.addEventListener('abort', listener, { once: true })
+  return subscription
+}

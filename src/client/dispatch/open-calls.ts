@@ -1,0 +1,36 @@
+/**
+ * The calls that are not finished, as a list threaded through them: adding and removing allocates
+ * nothing.
+ */
+import type { Call } from './call.ts'
+
+export class OpenCalls {
+  private first: Call | undefined = undefined
+
+  get isEmpty(): boolean {
+    return this.first === undefined
+  }
+
+  add(call: Call): void {
+    call.next = this.first
+    if (this.first !== undefined) this.first.previous = call
+    this.first = call
+  }
+
+  remove(call: Call): void {
+    if (call.previous !== undefined) call.previous.next = call.next
+    else if (this.first === call) this.first = call.next
+    if (call.next !== undefined) call.next.previous = call.previous
+    call.previous = undefined
+    call.next = undefined
+  }
+
+  /** Those whose deadline is at or before `nowMs`. */
+  expired(nowMs: number): Call[] {
+    const calls: Call[] = []
+    for (let call = this.first; call !== undefined; call = call.next) {
+      if (call.deadlineMs <= nowMs) calls.push(call)
+    }
+    return calls
+  }
+}

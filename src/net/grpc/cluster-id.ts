@@ -1,0 +1,85 @@
+/**
+ * Cluster identity in the metadata of calls. A node reports its cluster in the response headers. A
+ * caller may name the cluster that it expects; a node of another one rejects the call before it
+ * reads a message, so nothing is executed, whatever the caller has pipelined.
+ */
+import { Metadata, type Client } from '@grpc/grpc-js'
+import type { ServerInterceptingCallInterface, ServerInterceptor } from '@grpc/grpc-js'
+import { systemClock } from '../../base/clock.ts'
+import { refusalError, type RingKvError } from '../../base/errors.ts'
+import { encodeError, statusOfError } from '../wire/error-codec.ts'
+import { wire } from '../wire/protobuf.ts'
+import { ADMIN_SERVICE } from './services.ts'
+
+const CLUSTER_HEADER = 'ringkv-cluster-id'
+/** Longest cluster id, characters. */
+const ID_LENGTH_MAX = 64
+/** How long a node without the header may take to report its status, milliseconds. */
+const STATUS_TIMEOUT_MS = 1_000
+
+/** Adds the expected cluster to the metadata of a call, if it is known. */
+export function expectCluster(metadata: Metadata, clusterId: string | undefined): Metadata {
+  if (clusterId !== undefined) metadata.set(CLUSTER_HEADER, clusterId)
+  return metadata
+}
+
+export function wrongCluster(actual: string, expected: string): RingKvError {
+  return refusalError('WRONG_CLUSTER', `the node belongs to cluster ${actual}, not to ${expected}`)
+}
+
+/** The server's side, for all its services. */
+export function clusterIdInterceptor(clusterId: string): ServerInterceptor {
+  // Only printable ASCII is valid in a header, and in the id of a cluster that can be bootstrapped.
+  const own = clusterId.replace(/[^\x21-\x7e]/g, '?')
+  // The call is changed in place: a wrapper would add a cost to every message.
+  return ((_method: unknown, call: ServerInterceptingCallInterface) => {
+    const start = call.start.bind(call)
+    const sendMetadata = call.sendMetadata.bind(call)
+    call.sendMetadata = (metadata) => sendMetadata(expectCluster(metadata, own))
+    call.start = (listener) => {
+      start({
+        ...listener,
+        onReceiveMetadata: (metadata) => {
+          const expected = clusterIn(metadata) ?? own
+          if (expected === own) listener.onReceiveMetadata(metadata)
+          else {
+            const error = wrongCluster(own, expected.slice(0, ID_LENGTH_MAX))
+            call.sendStatus(statusOfError(encodeError(error)))
+          }
+        },
+      })
+    }
+    return call
+  }) as unknown as ServerInterceptor
+}
+
+/**
+ * The cluster of the node that sent these response headers; undefined if it cannot be found out.
+ * Nodes of earlier releases send no header. Without TLS they are asked for their status instead.
+ * With TLS that needs a permission that most users lack, and the CA is the only check.
+ */
+export function clusterOfNode(
+  client: Client,
+  headers: Metadata,
+  isSecure: boolean,
+): Promise<string | undefined> {
+  const reported = clusterIn(headers)
+  if (reported !== undefined || isSecure) return Promise.resolve(reported)
+  const { path, requestSerialize, responseDeserialize } = ADMIN_SERVICE.Status
+  return new Promise((resolve) => {
+    client.makeUnaryRequest(
+      path,
+      requestSerialize,
+      responseDeserialize,
+      new wire.StatusRequest(),
+      new Metadata(),
+      { deadline: systemClock.wallMicros() / 1000 + STATUS_TIMEOUT_MS },
+      (_error, status) => resolve(status?.clusterId === '' ? undefined : status?.clusterId),
+    )
+  })
+}
+
+function clusterIn(metadata: Metadata): string | undefined {
+  const [value] = metadata.get(CLUSTER_HEADER)
+  return value === undefined ? undefined : String(value)
+}

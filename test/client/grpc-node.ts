@@ -1,0 +1,145 @@
+/** Scripted nodes behind the real gRPC server, session protocol and cluster id interceptor. */
+import type { Socket } from 'node:net'
+import { Server, ServerCredentials } from '@grpc/grpc-js'
+import type { sendUnaryData, ServerDuplexStream, ServerUnaryCall } from '@grpc/grpc-js'
+import { systemClock, systemScheduler } from '../../src/base/clock.ts'
+import { RingKvError } from '../../src/base/errors.ts'
+import { shownBy, type Shown } from '../../src/net/grpc/caller.ts'
+import { SERVER_OPTIONS } from '../../src/net/grpc/channel.ts'
+import { clusterIdInterceptor } from '../../src/net/grpc/cluster-id.ts'
+import { http2ServersOf } from '../../src/net/grpc/grpc-internals.ts'
+import { ADMIN_SERVICE, KV_SERVICE } from '../../src/net/grpc/services.ts'
+import type { SessionHandler } from '../../src/net/session/request-handler.ts'
+import { serveSession } from '../../src/net/session/session-server.ts'
+import { encodeError, statusOfError } from '../../src/net/wire/error-codec.ts'
+
+export interface GrpcNodeOptions {
+  /** Default: a free one. */
+  readonly port?: number
+  /** Behaves as an earlier release: neither sends nor checks the cluster id header. */
+  readonly isOld?: boolean
+  readonly credentials?: ServerCredentials
+  /** Addresses of the cluster's nodes, for routes and `ListNodes`. */
+  readonly members?: readonly string[]
+}
+
+const REJECTED = new RingKvError('UNAUTHENTICATED', 'these credentials are not valid')
+
+export class GrpcNode {
+  /** Names of the executed requests, without probes, `Status` and `ListNodes`. */
+  readonly executed: string[] = []
+  readonly sockets = new Set<Socket>()
+  /** Requests with these names are executed and never answered. */
+  readonly hangs = new Set<string>()
+  accepts: (shown: Shown) => boolean = () => true
+  /** The token that `Login` returns; undefined = the password is wrong. */
+  token: string | undefined = 'first'
+  nodeListings = 0
+  port = 0
+  private readonly server: Server
+  private readonly options: GrpcNodeOptions
+
+  constructor(clusterId: string, options: GrpcNodeOptions) {
+    this.options = options
+    const interceptors = options.isOld === true ? [] : [clusterIdInterceptor(clusterId)]
+    this.server = new Server({ ...SERVER_OPTIONS, interceptors })
+    const Session = (call: ServerDuplexStream<Buffer, Buffer>): void => {
+      serveSession(call, this.sessionHandler(shownBy(call)), {
+        scheduler: systemScheduler,
+        clockReading: () => systemClock.wallMicros(),
+        log: () => undefined,
+      })
+    }
+    this.server.addService({ Session: KV_SERVICE.Session }, { Session })
+    this.server.addService(ADMIN_SERVICE, {
+      Status: (_: unknown, reply: sendUnaryData<object>) => reply(null, { clusterId }),
+      ListNodes: (_: unknown, reply: sendUnaryData<object>) => {
+        this.nodeListings++
+        reply(null, { nodes: this.members() })
+      },
+      DropKeyspace: (call: ServerUnaryCall<unknown, object>, reply: sendUnaryData<object>) =>
+        this.unary('DropKeyspace', reply, this.accepts(shownBy(call)) ? {} : undefined),
+      Login: (_: unknown, reply: sendUnaryData<object>) => {
+        const { token } = this
+        this.unary('Login', reply, token === undefined ? undefined : { token, lifeMs: 900_000 })
+      },
+    })
+  }
+
+  get address(): string {
+    return `127.0.0.1:${this.port}`
+  }
+
+  async start(): Promise<this> {
+    const { port = 0, credentials = ServerCredentials.createInsecure() } = this.options
+    this.port = await new Promise<number>((resolve, reject) => {
+      this.server.bindAsync(`127.0.0.1:${port}`, credentials, (error, bound) =>
+        error === null ? resolve(bound) : reject(error),
+      )
+    })
+    http2ServersOf(this.server)[0]!.on('connection', (socket: Socket) => {
+      this.sockets.add(socket)
+      socket.once('close', () => this.sockets.delete(socket))
+    })
+    return this
+  }
+
+  kill(): void {
+    this.server.forceShutdown()
+    for (const socket of this.sockets) socket.destroy()
+  }
+
+  private members(): { id: number; address: string }[] {
+    return (this.options.members ?? []).map((address, index) => ({ id: index + 1, address }))
+  }
+
+  private unary(name: string, reply: sendUnaryData<object>, response: object | undefined): void {
+    if (response === undefined) {
+      reply({ ...statusOfError(encodeError(REJECTED)), name: '', message: '' })
+      return
+    }
+    this.executed.push(name)
+    if (!this.hangs.has(name)) reply(null, response)
+  }
+
+  private sessionHandler(shown: Shown): SessionHandler {
+    return {
+      opened: (session) => session.pushRoutes({ full: true, nodes: this.members() }),
+      closed: () => undefined,
+      request: (from, { id, body = '' }) => {
+        const timestamp = systemClock.wallMicros()
+        if (!this.accepts(shown)) from.respond(id, { error: encodeError(REJECTED) })
+        else if (body === 'begin') from.respond(id, { begin: { timestamp } })
+        else {
+          this.executed.push(body)
+          if (this.hangs.has(body)) return
+          if (body === 'watch') from.respond(id, { watch: { token: Uint8Array.of(1) } })
+          else if (body === 'put') from.respond(id, { written: { outcome: 1, timestamp } })
+          else from.respond(id, { batchGet: { rows: [{}], readAt: timestamp } })
+        }
+      },
+    }
+  }
+}
+
+/** Starts nodes and closes clients for the tests of the calling `describe`. */
+export function useGrpcNodes(): {
+  start: (clusterId: string, options?: GrpcNodeOptions) => Promise<GrpcNode>
+  closing: <Closable extends { close(): unknown }>(client: Closable) => Closable
+} {
+  const cleanups: (() => unknown)[] = []
+  afterEach(() => {
+    for (const cleanup of cleanups.splice(0).reverse()) cleanup()
+  })
+  return {
+    start: (clusterId, options = {}) => {
+      const node = new GrpcNode(clusterId, options)
+      cleanups.push(() => node.kill())
+      return node.start()
+    },
+    closing: (client) => {
+      cleanups.push(() => client.close())
+      return client
+    },
+  }
+}

@@ -1,0 +1,121 @@
+/** The client outlives its seed addresses, its token and its certificate. */
+import assert from 'node:assert/strict'
+import { AdminClient } from '../../src/client/api/admin.ts'
+import { connect } from '../../src/client/api/connect.ts'
+import { TlsServerCredentials } from '../../src/net/grpc/tls.ts'
+import { readCredentials } from '../../src/security/credentials.ts'
+import { until } from '../net/support.ts'
+import { CertificateRoom, DAY_MS } from '../security/support.ts'
+import { FakeCluster, outcomeOf } from './fake-cluster.ts'
+import { useGrpcNodes } from './grpc-node.ts'
+
+const LOGIN = { user: 'ada', password: 'correct horse' }
+const timeoutMs = 15_000
+
+describe('client: the only seed dies', () => {
+  function clusterOfTwo(): FakeCluster {
+    const cluster = new FakeCluster(['a:1', 'b:1'])
+    cluster.seeds = ['a:1']
+    const nodes = [...cluster.nodes.keys()].map((address, id) => ({ id: id + 1, address }))
+    cluster.routes = { full: true, nodes }
+    return cluster
+  }
+
+  it('moves a watch to a node that it knows only from the routes', async () => {
+    const cluster = clusterOfTwo()
+    const kv = await cluster.client()
+    const next = kv.watch({ progress: true }).next()
+    await cluster.time.settle()
+    cluster.behaviour = ({ reply }) => reply({ watch: { token: Uint8Array.of(1), resolved: 5 } })
+    cluster.node('a:1').crash()
+    await cluster.time.pass(200)
+    assert.equal(cluster.arrivals.at(-1)!.address, 'b:1')
+    assert.equal((await next).value?.type, 'progress')
+    await kv.close()
+  })
+
+  it('keeps the addresses when the seed restarts without a map before it dies', async () => {
+    const cluster = clusterOfTwo()
+    cluster.behaviour = ({ reply }) => reply({ written: { outcome: 1, timestamp: 77 } })
+    const kv = await cluster.client()
+    cluster.node('a:1').sessions[0]!.events.routes({ full: true })
+    cluster.node('a:1').crash()
+    assert.equal((await outcomeOf(cluster.time, kv.put('k', 'v'), 10_100)).error, undefined)
+    await kv.close()
+  })
+})
+
+describe('client: recovery over gRPC', () => {
+  const { start, closing } = useGrpcNodes()
+
+  it('logs in again at a node that is no seed, without failing a call or a watch', async () => {
+    const other = await start('own')
+    const seed = await start('own', { members: [other.address] })
+    const kv = closing(await connect([seed.address], { ...LOGIN, timeoutMs }))
+    other.token = 'second'
+    other.accepts = ({ token }) => token === 'second'
+    seed.kill()
+    await Promise.all([kv.put('k', 'v'), kv.watch({ progress: true }).next()])
+    assert.deepEqual(other.executed.sort(), ['Login', 'put', 'watch'])
+  })
+
+  it('reports UNAUTHENTICATED once the password is rejected', async () => {
+    const node = await start('own')
+    const kv = closing(await connect([node.address], { ...LOGIN, timeoutMs }))
+    node.token = undefined
+    node.accepts = () => false
+    await assert.rejects(kv.put('k', 'v'), { code: 'UNAUTHENTICATED' })
+  })
+
+  it('repeats an admin call with a new token when the old one is void', async () => {
+    const node = await start('own')
+    const admin = closing(new AdminClient([node.address], { ...LOGIN, timeoutMs }))
+    await admin.status()
+    node.token = 'second'
+    node.accepts = ({ token }) => token === 'second'
+    await admin.dropKeyspace('a')
+    assert.deepEqual(node.executed, ['Login', 'Login', 'DropKeyspace'])
+  })
+
+  it('sends admin calls to a discovered node when the seed is dead', async () => {
+    const other = await start('own')
+    const seed = await start('own', { members: [other.address] })
+    const admin = closing(new AdminClient([seed.address], { timeoutMs, discover: true }))
+    while (seed.nodeListings === 0) await admin.status()
+    // Its response follows that of the listing on the same connection.
+    await admin.status()
+    seed.kill()
+    await admin.dropKeyspace('a')
+    assert.deepEqual(other.executed, ['DropKeyspace'])
+  })
+
+  it('reports an admin change as unknown when its node dies after receiving it', async () => {
+    const node = await start('own')
+    node.hangs.add('DropKeyspace')
+    const drop = closing(new AdminClient([node.address], { timeoutMs })).dropKeyspace('a')
+    await until(() => node.executed.length > 0)
+    node.kill()
+    await assert.rejects(drop, { code: 'OUTCOME_UNKNOWN' })
+  })
+
+  it('switches to a renewed certificate when the old one is rejected, and only then', async () => {
+    const room = new CertificateRoom()
+    closing({ close: () => room.remove() })
+    await room.store().createAuthority('test', DAY_MS)
+    await room.store().create({ hosts: ['127.0.0.1'] }, DAY_MS)
+    await room.store().create({ user: 'ada' }, DAY_MS)
+    const material = readCredentials(room.files('node-127.0.0.1'), Date.now())
+    const node = await start('own', { credentials: new TlsServerCredentials(material) })
+    const tls = room.files('client-ada')
+    const kv = closing(await connect([node.address], { tls, timeoutMs }))
+    const admin = closing(new AdminClient([node.address], { tls, timeoutMs }))
+    await admin.status()
+    const expired = readCredentials(tls, Date.now()).serial
+    node.accepts = ({ serial }) => serial !== expired
+    await assert.rejects(kv.put('k', 'v'), { code: 'UNAUTHENTICATED' })
+    await room.store().renew(['client-ada.crt'], DAY_MS)
+    const watched = kv.watch({ progress: true }).next()
+    await Promise.all([kv.put('k', 'v'), watched, admin.dropKeyspace('a')])
+    assert.deepEqual(node.executed.sort(), ['DropKeyspace', 'put', 'watch'])
+  })
+})
