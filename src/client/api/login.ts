@@ -16,7 +16,9 @@ import { explained } from './tls-diagnosis.ts'
 /** When so much of a token's life has passed, the next one is fetched. */
 const RENEWED_AT = 0.6
 /** Time limit of one renewal, over all nodes that it tries; milliseconds. */
-const RENEWAL_TIMEOUT_MS = 5_000
+const RENEWAL_TIMEOUT_MS = 20_000
+/** Longest wait for a node to accept the connection while others are left to try, milliseconds. */
+const REACH_MS_MAX = 3_000
 /** Minimum interval between two logins, milliseconds. */
 const RETRY_MS = 1_000
 /** The same after the cluster has rejected the password. */
@@ -116,10 +118,13 @@ export class SessionToken implements TokenSource {
     for (const [index, address] of addresses.entries()) {
       const leftMs = deadlineMs - systemClock.monotonicMs()
       if (leftMs <= 0) break
-      // A node that hangs must leave time for the others.
-      const shareMs = leftMs / Math.min(addresses.length - index, SHARES_MAX)
+      // A node that hangs must leave time for the others. One that is reached gets more, as a
+      // password hash is slow on a busy node.
+      const shares = Math.min(addresses.length - index, SHARES_MAX)
+      const reachMs = shares === 1 ? leftMs : Math.min(leftMs / shares, REACH_MS_MAX)
+      const loginMs = leftMs / Math.min(shares, 2)
       try {
-        const { token, lifeMs } = await this.connections.logIn(address, shareMs, shareMs)
+        const { token, lifeMs } = await this.connections.logIn(address, loginMs, reachMs)
         this.take(token, lifeMs)
         return
       } catch (error) {
