@@ -9,6 +9,7 @@ import type { wire } from '../../net/wire/protobuf.ts'
 import type { ClientCore, Invocation } from './core.ts'
 import { decodeKeyedRow, type KeyedEntry } from '../wire/entries.ts'
 import { toKey, toKeyBound, type KeyInput } from '../wire/keys.ts'
+import { interruptible, type Interruption } from './interruptible.ts'
 import { anyReplicaOf, invalid, readTime, type ReadOptions } from './options.ts'
 
 const PAGE_ROWS_DEFAULT = 1000
@@ -57,23 +58,42 @@ interface Place {
 }
 
 /** See `RingKv.scan`. */
-export async function* scan(
+export function scan(
   core: ClientCore,
   options: ScanOptions,
+): AsyncGenerator<KeyedEntry, void, undefined> {
+  return interruptible((interruption) => rowsOf(core, options, interruption))
+}
+
+async function* rowsOf(
+  core: ClientCore,
+  options: ScanOptions,
+  interruption: Interruption,
 ): AsyncGenerator<KeyedEntry, void, undefined> {
   const limit = options.limit ?? Infinity
   if (!(limit > 0)) throw invalid(`a scan's limit must be above 0, not ${limit}`)
   const request = scanRequest(core, options)
-  const pages = new PagesAhead((start) => fetchPage(core, request, start, options), {
+  const { signal } = interruption
+  const pages = new PagesAhead((start) => fetchPage(core, request, start, options, signal), {
     rows: limit,
     pageRows: request.limit!,
   })
   let found = 0
-  for (let page = await pages.take(); page !== undefined; page = await pages.take()) {
-    for (const row of page.rows) {
-      if (found++ >= limit) return
-      yield row
+  try {
+    interruption.follow(options.signal)
+    for (let page = await pages.take(); page !== undefined; page = await pages.take()) {
+      for (const row of page.rows) {
+        // Pages that were fetched ahead do not notice an abort.
+        interruption.check()
+        if (found++ >= limit) return
+        yield row
+      }
     }
+    interruption.check()
+  } catch (error) {
+    if (!interruption.isLeaving(error)) throw error
+  } finally {
+    interruption.end()
   }
 }
 
@@ -155,12 +175,13 @@ function fetchPage(
   request: wire.ScanRequest.$Properties,
   start: PageStart | undefined,
   options: ScanOptions,
+  signal: AbortSignal,
 ): Promise<Page> {
   const scan = start === undefined ? request : { ...request, cursor: start.cursor, at: start.at }
   return core.invoke(
     { kind: 'read', request: { scan }, ...placeOf(core, start, options) },
     core.deadline(options),
-    options.signal,
+    signal,
     ({ scan: page }) => {
       const rows = (page?.rows ?? []).map(decodeKeyedRow)
       return { rows, next: startsOf(page, rows.at(-1)) }

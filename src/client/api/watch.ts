@@ -11,9 +11,12 @@ import { backoffMs } from '../../base/backoff.ts'
 import { RingKvError } from '../../base/errors.ts'
 import { keyBytes } from '../../base/ids.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
+import { CANCEL_TOKEN } from '../../net/wire/watch-cancel.ts'
+import { onAbort } from './abort.ts'
 import type { ClientCore } from './core.ts'
 import { decodeKeyedRow, type KeyedEntry, type WireRow } from '../wire/entries.ts'
 import { toKey, type KeyInput } from '../wire/keys.ts'
+import { interruptible, type Interruption } from './interruptible.ts'
 import { invalid } from './options.ts'
 import { boundBytes } from './scan.ts'
 
@@ -86,6 +89,13 @@ interface Answer {
 
 /** Longer than a node lets a request wait when there is nothing to say. */
 const ANSWER_MS = 20_000
+/**
+ * How long nodes may reject a watch as OVERLOADED before it fails with that error: before its first
+ * response, and after it.
+ */
+const OVERLOAD_AT_START_MS = 5_000
+const OVERLOAD_MS = 30_000
+const CANCEL_MS = 2_000
 const RETRY_BASE_MS = 50
 const RETRY_MAX_MS = 1_000
 /**
@@ -96,42 +106,123 @@ const CLOCKS_APART_MICROS = 2_000_000
 const NO_BYTES = new Uint8Array(0)
 
 /** See `RingKv.watch`. */
-export async function* watch(
+export function watch(
   core: ClientCore,
   options: WatchOptions,
 ): AsyncGenerator<WatchEvent, void, undefined> {
-  const request = watchRequest(core, options)
-  const { dispatcher } = core
-  let { token, from } = request
-  // A try that is not the first, or that has to wait for a connection, begins here and not later.
-  const beginning = Math.max(0, dispatcher.clusterClock.now() - CLOCKS_APART_MICROS)
-  if (from === 0 && dispatcher.openAddresses().length === 0) from = beginning
-  let failures = 0
-  let node: string | undefined
-  for (;;) {
-    node = nodeFor(core, node)
-    const kind = token.length === 0 && from === 0 ? 'once' : 'read'
-    let answer: Answer
-    try {
-      answer = await core.invoke(
-        { kind, request: { watch: { ...request, token, from } }, node },
-        dispatcher.nowMs() + ANSWER_MS,
-        options.signal,
-        decodeAnswer,
-      )
-      failures = 0
-    } catch (error) {
-      if (!mayPass(error) || dispatcher.isClosed) throw error
-      if (from === 0) from = beginning
-      const pauseMs = backoffMs(++failures, RETRY_BASE_MS, RETRY_MAX_MS, dispatcher.random)
-      await core.pause(pauseMs, options.signal)
-      continue
+  return interruptible((interruption) => eventsOf(core, options, interruption))
+}
+
+async function* eventsOf(
+  core: ClientCore,
+  options: WatchOptions,
+  interruption: Interruption,
+): AsyncGenerator<WatchEvent, void, undefined> {
+  const poll = new Poll(core, watchRequest(core, options), interruption)
+  try {
+    interruption.follow(options.signal)
+    for (;;) {
+      const before = poll.token
+      const { changes, token, resolved, uncovered } = await poll.next()
+      for (const change of changes) {
+        interruption.check()
+        yield { ...change, token: before }
+      }
+      interruption.check()
+      if (options.progress !== true) continue
+      yield { type: 'progress', resolved, token, ...(uncovered.length > 0 ? { uncovered } : {}) }
     }
-    for (const change of answer.changes) yield { ...change, token }
-    ;({ token } = answer)
-    if (options.progress !== true) continue
-    const { resolved, uncovered } = answer
-    yield { type: 'progress', resolved, token, ...(uncovered.length > 0 ? { uncovered } : {}) }
+  } catch (error) {
+    if (!interruption.isLeaving(error)) throw error
+  } finally {
+    interruption.end()
+  }
+}
+
+/** The requests of one watch. */
+class Poll {
+  token: Uint8Array
+  private readonly core: ClientCore
+  private readonly request: Request
+  private readonly interruption: Interruption
+  /** A try that is not the first, or that has to wait for a connection, begins here and not later. */
+  private readonly beginning: number
+  private from: number
+  private node: string | undefined
+  private isEstablished = false
+
+  constructor(core: ClientCore, request: Request, interruption: Interruption) {
+    const { dispatcher } = core
+    this.core = core
+    this.request = request
+    this.interruption = interruption
+    this.token = request.token
+    this.beginning = Math.max(0, dispatcher.clusterClock.now() - CLOCKS_APART_MICROS)
+    const waits = request.from === 0 && dispatcher.openAddresses().length === 0
+    this.from = waits ? this.beginning : request.from
+    onAbort(interruption.signal, () => this.cancel())
+  }
+
+  /** Retries until a node responds, or until an error is permanent. */
+  async next(): Promise<Answer> {
+    const { core, interruption } = this
+    const { dispatcher } = core
+    const patienceMs = this.isEstablished ? OVERLOAD_MS : OVERLOAD_AT_START_MS
+    let overloadedSinceMs: number | undefined
+    for (let failures = 0; ;) {
+      interruption.check()
+      const sentMs = dispatcher.nowMs()
+      // The dispatcher retries OVERLOADED until the deadline, so that must not be far away.
+      const mayBeRejected = overloadedSinceMs !== undefined || (failures === 0 && !this.startsNow)
+      const isBrief = !this.isEstablished && mayBeRejected
+      try {
+        return await this.ask(sentMs + (isBrief ? OVERLOAD_AT_START_MS : ANSWER_MS))
+      } catch (error) {
+        interruption.check()
+        const isFinal = !mayPass(error) || dispatcher.isClosed
+        const isOverloaded = !isFinal && error.code === 'OVERLOADED'
+        // A node that rejects a watch does not keep it.
+        if (isFinal || isOverloaded) this.node = undefined
+        overloadedSinceMs = isOverloaded ? (overloadedSinceMs ?? sentMs) : undefined
+        if (isFinal || dispatcher.nowMs() - (overloadedSinceMs ?? Infinity) >= patienceMs)
+          throw error
+      }
+      if (this.from === 0) this.from = this.beginning
+      const pauseMs = backoffMs(++failures, RETRY_BASE_MS, RETRY_MAX_MS, dispatcher.random)
+      await core.pause(pauseMs, interruption.signal)
+    }
+  }
+
+  /** The next request means "now", so the dispatcher must not send it again. */
+  private get startsNow(): boolean {
+    return this.token.length === 0 && this.from === 0
+  }
+
+  private async ask(deadlineMs: number): Promise<Answer> {
+    const { core, token, from } = this
+    this.node = nodeFor(core, this.node)
+    const kind = this.startsNow ? 'once' : 'read'
+    const answer = await core.invoke(
+      { kind, request: { watch: { ...this.request, token, from } }, node: this.node },
+      deadlineMs,
+      this.interruption.signal,
+      decodeAnswer,
+    )
+    this.token = answer.token
+    this.isEstablished = true
+    return answer
+  }
+
+  /** Frees the watch at its node. Best effort: a node also forgets a watch that is not polled. */
+  private cancel(): void {
+    const { core, node } = this
+    const { dispatcher } = core
+    if (node === undefined || !dispatcher.openAddresses().includes(node)) return
+    const request = { watch: { ...this.request, token: CANCEL_TOKEN } }
+    const ignore = (): void => undefined
+    core
+      .invoke({ kind: 'once', request, node }, dispatcher.nowMs() + CANCEL_MS, undefined, ignore)
+      .catch(ignore)
   }
 }
 
@@ -153,6 +244,9 @@ function watchRequest(core: ClientCore, options: WatchOptions): Request {
   // On the wire an empty token means none at all, and the watch would begin now.
   if (from instanceof Uint8Array && from.length === 0) {
     throw invalid('the token is empty: leave it out to begin now, or give one of an event')
+  }
+  if (from instanceof Uint8Array && Buffer.compare(from, CANCEL_TOKEN) === 0) {
+    throw invalid('the token is not one that a watch gave out')
   }
   return {
     keyspace: core.keyspaceOf(options),
@@ -199,6 +293,6 @@ function changeOf(row: WireRow): Omit<WatchChange, 'token'> {
 }
 
 /** Whether the same request may succeed later, or on another node. */
-function mayPass(error: unknown): boolean {
+function mayPass(error: unknown): error is RingKvError {
   return error instanceof RingKvError && (error.retry !== 'no' || error.code === 'DEADLINE')
 }
