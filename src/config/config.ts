@@ -323,8 +323,8 @@ const shape = {
     [1, 65_536],
   ),
   connectionMaxStreams: count(
-    'Calls and sessions that one connection may have open.',
-    1024,
+    'Calls and sessions that one connection may have open. Each streaming watch is one call; a gRPC client queues further calls without an error.',
+    16_384,
     [16, 65_536],
   ),
 }

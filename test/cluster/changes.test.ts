@@ -160,7 +160,7 @@ describe('changes of a shard', () => {
     const { gateway } = cluster.running[0]!.node as unknown as {
       gateway: { context: GatewayContext }
     }
-    const watches = new GatewayWatches(gateway.context, 150_000)
+    const watches = new GatewayWatches(gateway.context, 5_000)
     const client = cluster.client(1)
     client.respond = () => undefined
     const open = (watch: number): void =>

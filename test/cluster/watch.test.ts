@@ -221,6 +221,14 @@ describe('a watch', () => {
     assert.equal((await cluster.settled(parked)).error?.name, 'SHUTTING_DOWN')
   })
 
+  it('refuses a token of another cluster with WRONG_CLUSTER', async () => {
+    const other = await RigCluster.started({ nodes: 1, settings: { clusterId: 'other' } })
+    const { token } = await new Watching(other, 1, { key: bytes(key) }).established()
+    const watch = watching({ token })
+    await cluster.time.until(() => watch.error !== undefined, 'a refusal')
+    assert.equal(watch.error!.code, 'WRONG_CLUSTER')
+  })
+
   it('refuses a token of other keys, and what is no token', async () => {
     const first = await watching().established()
     first.stop()

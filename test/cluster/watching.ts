@@ -27,6 +27,7 @@ export class Watching {
   /** It takes no answer for now. */
   paused = false
   private stopped = false
+  private isAsking = false
   private readonly cluster: RigCluster
   private readonly request: wire.WatchRequest.$Properties
   private node: number
@@ -65,14 +66,16 @@ export class Watching {
 
   goOn(): void {
     this.paused = false
-    this.ask()
+    if (!this.isAsking) this.ask()
   }
 
   private ask(): void {
     const { request, token } = this
+    this.isAsking = true
     this.client.ask({ watch: { ...request, watch: 1, token }, timeoutMs: 20_000 }).then(
       ({ watch }) => {
         if (this.stopped) return
+        this.isAsking = false
         this.answers++
         for (const { key, value, timestamp } of watch!.events ?? []) {
           const text = value?.string ?? undefined

@@ -146,7 +146,8 @@ export class Client implements AsyncDisposable {
    * The changes of one key, of all keys with a prefix, of a range, or of all keys, from now on or
    * from a token or time. The watch ends only when the loop is left, when its signal is aborted, or
    * with an error that a retry cannot mend (`SNAPSHOT_TOO_OLD`: history does not go back far enough
-   * any more). Versions of one key come in the order in which they were written. After a lost
+   * any more; `OVERLOADED`: the nodes are at their limit of watches). `return()` ends it at once.
+   * Versions of one key come in the order in which they were written. After a lost
    * connection or another leader some may come again; none is left out.
    */
   watch(options: WatchOptions = {}): AsyncGenerator<WatchEvent, void, undefined> {

@@ -4,22 +4,29 @@
  * after splits and on every node.
  */
 import { ByteReader, ByteWriter, MalformedBytes } from '../../base/bytes.ts'
-import { timestamp, TOKEN_END, type Key, type KeyspaceId, type Timestamp } from '../../base/ids.ts'
+import { timestamp, TOKEN_END, type Key, type KeyspaceId } from '../../base/ids.ts'
 import { tokenOf } from '../../base/token.ts'
 import { RingKvError } from '../../base/errors.ts'
 import type { wire } from './protobuf.ts'
 import { endOfPrefix } from './read-codec.ts'
-import { boundOf, invalid, keyOf, keyspaceOf, type RequestContext } from './request-context.ts'
+import {
+  boundOf,
+  bytesOf,
+  invalid,
+  keyOf,
+  keyspaceOf,
+  type RequestContext,
+} from './request-context.ts'
+import {
+  joined,
+  MARK_RANGES,
+  withMark,
+  withoutMark,
+  type ResolvedRange,
+  type TokenMark,
+} from './watch-token-mark.ts'
 
-/**
- * A part of the ring, [start, end), and up to which timestamp it is resolved; 0 = it is watched
- * from the beginning of the watch.
- */
-export interface ResolvedRange {
-  readonly start: number
-  readonly end: number
-  readonly resolved: Timestamp
-}
+export type { ResolvedRange }
 
 export interface Watch {
   readonly keyspace: KeyspaceId
@@ -33,17 +40,29 @@ export interface Watch {
   readonly from: readonly ResolvedRange[]
 }
 
+interface ResumeToken {
+  /** Undefined in a token of the first version. */
+  readonly keyspace: number | undefined
+  readonly ranges: readonly ResolvedRange[]
+}
+
 /** The first version did not name the keyspace. */
 const TOKEN_VERSION_BARE = 1
 const TOKEN_VERSION = 2
 /** Most ranges of a token. Beyond that neighbours are joined, and more events are repeated. */
-const TOKEN_RANGES_MAX = 256
+export const TOKEN_RANGES_MAX = 256
 
-/** @throws RingKvError KEYSPACE_UNKNOWN, KEY_INVALID, INVALID_ARGUMENT */
+/**
+ * @param cluster the fingerprint that a marked token must have; undefined = any
+ * @throws RingKvError KEYSPACE_UNKNOWN, KEY_INVALID, INVALID_ARGUMENT, WRONG_CLUSTER
+ */
 export function decodeWatch(
   context: RequestContext,
   request: wire.WatchRequest.$Properties,
+  cluster?: number,
 ): Watch {
+  // First, so that a token of another cluster is reported as that whatever else is wrong.
+  const resume = decodeResumeToken(bytesOf(request.token), cluster)
   const keyspace = keyspaceOf(context, request.keyspace)
   const key = boundOf(context, request.key)
   const prefix = boundOf(context, request.prefix)
@@ -54,27 +73,30 @@ export function decodeWatch(
     throw invalid('a watch takes a key, or a prefix, or start and end, only one of them')
   }
   const { id } = keyspace
+  if (resume?.keyspace !== undefined && resume.keyspace !== id) {
+    throw new RingKvError(
+      'KEYSPACE_UNKNOWN',
+      'the keyspace that was watched was dropped, and another one has its name now: watch that from now on',
+    )
+  }
   if (key !== '') {
     const token = tokenOf(id, keyOf(context, request.key), keyspace.partition)
-    const from = rangesOf(request, id, token, token + 1)
+    const from = rangesOf(request, resume, token, token + 1)
     return { keyspace: id, start: key, end: `${key}\x00` as Key, from }
   }
-  const from = rangesOf(request, id, 0, TOKEN_END)
+  const from = rangesOf(request, resume, 0, TOKEN_END)
   if (prefix !== '') return { keyspace: id, start: prefix, end: endOfPrefix(prefix), from }
   return { keyspace: id, start, end, from }
 }
 
 function rangesOf(
   request: wire.WatchRequest.$Properties,
-  keyspace: KeyspaceId,
+  resume: ResumeToken | undefined,
   start: number,
   end: number,
 ): readonly ResolvedRange[] {
-  const { token } = request
-  if (token === null || token === undefined || token.length === 0) {
-    return [{ start, end, resolved: timestamp(request.from ?? 0) }]
-  }
-  const ranges = decodeResumeToken(token, keyspace)
+  if (resume === undefined) return [{ start, end, resolved: timestamp(request.from ?? 0) }]
+  const ranges = resume.ranges
     .filter((range) => range.start < end && range.end > start)
     .map(({ resolved, ...range }) => ({
       start: Math.max(range.start, start),
@@ -87,15 +109,14 @@ function rangesOf(
   return ranges
 }
 
-/** @param ranges in ring order, without gaps */
-export function encodeResumeToken(keyspace: KeyspaceId, ranges: readonly ResolvedRange[]): Buffer {
-  const each = Math.ceil(ranges.length / TOKEN_RANGES_MAX)
-  const parts: ResolvedRange[] = []
-  for (let i = 0; i < ranges.length; i += each) {
-    const group = ranges.slice(i, i + each)
-    const resolved = timestamp(Math.min(...group.map((range) => range.resolved)))
-    parts.push({ start: group[0]!.start, end: group.at(-1)!.end, resolved })
-  }
+/** @param ranges the whole ring in order, or one ring position */
+export function encodeResumeToken(
+  keyspace: KeyspaceId,
+  ranges: readonly ResolvedRange[],
+  mark?: TokenMark,
+): Buffer {
+  const bounded = atMost(TOKEN_RANGES_MAX, ranges)
+  const parts = mark === undefined ? bounded : withMark(withSpaceForMark(bounded), mark)
   const writer = new ByteWriter(64).u8(TOKEN_VERSION).varint(keyspace)
   writer.varint(parts[0]?.start ?? 0)
   writer.varint(parts.length)
@@ -103,20 +124,45 @@ export function encodeResumeToken(keyspace: KeyspaceId, ranges: readonly Resolve
   return writer.finish()
 }
 
-/** @throws RingKvError INVALID_ARGUMENT, KEYSPACE_UNKNOWN */
-function decodeResumeToken(bytes: Uint8Array, keyspace: KeyspaceId): readonly ResolvedRange[] {
+function atMost(count: number, ranges: readonly ResolvedRange[]): readonly ResolvedRange[] {
+  if (ranges.length <= count) return ranges
+  const cut = (part: number): number => Math.floor((part * ranges.length) / count)
+  return Array.from({ length: count }, (_, part) => joined(ranges.slice(cut(part), cut(part + 1))))
+}
+
+/** Joins the neighbours whose timestamps are closest, which repeats the fewest events. */
+function withSpaceForMark(ranges: readonly ResolvedRange[]): readonly ResolvedRange[] {
+  const parts = [...ranges]
+  while (parts.length > TOKEN_RANGES_MAX - MARK_RANGES) {
+    const gaps = parts.slice(1).map(({ resolved }, i) => Math.abs(resolved - parts[i]!.resolved))
+    const at = gaps.indexOf(Math.min(...gaps))
+    parts.splice(at, 2, joined(parts.slice(at, at + 2)))
+  }
+  return parts
+}
+
+/** @throws RingKvError INVALID_ARGUMENT, WRONG_CLUSTER */
+function decodeResumeToken(bytes: Uint8Array, cluster?: number): ResumeToken | undefined {
+  if (bytes.length === 0) return undefined
+  const token = readToken(bytes)
+  const { ranges, cluster: issuer } = withoutMark(token.ranges)
+  if (issuer !== undefined && cluster !== undefined && issuer !== cluster) {
+    throw new RingKvError(
+      'WRONG_CLUSTER',
+      'the watch token belongs to another cluster: check the addresses, or watch from now on and scan for the current values',
+    )
+  }
+  return { keyspace: token.keyspace, ranges }
+}
+
+function readToken(bytes: Uint8Array): ResumeToken {
   try {
     const reader = new ByteReader(bytes)
     const version = reader.u8()
     if (version !== TOKEN_VERSION && version !== TOKEN_VERSION_BARE) {
       throw new MalformedBytes(`token version ${version}`)
     }
-    if (version === TOKEN_VERSION && reader.varint() !== keyspace) {
-      throw new RingKvError(
-        'KEYSPACE_UNKNOWN',
-        'the keyspace that was watched was dropped, and another one has its name now: watch that from now on',
-      )
-    }
+    const keyspace = version === TOKEN_VERSION ? reader.varint() : undefined
     let start = reader.varint()
     const count = reader.varint()
     if (count > TOKEN_RANGES_MAX) throw new MalformedBytes(`${count} ranges`)
@@ -128,7 +174,7 @@ function decodeResumeToken(bytes: Uint8Array, keyspace: KeyspaceId): readonly Re
       start = end
     }
     reader.expectEnd()
-    return ranges
+    return { keyspace, ranges }
   } catch (error) {
     if (!(error instanceof MalformedBytes)) throw error
     throw invalid('the token is not one that a watch gave out')

@@ -39,6 +39,9 @@ export interface GatewayOptions {
   /** Its wall clock is the time that nodes agree on, not what this machine shows. */
   readonly monotonic: Clock
   readonly requestTimeoutMs: number
+  /** Bytes of open client requests on this node. Each watch keeps one request open. */
+  readonly requestsMax: number
+  readonly clusterId: string
   /** Names this gateway in ids that it mints: 32 random hexadecimal digits, new at every start. */
   readonly clientId: string
   /** A request has failed by a bug of this program. */

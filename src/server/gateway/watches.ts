@@ -7,16 +7,30 @@ import { ByteBudget } from '../../base/byte-budget.ts'
 import type { Timer } from '../../base/clock.ts'
 import { refusalError, RingKvError } from '../../base/errors.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
+import { REQUEST_BYTES } from '../../net/session/open-requests.ts'
 import type { Requester } from '../../net/session/request-handler.ts'
-import { decodeWatch } from '../../net/wire/watch-codec.ts'
+import { CANCEL_TOKEN } from '../../net/wire/watch-cancel.ts'
+import { decodeWatch, TOKEN_RANGES_MAX, type Watch } from '../../net/wire/watch-codec.ts'
+import { fingerprintOf, MARK_RANGES, type TokenMark } from '../../net/wire/watch-token-mark.ts'
+import { SendWindow } from '../calls/send-window.ts'
+import { progressIntervalMs } from '../calls/watch-protocol.ts'
 import type { GatewayContext } from './context.ts'
-import { WatchRun } from './watch-run.ts'
+import { LanePool } from './watch-lanes.ts'
+import { WatchRun, type RunHost } from './watch-run.ts'
+import { SOURCE_LIMITS, WatchSources, type SourceLimits } from './watch-sources.ts'
 
 const TICK_MS = 250
 /** A watch is forgotten if its client has not asked for so long. */
 const SILENT_MS = 30_000
-/** Bytes that all watches of this gateway may hold. */
-const GATEWAY_BYTES = 2 ** 26
+/**
+ * Each watch keeps a request open. Watches may take this share of the node's memory for requests,
+ * so that reads and writes are still admitted.
+ */
+const REQUESTS_SHARE = 0.6
+/** Bytes of responses with events that clients have not acknowledged. */
+const WINDOW_BYTES = 2 ** 24
+/** Bytes of one range in a resume token. */
+const TOKEN_RANGE_BYTES = 13
 const RETRY_AFTER_MS = 1_000
 /** How far ahead of this node's clock a watch may begin. */
 const FROM_AHEAD_MICROS = 60_000_000
@@ -26,38 +40,62 @@ interface Remembered {
   readonly bytes: number
 }
 
-export class GatewayWatches {
-  private readonly context: GatewayContext
+export class GatewayWatches implements RunHost {
+  readonly context: GatewayContext
+  readonly window = new SendWindow(WINDOW_BYTES)
   private readonly budget: ByteBudget
+  private readonly sources: WatchSources
   private readonly runs = new Map<Requester, Map<number, Remembered>>()
+  private readonly cluster: number
   private timer: Timer | undefined
-  private begun = 0
+  private size = 0
+  /** Starts at random, so that two gateways are unlikely to issue the same token. */
+  private nonce: number
   private leaving = false
 
-  constructor(context: GatewayContext, bytesMax = GATEWAY_BYTES) {
+  constructor(
+    context: GatewayContext,
+    bytesMax = context.options.requestsMax * REQUESTS_SHARE,
+    limits: SourceLimits = SOURCE_LIMITS,
+  ) {
     this.context = context
     this.budget = new ByteBudget(bytesMax)
+    this.sources = new WatchSources(new LanePool(context), limits)
+    this.cluster = fingerprintOf(context.options.clusterId)
+    this.nonce = fingerprintOf(context.options.clientId)
   }
 
   /** How many watches are remembered. */
   get count(): number {
-    let count = 0
-    for (const runs of this.runs.values()) count += runs.size
-    return count
+    return this.size
+  }
+
+  get progressMs(): number {
+    return progressIntervalMs(this.size)
+  }
+
+  newMark(): TokenMark {
+    return { cluster: this.cluster, nonce: ++this.nonce }
   }
 
   /**
    * @throws RingKvError KEYSPACE_UNKNOWN, KEY_INVALID, INVALID_ARGUMENT, CLOCK_AHEAD, NO_QUORUM,
-   * OVERLOADED, SHUTTING_DOWN
+   * OVERLOADED, SHUTTING_DOWN, WRONG_CLUSTER
    */
   ask(from: Requester, request: wire.Request, body: wire.WatchRequest.$Properties): void {
     if (this.leaving) throw stopping()
     const number = body.watch ?? 0
-    const known = this.runs.get(from)?.get(number)
-    const goesOn = known?.run.hasFailed === false && sameBytes(known.run.token, body.token)
-    const run = goesOn ? known.run : this.begin(from, number, body)
+    if (from.client !== '' && sameBytes(CANCEL_TOKEN, body.token)) {
+      this.remove(from, number)
+      from.respond(request.id, { watch: {} })
+      return
+    }
+    const known = this.runs.get(from)?.get(number)?.run
+    const goesOn = known?.hasReportedFailure === false && sameBytes(known.token, body.token)
+    const run = goesOn ? known : this.begin(from, number, body)
     const isBounded = request.timeoutMs > 0
     run.request(from, request.id, isBounded ? this.context.deadlineOf(request) : Infinity)
+    if (run.hasReportedFailure) this.remove(from, number)
   }
 
   /** The client is gone. */
@@ -70,7 +108,7 @@ export class GatewayWatches {
     const error = refusalError('UNAUTHENTICATED', 'what you have shown is not good any more')
     for (const [from, runs] of [...this.runs]) {
       if (stands(from)) continue
-      for (const { run } of [...runs.values()]) run.end(error)
+      for (const { run } of [...runs.values()]) run.failed(error)
       this.forget(from)
     }
   }
@@ -78,7 +116,8 @@ export class GatewayWatches {
   /** The node stops soon: clients go on at another one, with the token that they have. */
   leave(): void {
     this.leaving = true
-    for (const runs of this.runs.values()) for (const { run } of runs.values()) run.end(stopping())
+    const error = stopping()
+    for (const runs of this.runs.values()) for (const { run } of runs.values()) run.failed(error)
     this.close()
   }
 
@@ -88,25 +127,31 @@ export class GatewayWatches {
 
   private begin(from: Requester, number: number, body: wire.WatchRequest.$Properties): WatchRun {
     const { context, budget } = this
-    const watch = decodeWatch(context.cluster, body)
+    const watch = decodeWatch(context.cluster, body, this.cluster)
     this.checkFrom(body.from ?? 0)
     this.remove(from, number)
-    const name = `${context.options.clientId}/${++this.begun}`
-    const run = new WatchRun(context, watch, name, (body.token ?? NO_TOKEN).length > 0)
-    const bytes = run.bytesMax
+    const bytes = this.bytesOf(watch, body)
     if (!budget.take(bytes)) {
-      throw new RingKvError(
+      throw refusalError(
         'OVERLOADED',
-        'this node has as many watches as it can remember; ask another one, or again later',
+        `this node has reached its limit of watches (${this.size}): end some, use another node, or raise its --memory`,
         { retryAfterMs: RETRY_AFTER_MS },
       )
     }
+    const run = new WatchRun(this, watch, (body.token ?? NO_TOKEN).length > 0)
+    this.size++
     let runs = this.runs.get(from)
     if (runs === undefined) this.runs.set(from, (runs = new Map<number, Remembered>()))
     runs.set(number, { run, bytes })
     this.timer ??= context.router.options.scheduler.every(TICK_MS, () => this.tick())
-    run.start()
+    this.sources.add(run)
     return run
+  }
+
+  /** What the watch's open request is charged in the node's memory for requests. */
+  private bytesOf({ start, end }: Watch, { key }: wire.WatchRequest.$Properties): number {
+    const ranges = (key?.length ?? 0) > 0 ? 1 : Math.min(this.context.shards.size, TOKEN_RANGES_MAX)
+    return REQUEST_BYTES + start.length + end.length + (MARK_RANGES + ranges) * TOKEN_RANGE_BYTES
   }
 
   /**
@@ -123,10 +168,13 @@ export class GatewayWatches {
 
   private tick(): void {
     const nowMs = this.context.options.monotonic.monotonicMs()
+    this.sources.tick(nowMs)
+    this.window.tick(nowMs)
     for (const [from, runs] of this.runs) {
       for (const [number, { run }] of runs) {
         run.tick(nowMs)
-        if (!from.connected || nowMs - run.heardMs >= SILENT_MS) this.remove(from, number)
+        const isOver = !from.connected || run.hasReportedFailure || nowMs - run.heardMs >= SILENT_MS
+        if (isOver) this.remove(from, number)
       }
     }
   }
@@ -136,6 +184,8 @@ export class GatewayWatches {
     const known = runs?.get(number)
     if (runs === undefined || known === undefined) return
     known.run.close()
+    this.sources.remove(known.run)
+    this.size--
     this.budget.giveBack(known.bytes)
     runs.delete(number)
     if (runs.size === 0) this.runs.delete(from)

@@ -308,6 +308,8 @@ export class NodeParts extends Given {
       timeGuessed: () => this.time.guessed,
       monotonic: this.time,
       requestTimeoutMs: this.config.requestTimeout,
+      requestsMax: this.config.requestsMax,
+      clusterId: this.config.clusterId,
       clientId: this.environment.gatewayId,
       onBug: (error) => this.environment.log('error', 'a request failed by a bug', { error }),
     },

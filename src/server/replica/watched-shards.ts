@@ -1,10 +1,17 @@
 /** The shards that are led on this node and watched, and the memory of their watchers. */
 import { ByteBudget } from '../../base/byte-budget.ts'
+import { SendWindow } from '../calls/send-window.ts'
 
 /** What waits to be sent to one watcher of a shard. */
 export const WATCHER_BYTES_MAX = 2 ** 20
 /** The same of all watchers of the shards that are led here. */
-const NODE_BYTES_MAX = 2 ** 26
+const BUFFERS_BYTES_MAX = 2 ** 25
+/** Bytes of the watchers themselves. A separate budget, so that full buffers reject no watcher. */
+const WATCHERS_BYTES_MAX = 2 ** 26
+/** Bytes of history pages that are being read, or are sent and not acknowledged. */
+const SEARCH_BYTES_MAX = 2 ** 25
+/** Minimum interval between two passes over all watchers, in milliseconds. */
+const TICK_MS = 200
 
 /** The watchers of one shard. */
 interface Watched {
@@ -12,8 +19,12 @@ interface Watched {
 }
 
 export class WatchedShards {
-  readonly budget = new ByteBudget(NODE_BYTES_MAX)
+  readonly buffers = new ByteBudget(BUFFERS_BYTES_MAX)
+  readonly searches = new SendWindow(SEARCH_BYTES_MAX)
+  private readonly watchers = new ByteBudget(WATCHERS_BYTES_MAX)
   private readonly shards = new Set<Watched>()
+  private count = 0
+  private nextTickMs = 0
 
   add(shard: Watched): void {
     this.shards.add(shard)
@@ -27,9 +38,27 @@ export class WatchedShards {
     return this.shards.size === 0
   }
 
+  get watcherCount(): number {
+    return this.count
+  }
+
+  /** Returns false if the node has no memory for another watcher of this size. */
+  admitWatcher(bytes: number): boolean {
+    if (!this.watchers.take(bytes)) return false
+    this.count++
+    return true
+  }
+
+  releaseWatcher(bytes: number): void {
+    this.watchers.giveBack(bytes)
+    this.count--
+  }
+
   /** Some times a second, also while the shards sleep. */
   tick(nowMs: number): void {
-    if (this.shards.size === 0) return
+    if (this.shards.size === 0 || nowMs < this.nextTickMs) return
+    this.nextTickMs = nowMs + TICK_MS
+    this.searches.tick(nowMs)
     for (const shard of [...this.shards]) shard.tick(nowMs)
   }
 }

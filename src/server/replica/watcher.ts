@@ -30,12 +30,14 @@ export class ShardWatcher {
   readonly filter: ChangesFilter
   /** Everything at or below it has been sent. */
   resolved: Timestamp
-  /** Number of the last answer. */
+  /** Number of the last response; 0 = none yet. See calls/watch-protocol.ts. */
   sent = 0
   /** The request that waits for an answer. */
   call: ReadCall | undefined
   /** When the last request came, monotonic milliseconds. */
   askedMs = 0
+  /** While no request waits, the watcher is removed at this time; monotonic milliseconds. */
+  expiresMs = 0
   /** A page of the search is being read. */
   reading = false
   /** Rises whenever the search begins anew. */

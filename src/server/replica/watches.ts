@@ -14,6 +14,7 @@
  *
  * Without watchers apply tells of nothing, and nothing here runs.
  */
+import { RangeIndex } from '../../base/range-index.ts'
 import { RareMap, RareSet } from '../../base/rare-map.ts'
 import type { Timestamp } from '../../base/ids.ts'
 import { bytesOfChange, type Change, type ChangesFilter } from '../../shard/reads/changes.ts'
@@ -21,6 +22,13 @@ import { rangeContains } from '../../shard/descriptor.ts'
 import { readRowOf } from '../../shard/reads/read-rows.ts'
 import type { Read } from '../../shard/messages/request.ts'
 import { refused, type ReadCall, type Refused } from '../calls/calls.ts'
+import { ACKNOWLEDGE_MS } from '../calls/send-window.ts'
+import {
+  CANCEL_BYTES,
+  firstResponseNumber,
+  LONG_POLL_MS,
+  progressIntervalMs,
+} from '../calls/watch-protocol.ts'
 import { withoutRules } from '../cluster/shard-settings.ts'
 import { readChanges } from './changes-page.ts'
 import { readFailed } from './environment.ts'
@@ -31,24 +39,29 @@ import { ShardWatcher } from './watcher.ts'
 
 export type ChangesRead = Extract<Read, { kind: 'changes' }>
 
-/** A request without changes to tell is answered so late if more is resolved by then. */
-const PROGRESS_MS = 1_000
-/** Any request is answered so late. */
-const ANSWER_MS = 10_000
-/** A watcher that asks no more is forgotten. */
+/** How long a watcher is kept after a response with changes, which its client must take first. */
 const SILENT_MS = 30_000
+/** How long it is kept after an empty response, to which a live gateway replies at once. */
+const SILENT_IDLE_MS = 5_000
+const RETRY_AFTER_MS = 1_000
 /** A search without finds says that it is under way. */
 const SEARCH_MS = 2_000
 /** Shard time of a watched shard stands still for no longer. */
 const STILL_MS = 30_000
-/** What a watcher costs besides its buffer. */
-const WATCHER_BYTES = 512
+/** Estimated bytes of a watcher and its waiting request, besides its buffer and its key bounds. */
+const WATCHER_BYTES = 1024
+/** Estimated bytes that a search holds while it reads a page. */
+const SEARCH_BYTES = 2 ** 21
 
 export class Watches {
   private readonly replica: LedReplica
   private readonly leader: { readonly serving: boolean }
   private readonly proposals: Pick<Proposals, 'raiseCeiling'>
   private readonly watchers = new RareMap<string, ShardWatcher>()
+  /** The same watchers by their keys; undefined while there are none. */
+  private index: RangeIndex<ShardWatcher> | undefined
+  /** Number of the last response to any watcher. */
+  private sent: number
   /** Watchers that wait for an answer and have changes. */
   private readonly ready = new RareSet<ShardWatcher>()
   /** The shard had this range epoch when the first watcher came. */
@@ -66,6 +79,7 @@ export class Watches {
     this.replica = replica
     this.leader = leader
     this.proposals = proposals
+    this.sent = firstResponseNumber(replica.node.term)
   }
 
   get isEmpty(): boolean {
@@ -74,10 +88,18 @@ export class Watches {
 
   /** The caller has made sure that this replica serves. */
   ask(call: ReadCall, read: ChangesRead): void {
-    const { conditions, monotonic } = this.replica.environment
+    const { conditions, monotonic, watched } = this.replica.environment
     const { settings } = conditions
+    if (read.maxBytes === CANCEL_BYTES) {
+      this.cancel(call, read)
+      return
+    }
     if (!settings.keyspaces.has(read.keyspace)) {
       call.readAnswered(withoutRules(settings, read.keyspace))
+      return
+    }
+    if (this.isSuperseded(read)) {
+      call.readAnswered(refused('DEADLINE', 'a later request of the watcher is waiting'))
       return
     }
     const watcher = this.find(read) ?? this.admit(call, read)
@@ -85,6 +107,7 @@ export class Watches {
     watcher.call?.readAnswered(refused('DEADLINE', 'the watcher asked again'))
     watcher.call = call
     watcher.askedMs = monotonic.monotonicMs()
+    if (!watcher.reading) watched.searches.release(watcher)
     // A new watcher gets its start timestamp at once.
     if (watcher.live && watcher.sent === 0) this.answer(watcher, [], read.maxBytes)
     else this.serve(watcher)
@@ -93,7 +116,7 @@ export class Watches {
   /** An entry was applied. */
   applied(): void {
     if (this.watchers.size === 0) return
-    if (this.replica.machine.descriptor.epoch.range !== this.rangeEpoch) {
+    if (!this.isSameRange) {
       this.end(rangeChanged(this.replica))
       return
     }
@@ -107,16 +130,17 @@ export class Watches {
   tick(nowMs: number): void {
     if (!this.leader.serving) return
     const { resolved } = this.replica.machine
+    const progressMs = progressIntervalMs(this.replica.environment.watched.watcherCount)
     for (const watcher of this.watchers.values()) {
-      const silentMs = nowMs - watcher.askedMs
       const { call } = watcher
       if (call === undefined) {
-        if (silentMs >= SILENT_MS) this.remove(watcher)
+        if (nowMs >= watcher.expiresMs) this.remove(watcher)
         continue
       }
-      if (watcher.reading || !watcher.live) continue
-      const due = resolved > watcher.resolved ? PROGRESS_MS : ANSWER_MS
-      if (silentMs >= due) this.answer(watcher, [], maxBytesOf(call))
+      if (watcher.reading) continue
+      // A watcher whose search is still queued is answered too, so that its request does not expire.
+      const due = watcher.live && resolved > watcher.resolved ? progressMs : LONG_POLL_MS
+      if (nowMs - watcher.askedMs >= due) this.answer(watcher, [], maxBytesOf(call))
     }
     this.moveOn(nowMs)
   }
@@ -137,6 +161,22 @@ export class Watches {
     for (const watcher of [...this.watchers.values()]) this.remove(watcher, refusal)
   }
 
+  private cancel(call: ReadCall, { watcher: id }: ChangesRead): void {
+    const watcher = this.watchers.get(id)
+    const ended = refused('DEADLINE', 'the watch has ended')
+    if (watcher !== undefined) this.remove(watcher, ended)
+    call.readAnswered(ended)
+  }
+
+  /**
+   * Whether this is a late copy of a request: the gateway has acknowledged a later response since.
+   * Restarting the watcher for it would be safe, but would repeat events.
+   */
+  private isSuperseded({ watcher: id, received }: ChangesRead): boolean {
+    const watcher = this.watchers.get(id)
+    return watcher?.call !== undefined && received < watcher.sent
+  }
+
   private find({ watcher: id, at, received }: ChangesRead): ShardWatcher | undefined {
     const watcher = this.watchers.get(id)
     if (watcher === undefined) return undefined
@@ -148,7 +188,7 @@ export class Watches {
 
   private admit(call: ReadCall, read: ChangesRead): ShardWatcher | undefined {
     const { machine, environment } = this.replica
-    const { budget } = environment.watched
+    const { watched } = environment
     const { range } = machine.descriptor
     if (read.at !== 0 && read.at < machine.beganAnewAt) {
       call.readAnswered(beganAnew(read.at, machine.beganAnewAt))
@@ -158,10 +198,10 @@ export class Watches {
       call.readAnswered(refused('STALE_EPOCH', 'what is watched is not in this shard any more'))
       return undefined
     }
-    if (!budget.take(WATCHER_BYTES)) {
+    if (!watched.admitWatcher(bytesOfWatcher(read))) {
       call.readAnswered(
-        refused('OVERLOADED', 'the node has as many watchers as it can remember; try again', {
-          retryAfterMs: PROGRESS_MS,
+        refused('OVERLOADED', "a shard's leader has reached its limit of watchers", {
+          retryAfterMs: RETRY_AFTER_MS,
         }),
       )
       return undefined
@@ -175,40 +215,56 @@ export class Watches {
     }
     const live = at === 0 || machine.nothingSince(at)
     const since = at === 0 ? machine.resolved : at
-    const watcher = new ShardWatcher(read.watcher, filter, since, live, WATCHER_BYTES_MAX, budget)
-    if (this.watchers.size === 0) this.begin()
+    const { buffers } = watched
+    const watcher = new ShardWatcher(read.watcher, filter, since, live, WATCHER_BYTES_MAX, buffers)
+    this.index ??= this.begin()
+    this.index.add(filter, watcher)
     this.watchers.set(watcher.id, watcher)
     return watcher
   }
 
-  private begin(): void {
+  private begin(): RangeIndex<ShardWatcher> {
     const { machine, environment } = this.replica
     this.rangeEpoch = machine.descriptor.epoch.range
+    const index = new RangeIndex<ShardWatcher>()
     machine.watch((entry, version) => {
-      for (const watcher of this.watchers.values()) {
+      index.visitCandidates(entry.key, (watcher) => {
         const isReady = watcher.changed(entry, version) && watcher.call !== undefined
         if (isReady && !watcher.reading) this.ready.add(watcher)
-      }
+      })
     })
     environment.watched.add(this)
+    return index
   }
 
   private serve(watcher: ShardWatcher): void {
     const { call } = watcher
     if (call === undefined || watcher.reading) return
     if (!watcher.live) {
+      const { searches } = this.replica.environment.watched
+      if (!searches.admits(watcher, () => this.resume(watcher))) return
       this.search(watcher, call).catch((error: unknown) =>
         readFailed(this.replica.environment, error),
       )
     } else if (watcher.hasChanges) this.answer(watcher, [], maxBytesOf(call))
   }
 
+  /** A queued search may start. Other searches also end while this leader removes its watchers. */
+  private resume(watcher: ShardWatcher): void {
+    if (this.leader.serving && this.isSameRange) this.serve(watcher)
+  }
+
+  private get isSameRange(): boolean {
+    return this.replica.machine.descriptor.epoch.range === this.rangeEpoch
+  }
+
   /** Reads pages until there is something to say. */
   private async search(watcher: ShardWatcher, call: ReadCall): Promise<void> {
     const { machine, environment } = this.replica
-    const { engine, monotonic } = environment
+    const { engine, monotonic, watched } = environment
     const maxBytes = maxBytesOf(call)
     watcher.reading = true
+    watched.searches.reserve(watcher, SEARCH_BYTES, Infinity)
     const untilMs = monotonic.monotonicMs() + SEARCH_MS
     for (;;) {
       const plan = machine.planChanges(watcher.filter, watcher.resolved, watcher.position)
@@ -236,15 +292,18 @@ export class Watches {
 
   /** `found` by the search, and what is in the buffer, behind it. */
   private answer(watcher: ShardWatcher, found: readonly Change[], maxBytes: number): void {
-    const { machine } = this.replica
+    const { machine, environment } = this.replica
     const { call } = watcher
     if (call === undefined) return
     let bytes = 0
     for (const change of found) bytes += bytesOfChange(change)
     const changes = [...found, ...watcher.take(maxBytes - bytes, found.length === 0)]
     if (watcher.live) watcher.resolved = watcher.resolvable(machine.resolved)
-    watcher.sent++
+    watcher.sent = ++this.sent
     watcher.call = undefined
+    const nowMs = environment.monotonic.monotonicMs()
+    watcher.expiresMs = nowMs + (changes.length === 0 ? SILENT_IDLE_MS : SILENT_MS)
+    environment.watched.searches.reserve(watcher, bytes, nowMs + ACKNOWLEDGE_MS)
     const { filter, sent, resolved } = watcher
     const { incarnation } = machine.descriptor
     call.readAnswered({
@@ -264,17 +323,27 @@ export class Watches {
   private remove(watcher: ShardWatcher, why?: Refused): void {
     const { machine, environment } = this.replica
     const { watched } = environment
+    // A gateway on this node may cancel a watcher while `end` removes the others.
+    if (this.watchers.get(watcher.id) !== watcher) return
     this.watchers.delete(watcher.id)
+    this.index?.delete(watcher.filter, watcher)
     this.ready.delete(watcher)
     watcher.clear()
-    watched.budget.giveBack(WATCHER_BYTES)
+    watched.releaseWatcher(bytesOfWatcher(watcher.filter))
     if (this.watchers.size === 0) {
+      this.index = undefined
       machine.watch(undefined)
       watched.delete(this)
     }
-    if (why !== undefined) watcher.call?.readAnswered(why)
+    const { call } = watcher
     watcher.call = undefined
+    watched.searches.forget(watcher)
+    if (why !== undefined) call?.readAnswered(why)
   }
+}
+
+function bytesOfWatcher({ start, end }: Pick<ChangesFilter, 'start' | 'end'>): number {
+  return WATCHER_BYTES + start.length + end.length
 }
 
 function maxBytesOf({ read }: ReadCall): number {

@@ -207,6 +207,7 @@ export class Attempt implements CommandCall, ReadCall, WaitingRequest {
     this.relayedTo = relayedTo
     if ((relayedTo ?? node) !== leader || !reaches(node)) this.guess(node)
     const { command, read } = this.request
+    this.request.forwarding?.()
     transport.forward(
       node,
       {

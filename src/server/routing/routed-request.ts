@@ -21,6 +21,8 @@ export interface RoutedRequest {
    * this method asks for one token only.
    */
   whole?(): boolean
+  /** Called each time the request is sent to another node. Every copy may be executed. */
+  forwarding?(): void
   /** Called exactly once. */
   done(result: RoutedResult): void
 }

@@ -3,6 +3,8 @@ import type { MutantGroup } from '../mutant.ts'
 
 const WATCH = 'test/cluster/watch.test.ts'
 const CHANGES = 'test/cluster/changes.test.ts'
+const DUPLICATES = 'test/cluster/watch-duplicates.test.ts'
+const MANY = 'test/cluster/watch-many.test.ts'
 const WATCHER = 'test/server/replica/watcher.test.ts'
 
 export const WATCHES_GROUP: MutantGroup = {
@@ -89,18 +91,50 @@ export const WATCHES_GROUP: MutantGroup = {
       caughtBy: { tests: [CHANGES] },
     },
     {
+      name: 'response-numbers-reused',
+      rule: 'a leader never gives two responses the same number, even after a watcher restarts',
+      where: 'src/server/replica/watches.ts',
+      find: 'watcher.sent = ++this.sent',
+      put: 'watcher.sent = (watcher.sent || this.sent) + 1',
+      caughtBy: { tests: [DUPLICATES] },
+    },
+    {
+      name: 'reusable-number-trusted',
+      rule: 'after a duplicated request, a watcher at a leader of an earlier release is replaced',
+      where: 'src/server/gateway/watch-lane.ts',
+      find: '    if (this.mayBeDuplicated && !isUniqueResponseNumber(sent)) this.rename()\n',
+      put: '',
+      caughtBy: { tests: [DUPLICATES] },
+    },
+    {
+      name: 'token-unchanged-by-events',
+      rule: 'a response with events has a new token, even if no timestamp has advanced',
+      where: 'src/server/gateway/watch-run.ts',
+      find: '    if (rows.length > 0) this.mark = host.newMark()\n',
+      put: '',
+      caughtBy: { tests: [DUPLICATES] },
+    },
+    {
+      name: 'feed-floor-stands-still',
+      rule: 'a watch joins a feed only if the log still has every event after its position',
+      where: 'src/server/gateway/watch-feed.ts',
+      find: '      if (row.timestamp > floor.resolved) floor.resolved = row.timestamp\n',
+      put: '',
+      caughtBy: { tests: [MANY] },
+    },
+    {
       name: 'beginning-at-a-later-now',
       rule: 'a watch from now on begins once, also where a shard has no leader',
-      where: 'src/server/gateway/watch-run.ts',
-      find: 'if (lane.told === 0) lane.at = lane.told = this.beginning',
-      put: 'if (lane.told === 0) lane.told = this.beginning',
+      where: 'src/server/gateway/watch-lane.ts',
+      find: 'if (begins) this.at = this.told = beginning',
+      put: 'if (begins) this.told = beginning',
       caughtBy: { tests: ['test/cluster/watch-begins.test.ts'] },
     },
     {
       name: 'token-before-every-lane-has-begun',
       rule: 'no token is given out before every part of the ring is watched',
       where: 'src/server/gateway/watch-run.ts',
-      find: '    if (this.lanes.some(({ told }) => told === 0)) return\n',
+      find: '    if (!source.hasBegun) return\n',
       put: '',
       caughtBy: { tests: [WATCH] },
     },

@@ -1,0 +1,214 @@
+/**
+ * A lane is the part of a watch that lies in one shard. It long-polls the shard's leader, and stops
+ * while it holds events that have not been taken. The protocol is in calls/watch-protocol.ts.
+ *
+ * A leader of an earlier release reuses response numbers when it restarts a watcher. If such a
+ * leader executes two copies of a request, it can take the acknowledgement of one response for that
+ * of the other, and skip events. So when a request may have been duplicated and its response has a
+ * reusable number, the lane continues under a new watcher name, from its resolved timestamp.
+ */
+import { RingKvError } from '../../base/errors.ts'
+import { timestamp, type Timestamp } from '../../base/ids.ts'
+import type { ResolvedRange, Watch } from '../../net/wire/watch-codec.ts'
+import type { Read, ReadReply, ReadRow } from '../../shard/messages/request.ts'
+import { rowBytes } from '../calls/row-bytes.ts'
+import { CANCEL_BYTES, isUniqueResponseNumber, LONG_POLL_MS } from '../calls/watch-protocol.ts'
+import type { RoutedResult } from '../routing/routed-request.ts'
+import type { GatewayContext } from './context.ts'
+import { expectReply } from './replies.ts'
+
+/** Timeout of a request, in milliseconds. */
+const REQUEST_MS = LONG_POLL_MS + 5_000
+/** Timeout for learning where a lane begins; the client's first response waits for it. */
+const START_MS = 300
+const CANCEL_MS = 2_000
+/** A live leader responds sooner than this, even if nothing changes. */
+const LEADER_SILENT_MS = LONG_POLL_MS + 1_000
+/** Pause after a failed request. */
+const PAUSE_MS = 200
+const NO_ROWS: readonly ReadRow[] = []
+
+type Changes = Extract<ReadReply, { kind: 'changes' }>
+
+/** The set of lanes that a lane belongs to. */
+export interface LaneOwner {
+  readonly context: GatewayContext
+  readonly watch: Watch
+  /** Bytes of events to request at a time. */
+  readonly laneBytes: number
+  /** A time below every timestamp that any leader will assign from now on. */
+  readonly beginning: Timestamp
+  /** A watcher name that no gateway has used. */
+  newName(): string
+  /** The shard ends at `end`, before the lane does. */
+  split(lane: WatchLane, end: number): void
+  /** The lane has begun, or has received events. */
+  changed(lane: WatchLane): void
+  failed(error: RingKvError): void
+}
+
+export class WatchLane {
+  readonly start: number
+  end: number
+  /** Every event at or below this has been received. */
+  at: Timestamp
+  /** Every event at or below this has been taken; 0 = the lane has not begun. */
+  told: Timestamp
+  /** The greatest timestamp of any event received. It can be above `at`. */
+  newest = 0
+  /** Events that have not been taken, and their estimated bytes. */
+  rows = NO_ROWS
+  bytes = 0
+  private readonly owner: LaneOwner
+  private name: string
+  /** Number of the last response. */
+  private received = 0
+  /** Some request under this name may have been executed twice. */
+  private mayBeDuplicated = false
+  private isAnswered = false
+  /** When the request in flight was sent, in monotonic milliseconds; undefined = there is none. */
+  private askedMs: number | undefined
+  private isDropped = false
+  private isClosed = false
+
+  constructor(owner: LaneOwner, { start, end, resolved }: ResolvedRange) {
+    this.owner = owner
+    this.start = start
+    this.end = end
+    this.at = this.told = resolved
+    this.name = owner.newName()
+  }
+
+  /** Whether the lane's leader is not known to be there. */
+  isUncovered(nowMs: number): boolean {
+    const { askedMs } = this
+    return !this.isAnswered || (askedMs !== undefined && nowMs - askedMs >= LEADER_SILENT_MS)
+  }
+
+  ask(): void {
+    if (this.isClosed) return
+    const { context, laneBytes } = this.owner
+    let copies = 0
+    this.askedMs = context.options.monotonic.monotonicMs()
+    context.router.send({
+      token: this.start,
+      command: undefined,
+      read: this.readOf(this.at, laneBytes),
+      deadlineMs: this.askedMs + (this.told === 0 ? START_MS : REQUEST_MS),
+      resent: false,
+      step: false,
+      // Stops the search for a leader when the watch has ended.
+      whole: () => !this.isClosed,
+      forwarding: () => {
+        if (++copies > 1) this.mayBeDuplicated = true
+      },
+      done: (result) => this.done(result),
+    })
+  }
+
+  /** Hands out the events. If there were any, the caller must call `ask` afterwards. */
+  take(): readonly ReadRow[] {
+    const { rows } = this
+    this.told = this.at
+    this.rows = NO_ROWS
+    this.bytes = 0
+    return rows
+  }
+
+  /** Frees the events that have not been taken; `refill` fetches them again. */
+  drop(): void {
+    this.at = this.told
+    this.take()
+    this.rename()
+    this.isDropped = true
+  }
+
+  refill(): void {
+    if (!this.isDropped) return
+    this.isDropped = false
+    this.ask()
+  }
+
+  close(): void {
+    if (this.isClosed) return
+    this.isClosed = true
+    this.cancelWatcher()
+  }
+
+  private done(result: RoutedResult): void {
+    this.askedMs = undefined
+    if (result.kind === 'scattered') return
+    const reply = expectReply(result, 'changes')
+    if (!(reply instanceof RingKvError)) this.receive(reply)
+    else if (this.isClosed) return
+    else if (result.kind === 'failed' && isTransient(reply)) this.retry(result.retryAfterMs)
+    else this.owner.failed(reply)
+  }
+
+  private retry(retryAfterMs: number): void {
+    const { context, beginning } = this.owner
+    const begins = this.told === 0
+    this.isAnswered = false
+    // The request that failed may still arrive.
+    this.mayBeDuplicated = true
+    if (begins) this.at = this.told = beginning
+    context.router.options.scheduler.after(Math.max(PAUSE_MS, retryAfterMs), () => this.ask())
+    if (begins) this.owner.changed(this)
+  }
+
+  private receive({ rows, readAt, sent, end }: Changes): void {
+    this.received = sent
+    if (this.isClosed) {
+      this.cancelWatcher()
+      return
+    }
+    if (this.mayBeDuplicated && !isUniqueResponseNumber(sent)) this.rename()
+    this.isAnswered = true
+    if (end < this.end) this.owner.split(this, end)
+    const begins = this.told === 0
+    if (begins) this.told = readAt
+    this.at = readAt
+    this.rows = rows
+    for (const row of rows) {
+      this.bytes += rowBytes(row)
+      this.newest = Math.max(this.newest, row.timestamp)
+    }
+    if (begins || rows.length > 0) this.owner.changed(this)
+    if (rows.length === 0) this.ask()
+  }
+
+  private rename(): void {
+    this.cancelWatcher()
+    this.name = this.owner.newName()
+    this.received = 0
+    this.mayBeDuplicated = false
+  }
+
+  /** Best effort: a leader also removes a watcher that sends no more requests. */
+  private cancelWatcher(): void {
+    if (!isUniqueResponseNumber(this.received)) return
+    const { router, options } = this.owner.context
+    router.send({
+      token: this.start,
+      command: undefined,
+      // From time 0, so that a new leader of an earlier release responds without a search.
+      read: this.readOf(timestamp(0), CANCEL_BYTES),
+      deadlineMs: options.monotonic.monotonicMs() + CANCEL_MS,
+      resent: false,
+      step: false,
+      done: () => undefined,
+    })
+  }
+
+  private readOf(at: Timestamp, maxBytes: number): Read {
+    const { keyspace, start, end } = this.owner.watch
+    const range = { start: this.start, end: this.end }
+    const { name: watcher, received } = this
+    return { kind: 'changes', keyspace, range, start, end, at, watcher, received, maxBytes }
+  }
+}
+
+/** A leader's limit of watchers is reported to the client, since it may last. */
+function isTransient({ retry, code }: RingKvError): boolean {
+  return retry !== 'no' && code !== 'OVERLOADED'
+}

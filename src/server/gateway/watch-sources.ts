@@ -1,0 +1,288 @@
+/**
+ * Chooses the source of each watch of a gateway.
+ *
+ * A watch of one key has one lane of its own. A watch of a range needs a lane to every shard, and
+ * has its own while the gateway has few of them: leaders then send only the events that are wanted.
+ * Beyond that, the range watches of a keyspace share a feed. One that is behind the feed's log
+ * catches up with its own lanes first. Only a bounded number do so at a time; the others wait.
+ *
+ * A watch from now on must not get events that were acknowledged before it, and the feed may not
+ * have received those yet. So it starts at the result of a _probe_, which asks every leader for its
+ * resolved timestamp. All watches that arrive during one probe share the next one.
+ */
+import { refusalError, type RingKvError } from '../../base/errors.ts'
+import { timestamp, TOKEN_END, type Key, type KeyspaceId } from '../../base/ids.ts'
+import type { ResolvedRange, Watch } from '../../net/wire/watch-codec.ts'
+import { FeedCursor, WatchFeed } from './watch-feed.ts'
+import { WatchLanes, type LanePool } from './watch-lanes.ts'
+import type { WatchRun } from './watch-run.ts'
+import { laterOf, waitingSource, type WatchSource } from './watch-source.ts'
+
+export interface SourceLimits {
+  /** Range watches start to share feeds when they would have more lanes than this. */
+  readonly unsharedLanes: number
+  /** Most lanes that range watches may have of their own. */
+  readonly ownLanes: number
+  /** Most lanes of all feeds. */
+  readonly feedLanes: number
+  /** Bytes of the logs of all feeds. */
+  readonly logBytes: number
+}
+
+export const SOURCE_LIMITS: SourceLimits = {
+  unsharedLanes: 512,
+  ownLanes: 4096,
+  feedLanes: 16_384,
+  logBytes: 2 ** 24,
+}
+
+/** Waiting watches fail when no lanes have become free for this long, in milliseconds. */
+const STALLED_MS = 40_000
+const RETRY_AFTER_MS = 1_000
+/**
+ * A feed that is created for a resumed watch starts this far in the past. When a gateway dies, its
+ * watches arrive with tokens up to this old, and one search of history then serves all of them.
+ */
+const LOOKBACK_MICROS = 45_000_000
+const NOW: readonly ResolvedRange[] = [{ start: 0, end: TOKEN_END, resolved: timestamp(0) }]
+/** Bounds that contain no key. */
+const NO_KEYS = { start: '\x00' as Key, end: '\x00' as Key }
+
+/** The range watches of one keyspace. */
+interface Group {
+  readonly keyspace: KeyspaceId
+  readonly runs: Set<WatchRun>
+  feed: WatchFeed | undefined
+  /** A feed has failed, perhaps because history was too short: the next one starts now. */
+  hasFailed: boolean
+  probe: WatchLanes | undefined
+  /** Watches that wait for the next probe. */
+  readonly unprobed: Set<WatchRun>
+}
+
+export class WatchSources {
+  private readonly pool: LanePool
+  private readonly limits: SourceLimits
+  private readonly groups = new Map<KeyspaceId, Group>()
+  /** Range watches that have lanes of their own, and those that wait for some, oldest first. */
+  private readonly owners = new Set<WatchRun>()
+  private readonly queue = new Set<WatchRun>()
+  /** When a watch last got lanes of its own, in monotonic milliseconds. */
+  private grantedMs = 0
+  private feeds = 0
+
+  constructor(pool: LanePool, limits: SourceLimits) {
+    this.pool = pool
+    this.limits = limits
+  }
+
+  add(run: WatchRun): void {
+    const { keyspace } = run.keys
+    const { position } = run.source
+    if (position.at(-1)!.end - position[0]!.start < TOKEN_END) {
+      this.startLanes(run)
+      return
+    }
+    let group = this.groups.get(keyspace)
+    if (group === undefined) {
+      const empty = { runs: new Set<WatchRun>(), unprobed: new Set<WatchRun>() }
+      group = { keyspace, ...empty, feed: undefined, probe: undefined, hasFailed: false }
+      this.groups.set(keyspace, group)
+    }
+    group.runs.add(run)
+    const isShared = group.feed !== undefined || group.probe !== undefined
+    if (!isShared && this.hasRoom(this.limits.unsharedLanes)) this.own(run)
+    else this.share(group, run)
+  }
+
+  remove(run: WatchRun): void {
+    this.replace(run, waitingSource(NOW))
+    const group = this.groups.get(run.keys.keyspace)
+    if (group?.runs.delete(run) !== true) return
+    group.unprobed.delete(run)
+    if (group.runs.size > 0) return
+    this.groups.delete(group.keyspace)
+    group.probe?.close()
+    this.closeFeed(group)
+  }
+
+  tick(nowMs: number): void {
+    for (const group of this.groups.values()) {
+      group.feed?.tick(nowMs)
+      if (group.feed === undefined) continue
+      for (const run of group.runs) {
+        const { source } = run
+        // Only for a client that is waiting: it takes the events that the lanes fetch.
+        if (source instanceof FeedCursor && source.isOverrun && run.isAwaited) this.enqueue(run)
+      }
+    }
+    for (const run of this.owners) this.join(run)
+    this.advanceQueue()
+  }
+
+  private hasRoom(lanes: number): boolean {
+    return this.owners.size === 0 || (this.owners.size + 1) * this.pool.context.shards.size <= lanes
+  }
+
+  private replace(run: WatchRun, source: WatchSource): void {
+    const before = run.source
+    run.source = source
+    this.owners.delete(run)
+    this.queue.delete(run)
+    before.close()
+  }
+
+  private startLanes(run: WatchRun): void {
+    const lanes = new WatchLanes(this.pool, watchOf(run, run.source.position), run)
+    this.replace(run, lanes)
+    lanes.start()
+  }
+
+  private own(run: WatchRun): void {
+    this.startLanes(run)
+    this.owners.add(run)
+    this.grantedMs = this.nowMs()
+  }
+
+  private share(group: Group, run: WatchRun): void {
+    if (group.feed !== undefined && run.source.hasBegun) {
+      this.place(group, run, run.source.position)
+      return
+    }
+    group.unprobed.add(run)
+    if (group.probe === undefined) this.startProbe(group)
+  }
+
+  private place(group: Group, run: WatchRun, from: readonly ResolvedRange[]): void {
+    const cursor = group.feed?.subscribe(watchOf(run, from), run)
+    this.replace(run, cursor ?? waitingSource(from))
+    if (cursor === undefined) this.enqueue(run)
+    run.changed()
+  }
+
+  /** Moves a watch that has caught up from its own lanes to the feed. */
+  private join(run: WatchRun): void {
+    const feed = this.groups.get(run.keys.keyspace)?.feed
+    const { source } = run
+    if (feed === undefined || !(source instanceof WatchLanes) || !run.isGreeted) return
+    const from = source.handover
+    const cursor = from && feed.subscribe(watchOf(run, from), run)
+    if (cursor === undefined) return
+    this.replace(run, cursor)
+    run.changed()
+  }
+
+  // ---- the queue for lanes
+
+  private enqueue(run: WatchRun): void {
+    this.replace(run, waitingSource(run.source.position))
+    this.queue.add(run)
+    this.advanceQueue()
+  }
+
+  private advanceQueue(): void {
+    for (const run of this.queue) {
+      if (this.hasRoom(this.limits.ownLanes)) this.own(run)
+      else if (this.nowMs() - this.grantedMs >= STALLED_MS) {
+        this.queue.delete(run)
+        const message = 'this node has reached its limit of watches that catch up with history'
+        run.failed(refusalError('OVERLOADED', message, { retryAfterMs: RETRY_AFTER_MS }))
+      } else return
+    }
+  }
+
+  private nowMs(): number {
+    return this.pool.context.options.monotonic.monotonicMs()
+  }
+
+  // ---- probes and feeds
+
+  private startProbe(group: Group): void {
+    let runs: readonly WatchRun[] = []
+    const finish = (error?: RingKvError): void => {
+      if (error === undefined && !probe.hasBegun) return
+      probe.close()
+      const waiting = runs.filter((run) => group.runs.has(run))
+      if (error === undefined) this.probed(group, waiting, probe.position)
+      else for (const run of waiting) run.failed(error)
+      group.probe = undefined
+      if (group.unprobed.size > 0) this.startProbe(group)
+    }
+    const watch = { keyspace: group.keyspace, ...NO_KEYS, from: NOW }
+    const probe = new WatchLanes(this.pool, watch, { changed: () => finish(), failed: finish })
+    group.probe = probe
+    // At the end of the turn, so that watches that arrive together do not each get a probe.
+    this.pool.context.router.options.scheduler.endOfTurn(() => {
+      runs = [...group.unprobed]
+      group.unprobed.clear()
+      probe.start()
+    })
+  }
+
+  private probed(group: Group, runs: readonly WatchRun[], now: readonly ResolvedRange[]): void {
+    if (group.feed === undefined && group.runs.size > 0) {
+      const looksBack = !group.hasFailed && runs.some(({ source }) => source.hasBegun)
+      this.startFeed(group, looksBack ? this.lookBack(now) : now)
+    }
+    // A feed that began while a leader was missing may have its origin after that leader's time.
+    const start = laterOf(now, group.feed?.origin ?? now)
+    for (const run of runs) {
+      if (!group.runs.has(run)) continue
+      this.place(group, run, run.source.hasBegun ? run.source.position : start)
+    }
+  }
+
+  private lookBack(now: readonly ResolvedRange[]): readonly ResolvedRange[] {
+    const past = this.pool.context.options.monotonic.wallMicros() - LOOKBACK_MICROS
+    return now.map((range) => ({
+      ...range,
+      resolved: timestamp(Math.max(1, Math.min(range.resolved, past))),
+    }))
+  }
+
+  /** Without a feed, the group's watches queue for lanes of their own. */
+  private startFeed(group: Group, from: readonly ResolvedRange[]): void {
+    const { keyspace } = group
+    const { cluster, router } = this.pool.context
+    const partition = cluster.rules(keyspace)?.partition
+    if (partition === undefined || this.feeds * from.length >= this.limits.feedLanes) return
+    const feed = new WatchFeed(this.pool, {
+      ...{ keyspace, partition, from },
+      logBytesMax: () => this.limits.logBytes / this.feeds,
+      // Later, since a leader on this node may reject the feed while it starts.
+      failed: () => router.options.scheduler.endOfTurn(() => this.feedFailed(group, feed)),
+    })
+    group.feed = feed
+    this.feeds++
+    feed.start()
+  }
+
+  /**
+   * The error may not concern every subscriber, so each continues from its own position. Those that
+   * it concerns get it from their own lanes.
+   */
+  private feedFailed(group: Group, feed: WatchFeed): void {
+    if (group.feed !== feed) return
+    this.closeFeed(group)
+    group.hasFailed = true
+    for (const run of group.runs) {
+      if (!(run.source instanceof FeedCursor)) continue
+      this.replace(run, waitingSource(run.source.position))
+      group.unprobed.add(run)
+    }
+    this.pool.context.router.options.scheduler.after(RETRY_AFTER_MS, () => {
+      if (group.probe === undefined && group.runs.size > 0) this.startProbe(group)
+    })
+  }
+
+  private closeFeed(group: Group): void {
+    if (group.feed === undefined) return
+    group.feed.close()
+    group.feed = undefined
+    this.feeds--
+  }
+}
+
+function watchOf({ keys }: WatchRun, from: readonly ResolvedRange[]): Watch {
+  return { ...keys, from }
+}
