@@ -1,6 +1,6 @@
 /** Watches whose requests or responses are duplicated, delayed or lost. */
 import assert from 'node:assert/strict'
-import { DEFAULT_KEYSPACE, keyOfText, type NodeId, type ShardId } from '../../src/base/ids.ts'
+import { DEFAULT_KEYSPACE, keyOfText, type NodeId } from '../../src/base/ids.ts'
 import { tokenOf } from '../../src/base/token.ts'
 import { Watches } from '../../src/server/replica/watches.ts'
 import type { ShardWatcher } from '../../src/server/replica/watcher.ts'
@@ -48,7 +48,7 @@ describe('a watch that catches up over several pages', () => {
   beforeEach(async () => {
     cluster = await RigCluster.started({ nodes: 3, settings: { initialShards: 1 } })
     await cluster.time.pass(5_000)
-    leader = cluster.leader(cluster.shards[0] as ShardId).node.id
+    leader = cluster.leader(cluster.shards[0]!).node.id
     gateway = cluster.running.find(({ id }) => id !== leader)!.id
     from = await write('start', '')
     await write(FIRST, '1')

@@ -69,6 +69,25 @@ describe('many watches at one gateway', function () {
     )
   })
 
+  it('resumes the watches of a dead gateway from one shared search of history', async () => {
+    await start({ unsharedLanes: 0 })
+    const watches = many(300, (i) => watching(`user:${i}:`))
+    await established(watches)
+    for (let i = 0; i < 8; i++) await write(`other:${i}`, '')
+    await cluster.time.pass(1_500)
+    let most = 0
+    cluster.network.arriving = () => void (most = Math.max(most, atLeaders()))
+    cluster.crash(1)
+    await write('user:0:inbox', 'first')
+    await write('user:299:inbox', 'last')
+    for (const i of [0, 299]) await watches[i]!.until(1)
+    assert.deepEqual(
+      watches.flatMap(({ values }) => values),
+      ['first', 'last'],
+    )
+    assert.ok(most <= 8 * SHARDS, `${most} watchers at the leaders`)
+  })
+
   it('starts a watch from now on after a write that the feed has not received yet', async () => {
     await start({ unsharedLanes: 0 })
     await established([watching('a'), watching('b')])
@@ -176,7 +195,7 @@ describe('many watches at one gateway', function () {
     })
     watchesOf(1).close()
     const first = await cluster.settled(kv.watch({ prefix: 'beyond', progress: true }).next())
-    assert.equal(first.value?.type, 'progress')
+    assert.ok(first.done !== true && first.value.type === 'progress')
     await cluster.settled(kv.close())
   })
 

@@ -55,6 +55,8 @@ export class WatchRun implements SourceListener {
   heardMs: number
   /** The watch has failed, and the client has been sent the error. */
   hasReportedFailure = false
+  /** Monotonic milliseconds of the last response; 0 = none yet. */
+  answeredMs = 0
   /** Replaced by `WatchSources`, always by one that continues from its position. */
   source: WatchSource
   readonly keys: Omit<Watch, 'from'>
@@ -67,7 +69,6 @@ export class WatchRun implements SourceListener {
   private parked: Parked | undefined
   /** Runs while a parked request has a deadline. */
   private deadlineTimer: Timer | undefined
-  private answeredMs = -Infinity
   private greeted: boolean
   /** Ranges without a leader that the client was told of. */
   private toldUncovered = 0
@@ -114,18 +115,21 @@ export class WatchRun implements SourceListener {
     this.changed()
   }
 
-  /** Called now and then, as answers also go out to say only what is resolved. */
-  tick(nowMs: number): void {
+  /** Call a few times a second. Returns whether a response is due even without events. */
+  tick(nowMs: number): boolean {
     const { parked, source } = this
-    if (parked === undefined) return
+    if (parked === undefined) return false
     this.heardMs = nowMs
     source.refill()
-    if (this.parked === undefined || !source.hasBegun) return
-    const isDue =
-      nowMs - parked.sinceMs >= LONG_POLL_MS ||
-      (nowMs - this.answeredMs >= this.host.progressMs &&
-        (source.hasProgress || source.uncovered(nowMs).length !== this.toldUncovered))
-    if (isDue) this.respondNow(parked)
+    if (!source.hasBegun) return false
+    if (nowMs - parked.sinceMs >= LONG_POLL_MS) return true
+    if (nowMs - this.answeredMs < this.host.progressMs) return false
+    return source.hasProgress || source.uncovered(nowMs).length !== this.toldUncovered
+  }
+
+  /** Answers the parked request, if there is one, with what is resolved. */
+  reportProgress(): void {
+    if (this.parked !== undefined) this.respondNow(this.parked)
   }
 
   changed(): void {

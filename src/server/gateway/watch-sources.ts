@@ -14,9 +14,9 @@ import { refusalError, type RingKvError } from '../../base/errors.ts'
 import { timestamp, TOKEN_END, type Key, type KeyspaceId } from '../../base/ids.ts'
 import type { ResolvedRange, Watch } from '../../net/wire/watch-codec.ts'
 import { FeedCursor, WatchFeed } from './watch-feed.ts'
-import { WatchLanes, type LanePool } from './watch-lanes.ts'
+import { NOTHING_WRITTEN, WatchLanes, type LanePool } from './watch-lanes.ts'
 import type { WatchRun } from './watch-run.ts'
-import { laterOf, waitingSource, type WatchSource } from './watch-source.ts'
+import { laterOf, rangeAt, waitingSource, type WatchSource } from './watch-source.ts'
 
 export interface SourceLimits {
   /** Range watches start to share feeds when they would have more lanes than this. */
@@ -221,8 +221,9 @@ export class WatchSources {
 
   private probed(group: Group, runs: readonly WatchRun[], now: readonly ResolvedRange[]): void {
     if (group.feed === undefined && group.runs.size > 0) {
-      const looksBack = !group.hasFailed && runs.some(({ source }) => source.hasBegun)
-      this.startFeed(group, looksBack ? this.lookBack(now) : now)
+      const resumed = runs.filter(({ source }) => source.hasBegun)
+      const looksBack = !group.hasFailed && resumed.length > 0
+      this.startFeed(group, looksBack ? this.lookBack(now, resumed) : now)
     }
     // A feed that began while a leader was missing may have its origin after that leader's time.
     const start = laterOf(now, group.feed?.origin ?? now)
@@ -232,12 +233,17 @@ export class WatchSources {
     }
   }
 
-  private lookBack(now: readonly ResolvedRange[]): readonly ResolvedRange[] {
+  /** Further back where all resumed watches are: the time of a quiet shard can be very old. */
+  private lookBack(
+    now: readonly ResolvedRange[],
+    resumed: readonly WatchRun[],
+  ): readonly ResolvedRange[] {
     const past = this.pool.context.options.monotonic.wallMicros() - LOOKBACK_MICROS
-    return now.map((range) => ({
-      ...range,
-      resolved: timestamp(Math.max(1, Math.min(range.resolved, past))),
-    }))
+    const latest = resumed.map(({ source }) => source.position).reduce((a, b) => laterOf(a, b))
+    return now.map((range) => {
+      const earliest = Math.min(range.resolved, past, rangeAt(latest, range.start).resolved)
+      return { ...range, resolved: timestamp(Math.max(NOTHING_WRITTEN, earliest)) }
+    })
   }
 
   /** Without a feed, the group's watches queue for lanes of their own. */

@@ -20,6 +20,9 @@ import { WatchRun, type RunHost } from './watch-run.ts'
 import { SOURCE_LIMITS, WatchSources, type SourceLimits } from './watch-sources.ts'
 
 const TICK_MS = 250
+/** Most responses without events in one tick; more only if all would take over `TICKS_FOR_ALL`. */
+const REPORTS_PER_TICK = 256
+const TICKS_FOR_ALL = 32
 /** A watch is forgotten if its client has not asked for so long. */
 const SILENT_MS = 30_000
 /**
@@ -170,13 +173,18 @@ export class GatewayWatches implements RunHost {
     const nowMs = this.context.options.monotonic.monotonicMs()
     this.sources.tick(nowMs)
     this.window.tick(nowMs)
+    const due: WatchRun[] = []
     for (const [from, runs] of this.runs) {
       for (const [number, { run }] of runs) {
-        run.tick(nowMs)
-        const isOver = !from.connected || run.hasReportedFailure || nowMs - run.heardMs >= SILENT_MS
-        if (isOver) this.remove(from, number)
+        if (run.tick(nowMs)) due.push(run)
+        const isSilent = nowMs - run.heardMs >= SILENT_MS
+        if (!from.connected || run.hasReportedFailure || isSilent) this.remove(from, number)
       }
     }
+    // Watches that began together are due together, and answering all would stall the event loop.
+    const count = Math.max(REPORTS_PER_TICK, Math.ceil(this.size / TICKS_FOR_ALL))
+    if (due.length > count) due.sort((a, b) => a.answeredMs - b.answeredMs)
+    for (const run of due.slice(0, count)) run.reportProgress()
   }
 
   private remove(from: Requester, number: number): void {

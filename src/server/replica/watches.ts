@@ -140,7 +140,9 @@ export class Watches {
       if (watcher.reading) continue
       // A watcher whose search is still queued is answered too, so that its request does not expire.
       const due = watcher.live && resolved > watcher.resolved ? progressMs : LONG_POLL_MS
-      if (nowMs - watcher.askedMs >= due) this.answer(watcher, [], maxBytesOf(call))
+      // Up to a quarter earlier, so that watchers that began together are not answered together.
+      const jitter = 1 - (watcher.sent % 16) / 64
+      if (nowMs - watcher.askedMs >= due * jitter) this.answer(watcher, [], maxBytesOf(call))
     }
     this.moveOn(nowMs)
   }
