@@ -1,4 +1,4 @@
-/** Watches and scans that are ended or aborted while they wait, or while they have items buffered. */
+/** Watches and scans that are ended or aborted while they wait or have items buffered. */
 import assert from 'node:assert/strict'
 import { getEventListeners } from 'node:events'
 import type { Client } from '../../src/client/api/client.ts'

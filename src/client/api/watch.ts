@@ -145,7 +145,7 @@ class Poll {
   private readonly core: ClientCore
   private readonly request: Request
   private readonly interruption: Interruption
-  /** A try that is not the first, or that has to wait for a connection, begins here and not later. */
+  /** A try that is not the first, or that has to wait for a connection, begins here. */
   private readonly beginning: number
   private from: number
   private node: string | undefined

@@ -2,9 +2,9 @@
  * The mark of a resume token: a fingerprint of the cluster id, and a nonce.
  *
  * Nodes of earlier releases reject a token with an unknown version or with extra bytes, and a watch
- * must be able to move to such a node during a rolling upgrade. So the mark is written as five extra
- * ranges, whose widths are 1, three numbers, and 1. They have the timestamp of the range next to
- * them. To an earlier release they are only more cuts in the ring.
+ * must be able to move to such a node during a rolling upgrade. So the mark is written as five
+ * extra ranges, whose widths are 1, three numbers, and 1. They have the timestamp of the range next
+ * to them. To an earlier release they are only more cuts in the ring.
  *
  * In a token of the whole ring they are cut from the first range. A token of one ring position has
  * them before that position, or behind it if there is no space before.

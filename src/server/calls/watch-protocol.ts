@@ -2,11 +2,11 @@
  * What gateways and leaders agree on about `changes` reads, beyond their encoding.
  *
  * A request acknowledges the previous response by its number, and the leader continues from its own
- * state only if that number is the last one it gave to the watcher. The router may deliver a request
- * twice, late or to two leaders, and each copy may restart the watcher with different results. So
- * a number must identify one response: it combines the leader's term with a counter that all
- * watchers of the shard share. Leaders of earlier releases count from 1 after every restart of a
- * watcher; see `WatchLane` for how a gateway deals with them.
+ * state only if that number is the last one it gave to the watcher. The router may deliver a
+ * request twice, late or to two leaders, and each copy may restart the watcher with different
+ * results. So a number must identify one response: it combines the leader's term with a counter
+ * that all watchers of the shard share. Leaders of earlier releases count from 1 after every
+ * restart of a watcher; see `WatchLane` for how a gateway deals with them.
  */
 
 const NUMBERS_PER_TERM = 2 ** 33

@@ -1,7 +1,7 @@
 /**
  * A feed is one watch of a whole keyspace that many watches of a gateway share. Without it, each
- * prefix watch needs a lane to every shard. With it, a watch is only a cursor into the feed's log of
- * recent events, and the leaders see one watcher per gateway.
+ * prefix watch needs a lane to every shard. With it, a watch is only a cursor into the feed's log
+ * of recent events, and the leaders see one watcher per gateway.
  *
  * The log is bounded. Its _floor_ says, for each range, above which timestamp every event received
  * so far is still in the log. A watch can subscribe from any position at or after the floor. A

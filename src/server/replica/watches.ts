@@ -138,7 +138,7 @@ export class Watches {
         continue
       }
       if (watcher.reading) continue
-      // A watcher whose search is still queued is answered too, so that its request does not expire.
+      // A watcher whose search is queued is answered too, so that its request does not expire.
       const due = watcher.live && resolved > watcher.resolved ? progressMs : LONG_POLL_MS
       // Up to a quarter earlier, so that watchers that began together are not answered together.
       const jitter = 1 - (watcher.sent % 16) / 64
