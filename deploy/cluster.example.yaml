@@ -6,7 +6,7 @@
 
 cluster:
   name: example # nodes of clusters with different names refuse each other
-  version: 0.3.0 # what runs on the hosts; "ringkv-deploy upgrade" changes it
+  version: 0.4.0 # what runs on the hosts; "ringkv-deploy upgrade" changes it
   # replicas: 3                # copies of each shard, each on another host; fixed for good
   # shards: 12                 # to begin with: 4 for each node; they split as they grow
   # security: secure           # TLS and certificates; insecure serves on loopback addresses only

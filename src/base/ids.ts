@@ -117,7 +117,8 @@ function asBuffer(bytes: Uint8Array): Buffer {
 /**
  * Names one logical write or transaction over all its retries (docs/design/05-transactions.md "One
  * identity for every write"). Minted by the client only. `client` is 128 random bits as 32
- * hexadecimal digits; `sequence` rises by one per operation.
+ * hexadecimal digits, to which the gateway of a secure cluster appends `@` and the user;
+ * `sequence` rises by one per operation.
  */
 export interface OperationId {
   readonly client: string

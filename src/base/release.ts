@@ -18,6 +18,16 @@ export interface ClusterVersion {
   readonly software: string
   /** Whether it stays as it is until a person raises it. */
   readonly held: boolean
+  /** Undefined = operation ids are not bound to users yet. */
+  readonly idBinding?: IdBinding
+}
+
+/** Which operation ids a secure cluster binds to users (src/placement/id-binding.ts). */
+export interface IdBinding {
+  /** Timestamp. Ids that expire at or before it are not bound. */
+  readonly cutoff: number
+  /** True = ids that expire later are bound. False = the cutoff may still move, so they must wait. */
+  readonly final: boolean
 }
 
 interface Step {
@@ -42,6 +52,8 @@ export const RELEASE: Release = releaseOf([
   // Nodes say which versions they speak, and placement keeps the cluster's.
   { software: '0.2.0', evaluation: 1 },
   { software: '0.3.0', evaluation: 1, largeBytes: 65_536 },
+  // Operation ids are bound to users, and a revocation can name one certificate exactly.
+  { software: '0.4.0', evaluation: 1, largeBytes: 65_536 },
 ])
 
 /**

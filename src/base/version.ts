@@ -1,5 +1,5 @@
 /** The version of this software, as nodes tell it to each other and to clients. */
-export const VERSION = '0.3.0'
+export const VERSION = '0.4.0'
 
 /** Raised when nodes of an older version cannot be in one cluster with this one any more. */
 export const PROTOCOL = 1

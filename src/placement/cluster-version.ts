@@ -14,6 +14,8 @@ import {
 } from '../base/release.ts'
 import type { NodeId } from '../base/ids.ts'
 import type { PlacementCommand, PlacementRefusal } from './command.ts'
+import { isKnownTo } from './gates.ts'
+import { ALWAYS_BOUND } from './id-binding.ts'
 import type { NodeRecord } from './nodes.ts'
 import { DONE, refuse, type Outcome, type PlacementState } from './state.ts'
 import type { ClusterView } from './view.ts'
@@ -88,7 +90,13 @@ export function setClusterVersion({ view }: PlacementState, command: SetVersion)
   const { to } = command
   if (to === number && command.held === held) return DONE
   const named = to === number ? software : command.software
-  const clusterVersion: ClusterVersion = { number: to, software: named, held: command.held }
+  // A cluster without shards has accepted no write yet.
+  const bindsAll = view.shards.size === 0 && isKnownTo(to, 'bind-operation-ids')
+  const clusterVersion: ClusterVersion = {
+    ...view.clusterVersion,
+    ...{ number: to, software: named, held: command.held },
+    ...(bindsAll ? { idBinding: ALWAYS_BOUND } : {}),
+  }
   return { reply: { kind: 'done' }, changes: { clusterVersion } }
 }
 

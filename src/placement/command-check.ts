@@ -145,6 +145,10 @@ export function commandProblem(command: PlacementCommand): string | undefined {
       )
     case 'set-cluster-version':
       return versionProblem(command)
+    case 'bind-operation-ids':
+      return typeof command.final === 'boolean'
+        ? timeProblem(command.cutoff)
+        : 'the field "final" must be a boolean'
     case 'change-access':
       return (
         (['string', 'undefined'].includes(typeof command.by)

@@ -214,6 +214,12 @@ export type PlacementCommand =
       readonly lives: readonly { readonly node: NodeId; readonly boot: number }[]
     }
   | {
+      /** Sets the expiry after which operation ids are bound to users (id-binding.ts). */
+      readonly kind: 'bind-operation-ids'
+      readonly cutoff: Timestamp
+      readonly final: boolean
+    }
+  | {
       readonly kind: 'change-access'
       readonly change: AccessChange
       /** The user who asks; undefined = a node does by itself. */

@@ -32,7 +32,11 @@ const SINCE = {
   'replace-lost-shard': 1,
   'set-cluster-version': 2,
   'change-access': 2,
+  'bind-operation-ids': 4,
 } as const
+
+/** The cluster version from which placement members store the fingerprint of a revocation. */
+export const FINGERPRINTS_SINCE = 4
 
 export type CommandKind = keyof typeof SINCE
 

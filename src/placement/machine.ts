@@ -30,6 +30,7 @@ import { addOperator, advance, cancel, updateDescriptors } from './apply-shards.
 import { addTask, endTask } from './apply-tasks.ts'
 import { ChangeLog } from './change-log.ts'
 import { setClusterVersion } from './cluster-version.ts'
+import { bindOperationIds } from './id-binding.ts'
 import { commandProblem } from './command-check.ts'
 import type { PlacementCommand, PlacementRefusal, PlacementReply } from './command.ts'
 import { parseRecord, requireVersion } from './command.ts'
@@ -287,6 +288,8 @@ export class PlacementMachine {
         return replaceLostShard(state, command)
       case 'set-cluster-version':
         return setClusterVersion(state, command)
+      case 'bind-operation-ids':
+        return bindOperationIds(state, command)
       case 'change-access':
         return changeAccess(state, command)
       default:

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
-import { RELEASE } from '../../src/base/release.ts'
+import { RELEASE, releaseOf } from '../../src/base/release.ts'
 import { tableBounds } from '../../src/shard/rows/keys.ts'
-import { BEFORE } from './rig/releases.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
 
 describe('large values in a cluster that is upgraded', () => {
   it('get rows of their own only when every node can read those', async () => {
-    const cluster = await RigCluster.started({ nodes: 3, release: BEFORE })
+    const withoutLargeRows = releaseOf(RELEASE.steps.slice(0, 2))
+    const cluster = await RigCluster.started({ nodes: 3, release: withoutLargeRows })
     const largeRowsAfterPuts = async (): Promise<number> => {
       await cluster.time.pass(60_000)
       for (const letter of 'abc') {

@@ -201,7 +201,7 @@ describe('software that does not speak the version of the cluster', () => {
     await putEverywhere(cluster, 1, 'new')
     const { kind, message } = await refusalOf(cluster, 2, RELEASE)
     assert.equal(kind, 'version-refused')
-    assert.match(message, /has version 4, and this software speaks 1 to 3: install RingKV 7\.0\.0/)
+    assert.match(message, /has version 5, and this software speaks 1 to 4: install RingKV 7\.0\.0/)
     await cluster.install(2, NEXT)
     await cluster.ready()
     for (const shard of cluster.shards) await cluster.assertEqualReplicas(shard)
@@ -246,8 +246,8 @@ describe('software that does not speak the version of the cluster', () => {
     for (const error of [old, far]) {
       assert(error instanceof FatalError && error.kind === 'version-refused', String(error))
     }
-    assert.match(String(old), /install RingKV 0\.3\.0 or newer/)
-    assert.match(String(far), /speaks 4 to 5: install RingKV 0\.3\.0, and newer software when/)
+    assert.match(String(old), /install RingKV 0\.4\.0 or newer/)
+    assert.match(String(far), /speaks 5 to 6: install RingKV 0\.4\.0, and newer software when/)
     assert.equal(cluster.node(1).node.cluster.view.nodes().length, 3)
     cluster.assertHealthy()
   })

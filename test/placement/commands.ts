@@ -221,6 +221,11 @@ export const anyCommand = fc.oneof(
     ),
   }),
   fc.record({
+    kind: fc.constant('bind-operation-ids'),
+    cutoff: fc.integer({ min: -1, max: 9 }).map(timestamp),
+    final: fc.boolean(),
+  }),
+  fc.record({
     kind: fc.constant('set-maintenance'),
     at: anyAt,
     labels: fc.constantFrom<Record<string, string>[]>({}, { zone: 'a' }, { zone: 'b', rack: '1' }),

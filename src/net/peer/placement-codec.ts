@@ -72,6 +72,7 @@ export function decodeHeartbeat(request: wire.HeartbeatRequest): NodeHeartbeat {
     memoryLimitBytes: request.memoryLimitBytes,
     standing: decodeStanding(request),
     alarms: request.alarms.map(decodeAlarm),
+    mapVersion: request.mapVersion,
   }
 }
 

@@ -240,6 +240,8 @@ export interface NodeHeartbeat {
   readonly standing: Standing
   /** What this node has found when it compared replicas. */
   readonly alarms: readonly ReplicaAlarm[]
+  /** Version of the node's copy of the map; 0 or missing = not reported. */
+  readonly mapVersion?: number
 }
 
 export interface HeartbeatAnswer {

@@ -76,6 +76,8 @@ export function decodeOperationId(
   }
 }
 
+/** The id as its client knows it: without the user that a gateway may have appended. */
 export function encodeOperationId(id: OperationId): wire.OperationId.$Properties {
-  return { client: Buffer.from(id.client, 'hex'), sequence: id.sequence, expiry: id.expiry }
+  const client = Buffer.from(id.client.slice(0, 2 * CLIENT_BYTES), 'hex')
+  return { client, sequence: id.sequence, expiry: id.expiry }
 }

@@ -39,6 +39,7 @@ import { RefusedNodes } from './refused-nodes.ts'
 import { ReplaceOperators, type ReplaceOperatorsOptions } from './replace-operators.ts'
 import { SplitOperators, type AskSplit } from './split-operators.ts'
 import type { PlacementReplica } from './placement-replica.ts'
+import { IdCutoff } from './id-cutoff.ts'
 import { VersionCare } from './version-care.ts'
 
 interface ShardUsage {
@@ -96,6 +97,7 @@ export class PlacementController {
   private judging = false
   private readonly group: GroupCare
   private readonly versions: VersionCare
+  private readonly idCutoff: IdCutoff
   private readonly access: AccessCare
   private readonly splits: SplitOperators
   private readonly replacements: ReplaceOperators
@@ -110,6 +112,7 @@ export class PlacementController {
     this.growth = new GrowthMeter(options.monotonic.monotonicMs())
     this.group = new GroupCare(options.clock)
     this.versions = new VersionCare(options.release)
+    this.idCutoff = new IdCutoff(options.clock)
     this.access = new AccessCare(options.clock, options.secrets)
     this.splits = new SplitOperators(options.clock, options.askSplit)
     this.replacements = new ReplaceOperators({
@@ -251,6 +254,7 @@ export class PlacementController {
     this.judgeQuotas(replica)
     const reports = [...this.reports.values()]
     this.versions.tick(replica, reports)
+    this.idCutoff.tick(replica, reports)
     this.group.tick(replica)
     this.access.tick(replica)
     this.splits.tick(replica)

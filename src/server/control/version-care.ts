@@ -38,7 +38,9 @@ export class VersionCare {
   /** Whether the first shards may be made: a new cluster begins with the newest version. */
   mayFound(replica: PlacementReplica, reports: readonly SpokenBy[], now: number): boolean {
     const { cluster, view } = replica.machine
-    const { holders } = versionOutlook(view, reports, this.release)
+    const { holders, reachable } = versionOutlook(view, reports, this.release)
+    // `tick` postpones the raise while entries are unapplied. It must precede the shards in the log.
+    if (reachable > view.clusterVersion.number && !this.isAsking) return false
     const isOld = now - (cluster?.createdAt ?? 0) > FOUNDING_MICROS
     return isOld || holders.every(({ speaks }) => speaks !== undefined)
   }

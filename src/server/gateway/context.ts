@@ -21,6 +21,7 @@ import type { ShardMap } from '../../placement/map.ts'
 import type { CommitLine } from '../calls/commit-line.ts'
 import type { ClusterState } from '../cluster/cluster-state.ts'
 import type { AccessControl } from '../access/access-control.ts'
+import { boundId } from '../access/bound-ids.ts'
 import type { ShardRouter } from '../routing/shard-router.ts'
 import type { TransactionRunner } from './transaction-runner.ts'
 import { UnaryWriter } from './unary-writer.ts'
@@ -115,17 +116,29 @@ export class GatewayContext {
     const author = from.client === '' ? actorOf(actor) : from.actor
     const { lowWater, resent } = decoded
     if (decoded.id !== undefined) {
-      if (decoded.id.expiry > this.options.clock.peek() + EXPIRY_MICROS_MAX) {
-        throw this.aheadOfTime(
-          'the operation id expires more than 10 minutes from now; mint its expiry from a cluster clock reading',
-        )
-      }
-      return { id: decoded.id, lowWater, resent, author, minted: undefined }
+      return { id: this.storedId(from, decoded.id), lowWater, resent, author, minted: undefined }
     }
     assert(from instanceof UnaryWriter, 'a write without an id on a session')
     const sent = from.mint()
-    const id = this.ids.operationId(sent)
-    return { id, lowWater: this.ids.lowWater(sent), resent: false, author, minted: id }
+    const minted = this.ids.operationId(sent)
+    const id = this.storedId(from, minted)
+    return { id, lowWater: this.ids.lowWater(sent), resent: false, author, minted }
+  }
+
+  /**
+   * The id under which shards store an operation of this caller. Every id from a request must pass
+   * through here.
+   * @throws RingKvError CLOCK_AHEAD, NO_QUORUM
+   */
+  storedId(from: Requester, id: OperationId): OperationId {
+    const { access, clock, cluster } = this.options
+    if (id.expiry > clock.peek() + EXPIRY_MICROS_MAX) {
+      throw this.aheadOfTime(
+        'the operation id expires more than 10 minutes from now; mint its expiry from a cluster clock reading',
+      )
+    }
+    if (!access.isSecure) return id
+    return boundId(id, from.identity!.user, cluster.view.clusterVersion.idBinding)
   }
 
   /** @throws RingKvError KEYSPACE_UNKNOWN if the keyspace was dropped */

@@ -119,7 +119,7 @@ export class GatewayTransactions implements TransactionWays {
   /** The client asks what became of a transaction. */
   resolve(from: Requester, request: wire.Request, body: wire.ResolveRequest.$Properties): void {
     const { context } = this
-    const id = decodeOperationId(body.id, from.client)
+    const id = context.storedId(from, decodeOperationId(body.id, from.client))
     const keys = decodeResolveKeys(context.cluster, body)
     const participants = participantsOf(context.shards, tokensOf(context, keys))
     const { transactions } = context.options

@@ -444,6 +444,7 @@ export class NodeParts extends Given {
     clock: this.environment.clock,
     driver: this.driver,
     resources: this.environment.resources,
+    mapVersion: () => this.cluster.view.version,
     alarms: () => [
       ...this.checks.alarms(),
       ...this.host.alarms(),

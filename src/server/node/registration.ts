@@ -27,6 +27,7 @@ export interface RegistrationOptions {
   readonly driver: Pick<RaftDriver, 'standing'>
   readonly resources: () => Resources
   readonly alarms: () => NodeHeartbeat['alarms']
+  readonly mapVersion: () => number
   readonly log: NodeLog
   readonly fatal: (error: FatalError) => void
 }
@@ -63,6 +64,7 @@ export class Registration {
       memoryLimitBytes: config.memory,
       standing: driver.standing,
       alarms: alarms(),
+      mapVersion: this.options.mapVersion(),
     }
   }
 

@@ -102,6 +102,7 @@ const HEARTBEAT: NodeHeartbeat = {
   uptimeSeconds: 4,
   diskReserveBytes: 5,
   memoryLimitBytes: 6,
+  mapVersion: 7,
   standing: { stopping: true, diskFull: false, diskStalled: true, resting: false },
   alarms: [ALARM, { ...ALARM, kind: 'certificate' }],
   shards: [
