@@ -6,6 +6,7 @@ import {
   takingProblem,
   type AdmissionChange,
   type Invitation,
+  type RevokedCertificate,
 } from './invitations.ts'
 import type { PlacementRefusal } from './command.ts'
 import { refuse } from './state.ts'
@@ -64,11 +65,13 @@ function take(rules: AccessRules, change: Change<'take-invitation'>): Next {
 }
 
 function revoke(rules: AccessRules, { certificates, voidsTokens }: Change<'revoke'>): Next {
-  const known = new Set(rules.revoked.map(({ serial }) => serial))
-  const added = certificates.flatMap(({ serial, name, until }) => {
-    if (known.has(serial)) return []
-    known.add(serial)
-    return [{ serial, name, until }]
+  const keyOf = ({ serial, fingerprint = '' }: RevokedCertificate) => `${serial}/${fingerprint}`
+  const known = new Set(rules.revoked.map(keyOf))
+  const added = certificates.flatMap((certificate) => {
+    if (known.has(keyOf(certificate))) return []
+    known.add(keyOf(certificate))
+    const { serial, fingerprint, name, until } = certificate
+    return [{ serial, ...(fingerprint === undefined ? {} : { fingerprint }), name, until }]
   })
   if (added.length === 0) return rules
   const revoked = [...rules.revoked, ...added]

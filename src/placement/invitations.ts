@@ -19,8 +19,10 @@ export interface Invitation {
 
 /** A certificate that is refused, though a trusted CA has signed it. */
 export interface RevokedCertificate {
-  /** As `X509Certificate.serialNumber` has it: hexadecimal, in capitals. */
+  /** Hexadecimal, in upper case. Those stored by earlier releases may have leading zeros. */
   readonly serial: string
+  /** See src/security/certificate-id.ts. Missing = this serial number of every CA. */
+  readonly fingerprint?: string | undefined
   /** Whom it was for, for people; may be empty. */
   readonly name: string
   /** When it ends by itself: from then on nobody needs to know it. */
@@ -144,8 +146,11 @@ function revokedProblem(certificates: unknown): string | undefined {
   if (!Array.isArray(certificates) || certificates.length === 0) return 'no certificate is named'
   for (const each of certificates as readonly unknown[]) {
     if (!isRecord(each)) return 'a certificate is not an object'
-    const { serial, name, until } = each
+    const { serial, fingerprint, name, until } = each
     if (!isText(serial, SERIAL)) return `${shown(serial)} is no serial number of a certificate`
+    if (fingerprint !== undefined && !isText(fingerprint, HASH)) {
+      return 'the fingerprint of a certificate must have 64 lower-case hexadecimal digits'
+    }
     if (!isTexts([name])) return 'the name of a certificate is no text'
     const problem = timeProblem(until)
     if (problem !== undefined) return problem

@@ -4,6 +4,7 @@
  */
 import { createPrivateKey, X509Certificate, type KeyObject } from 'node:crypto'
 import { RingKvError } from '../base/errors.ts'
+import { certificateIdOf } from './certificate-id.ts'
 import { readPrivate, readPublic } from './private-file.ts'
 import { NODE_NAME } from '../base/user-name.ts'
 
@@ -24,6 +25,8 @@ export interface Credentials {
   readonly name: string
   /** Of the certificate; hexadecimal, in capitals. */
   readonly serial: string
+  /** See `certificateIdOf`. */
+  readonly fingerprint: string
   readonly expiresMs: number
   /** The same as a date, for people. */
   readonly expires: string
@@ -60,7 +63,7 @@ export function readCredentials(files: CredentialFiles, nowMs: number): Credenti
   checkTime(issuer, files.ca, nowMs)
   const expiry = new Date(own!.validTo)
   return {
-    ...{ ca, certificate, key, name: commonNameOf(own!), serial: own!.serialNumber },
+    ...{ ca, certificate, key, name: commonNameOf(own!), ...certificateIdOf(own!) },
     ...{ expiresMs: expiry.getTime(), expires: expiry.toISOString() },
     expiries: [
       { of: 'certificate', expiresMs: expiry.getTime() },

@@ -130,7 +130,7 @@ describe('a revoked certificate', () => {
       ['AB01', 'AB02'].map((serial) => {
         const client = cluster.client(id)
         const { node } = cluster.node(id)
-        client.identity = node.access.identify({ ...shown, serial })
+        client.identity = node.access.identify({ ...shown, certificateId: { serial } })
         node.gateway.opened(client)
         return client
       }),
@@ -143,8 +143,11 @@ describe('a revoked certificate', () => {
     assert.deepEqual(ended, [true, false, true, false, true, false])
     for (const each of cluster.running) {
       const { identify } = each.node.access
-      assert.match(identify({ ...shown, serial: 'AB01' }).problem!.message, /has been revoked/)
-      assert.equal(identify({ ...shown, serial: 'AB02' }).problem, undefined)
+      assert.match(
+        identify({ ...shown, certificateId: { serial: 'AB01' } }).problem!.message,
+        /has been revoked/,
+      )
+      assert.equal(identify({ ...shown, certificateId: { serial: 'AB02' } }).problem, undefined)
       assert.deepEqual(
         listRevoked(each.node).map(({ serial }) => serial),
         ['AB01'],

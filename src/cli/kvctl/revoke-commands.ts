@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Command } from 'commander'
 import type { wire } from '../../net/wire/protobuf.ts'
+import { certificateIdOf, parseSerial } from '../../security/certificate-id.ts'
 import { placesOf, withPlaces, type StoreFlags } from './certificate-places.ts'
 import { CliError, EXIT_NOT_FOUND, usageError } from './exit.ts'
 import { REVOKED_CERTIFICATES } from './kinds/revoked.ts'
@@ -16,8 +17,6 @@ interface RevokeFlags extends StoreFlags {
   readonly force?: boolean
 }
 
-const SERIAL = /^([0-9a-f]{2}:?){1,32}$/i
-
 export function addRevokeCommands(cert: Command, run: RunCommand): void {
   addRevoke(cert, run)
   addRevoked(cert, run)
@@ -27,12 +26,19 @@ function addRevoke(cert: Command, run: RunCommand): void {
   const collect = (value: string, before: readonly string[]) => [...before, value]
   withPlaces(cert.command('revoke [file...]'))
     .description('have the cluster refuse certificates, and end what is open with them')
-    .option('--serial <number>', 'by serial number, hexadecimal; may be given again', collect, [])
+    .option(
+      '--serial <number>',
+      'by hexadecimal serial number, of every CA; may be repeated',
+      collect,
+      [],
+    )
     .option('--force', 'also your own, and those of the node that answers')
     .addHelpText(
       'after',
       `
 A file is a path, or a name in the directory of certificates. What kvctl cert renew has replaced is in replaced/ there.
+A file revokes exactly the certificates in it. --serial revokes that number for every trusted CA; the cluster cannot check that
+such a certificate exists.
 Every node goes by it within 5 s, and nobody can take it back. A node whose certificate was stolen: renew it, copy the new one to
 its host, and then revoke the old one. So it is never shut out. Who had it could also read the keys of tokens: all users with a
 password are logged out, and programs log in again by themselves.
@@ -45,8 +51,8 @@ Examples:
     .action((files: readonly string[], flags: RevokeFlags, self: Command) =>
       run(self, async (session) => {
         const { certs } = placesOf(flags)
-        const named = await Promise.all(files.map((file) => certificateIn(file, certs)))
-        const certificates = [...named, ...flags.serial.map(certificateOf)]
+        const named = await Promise.all(files.map((file) => certificatesOfFile(file, certs)))
+        const certificates = [...named.flat(), ...flags.serial.map(certificateOf)]
         if (certificates.length === 0) throw usageError('name the files, or say --serial')
         await session.admin().revokeCertificates({ certificates, force: flags.force === true })
         const { output } = session
@@ -72,7 +78,7 @@ function addRevoked(cert: Command, run: RunCommand): void {
   })
 }
 
-async function certificateIn(file: string, directory: string): Promise<Revoked> {
+async function certificatesOfFile(file: string, directory: string): Promise<Revoked[]> {
   const path = [file, join(directory, file)].find((each) => existsSync(each))
   if (path === undefined) {
     throw new CliError(EXIT_NOT_FOUND, `there is no ${file}, neither here nor in ${directory}`)
@@ -80,17 +86,23 @@ async function certificateIn(file: string, directory: string): Promise<Revoked> 
   // Loaded here, since help and completion load this file.
   const { certificatesIn } = await import('../../security/credentials.ts')
   const { kindAndName } = await import('../../security/store.ts')
-  const [certificate] = certificatesIn(readFileSync(path, 'utf8'), path)
-  const { kind, name } = kindAndName(certificate!)
-  if (kind === 'CA') {
+  // The file may contain the chain of its certificate as well.
+  const leaves = certificatesIn(readFileSync(path, 'utf8'), path).filter(({ ca }) => !ca)
+  if (leaves.length === 0) {
     throw usageError(`${path} is a CA: docs/SECURITY.md "Change the CA" says how to retire it`)
   }
-  const { serialNumber: serial, validTo } = certificate!
-  const endsAt = Date.parse(validTo) * 1000
-  return { serial, name: `${kind} ${name}`, endsAt, ofUser: kind === 'client' }
+  return leaves.map((certificate) => {
+    const { kind, name } = kindAndName(certificate)
+    const endsAt = Date.parse(certificate.validTo) * 1000
+    const id = certificateIdOf(certificate)
+    return { ...id, name: `${kind} ${name}`, endsAt, ofUser: kind === 'client' }
+  })
 }
 
-function certificateOf(serial: string): Revoked {
-  if (SERIAL.test(serial)) return { serial: serial.replaceAll(':', '').toUpperCase(), name: '' }
-  throw usageError(`"${serial}" is no serial number: it has pairs of hexadecimal digits`)
+function certificateOf(text: string): Revoked {
+  const serial = parseSerial(text)
+  if (serial !== undefined) return { serial, name: '' }
+  throw usageError(
+    `"${text}" is no serial number: expected a hexadecimal integer of up to 32 bytes`,
+  )
 }

@@ -1,15 +1,16 @@
 /** What a caller shows of itself: the certificate of its connection, or a token. */
 import type { Metadata, ServerUnaryCall } from '@grpc/grpc-js'
 import type { RingKvError } from '../../base/errors.ts'
+import type { CertificateId } from '../../security/certificate-id.ts'
 import { expiryOf } from '../../security/subject.ts'
+import { verifiedPeerOf } from './verified-peer.ts'
 
 export interface Shown {
   /** One that a trusted CA has signed. Its name; undefined = there is none. */
   readonly certificate: string | undefined
   /** When the certificate ends, milliseconds since 1970. */
   readonly untilMs: number
-  /** Of the certificate. */
-  readonly serial?: string | undefined
+  readonly certificateId?: CertificateId | undefined
   /** Empty = none. */
   readonly token: string
 }
@@ -20,8 +21,8 @@ export interface Identity {
   readonly user: string
   /** When the certificate or the token ends, milliseconds since 1970. */
   readonly untilMs: number
-  /** Of the certificate; undefined = a token. */
-  readonly serial?: string | undefined
+  /** Undefined = a token. */
+  readonly certificateId?: CertificateId | undefined
   /** What the token says of the password that it was given for; undefined = a certificate. */
   readonly since: number | undefined
   /** Id of the key that has signed the token. */
@@ -36,17 +37,18 @@ const AUTHORIZATION = 'authorization'
 const BEARER = 'Bearer '
 
 /** A call of any kind, before it ends. */
-export type Call = Pick<ServerUnaryCall<unknown, unknown>, 'getAuthContext' | 'metadata'>
+export type Call = Pick<ServerUnaryCall<unknown, unknown>, 'metadata'>
 
 export function shownBy(call: Call): Shown {
-  // gRPC gives a certificate only if the CAs vouch for it.
-  const { sslPeerCertificate: certificate } = call.getAuthContext()
+  const peer = verifiedPeerOf(call)
+  // A subject may have no common name, or several.
+  const name: unknown = peer?.certificate.subject?.CN
   const [authorization = ''] = call.metadata.get(AUTHORIZATION)
   const text = String(authorization)
   return {
-    certificate: certificate?.subject === undefined ? undefined : String(certificate.subject.CN),
-    untilMs: certificate === undefined ? 0 : expiryOf(certificate),
-    serial: certificate?.serialNumber,
+    certificate: typeof name === 'string' ? name : undefined,
+    untilMs: peer === undefined ? 0 : expiryOf(peer.certificate),
+    certificateId: peer?.id,
     token: text.startsWith(BEARER) ? text.slice(BEARER.length) : '',
   }
 }

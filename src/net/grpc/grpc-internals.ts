@@ -5,7 +5,7 @@
  * longer trusted. All uses of such fields are here; test/net/grpc/guests.test.ts and
  * test/net/peer/node-certificates.test.ts fail when they change.
  */
-import { constants, type Http2Server, type ServerHttp2Stream } from 'node:http2'
+import { constants, type Http2Server, type Http2Session, type ServerHttp2Stream } from 'node:http2'
 import type { Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import type { ChannelCredentials, Server, ServerInterceptingCallInterface } from '@grpc/grpc-js'
@@ -73,6 +73,14 @@ export function watchSecured(
 /** Ends a call at once, whatever waits to be sent on it. The client sees RESOURCE_EXHAUSTED. */
 export function cutOff({ stream }: Pick<Receiving, 'stream'>): void {
   stream.close(constants.NGHTTP2_ENHANCE_YOUR_CALM)
+}
+
+/**
+ * The connection of a call; undefined after its stream has closed.
+ * @param call as its handler gets it
+ */
+export function sessionOfCall(call: object): Http2Session | undefined {
+  return (call as { readonly call?: Partial<Receiving> }).call?.stream?.session
 }
 
 /** @param call as its handler gets it */

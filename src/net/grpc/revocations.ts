@@ -5,8 +5,9 @@
  */
 import type { PeerCertificate, TLSSocket } from 'node:tls'
 import type { Scheduler } from '../../base/clock.ts'
-import type { Timestamp } from '../../base/ids.ts'
 import type { RevokedCertificate } from '../../placement/invitations.ts'
+import { RevokedSet, type CertificateId } from '../../security/certificate-id.ts'
+import { idOfPeer } from './verified-peer.ts'
 
 const HEAR_WHY_MS = 1_000
 const LOG_EVERY_MS = 60_000
@@ -15,36 +16,39 @@ const LOG_EVERY_MS = 60_000
 export const REVOKED = 'this certificate has been revoked (kvctl cert revoked): get a new one'
 
 /** All that has to be known to refuse it. */
-export type RevokedSerial = Pick<RevokedCertificate, 'serial' | 'until'>
+export type RevokedSerial = Pick<RevokedCertificate, 'serial' | 'fingerprint' | 'until'>
 
 export class Revocations {
   private readonly scheduler: Scheduler
-  /** When each ends by itself, by serial number. */
-  private readonly ends = new Map<string, Timestamp>()
-  /** Serial numbers by open connection. */
-  private readonly shown = new Map<TLSSocket, string>()
+  private readonly revoked = new RevokedSet<RevokedSerial>()
+  /** The peer's certificate, by open connection. */
+  private readonly shown = new Map<TLSSocket, CertificateId | undefined>()
   private isLogged = false
 
   constructor(scheduler: Scheduler) {
     this.scheduler = scheduler
   }
 
-  has(certificate: PeerCertificate | undefined): boolean {
-    return certificate !== undefined && this.hasSerial(certificate.serialNumber)
+  has(certificate: PeerCertificate): boolean {
+    return this.covers(idOfPeer(certificate))
   }
 
-  hasSerial(serial: string): boolean {
-    return this.ends.has(serial)
+  covers(certificate: CertificateId | undefined): boolean {
+    return this.revoked.covers(certificate)
   }
 
   get all(): readonly RevokedSerial[] {
-    return [...this.ends].map(([serial, until]) => ({ serial, until }))
+    return this.revoked.all.map(({ serial, fingerprint, until }) => ({
+      serial,
+      fingerprint,
+      until,
+    }))
   }
 
   /** The other side of this connection has shown a certificate that is trusted. */
   watch(socket: TLSSocket): void {
     if (socket.destroyed) return
-    this.shown.set(socket, socket.getPeerCertificate().serialNumber)
+    this.shown.set(socket, idOfPeer(socket.getPeerCertificate()))
     socket.once('close', () => this.shown.delete(socket))
   }
 
@@ -58,12 +62,10 @@ export class Revocations {
 
   /** What is revoked once stays so: an older list takes nothing back. */
   add(certificates: readonly RevokedSerial[]): void {
-    const before = this.ends.size
-    for (const { serial, until } of certificates) this.ends.set(serial, until)
-    if (this.ends.size > before) this.scheduler.after(HEAR_WHY_MS, () => this.hangUp())
+    if (this.revoked.add(certificates)) this.scheduler.after(HEAR_WHY_MS, () => this.hangUp())
   }
 
   private hangUp(): void {
-    for (const [socket, serial] of this.shown) if (this.ends.has(serial)) socket.destroy()
+    for (const [socket, id] of this.shown) if (this.covers(id)) socket.destroy()
   }
 }

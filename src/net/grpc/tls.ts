@@ -24,10 +24,13 @@ export interface TrustedOnly {
 }
 
 const HANDSHAKE_TIMEOUT_MS = 5_000
+/** Explicit, because the default of Node.js depends on `NODE_TLS_REJECT_UNAUTHORIZED`. */
+const VERIFY_SERVER = { rejectUnauthorized: true }
 
 /** For dialling. A connection keeps what it was made with. */
 export function channelCredentials(material: TlsMaterial | TrustedOnly): ChannelCredentials {
   return ChannelCredentials.createFromSecureContext(createSecureContext(contextOf(material)), {
+    ...VERIFY_SERVER,
     checkServerIdentity: (name, certificate) => checkServerIdentity(hostNamed(name), certificate),
   })
 }
@@ -39,6 +42,7 @@ export function peerCredentials(
 ): ChannelCredentials {
   const context = createSecureContext(contextOf(material))
   const credentials = ChannelCredentials.createFromSecureContext(context, {
+    ...VERIFY_SERVER,
     checkServerIdentity: (name, certificate) =>
       revocations.has(certificate)
         ? new Error(`the other side: ${REVOKED}`)
@@ -77,7 +81,7 @@ function hostNamed(name: string): string {
 /** For serving. New connections get what was given last. */
 export class TlsServerCredentials extends ServerCredentials {
   constructor(material: TlsMaterial) {
-    // Who shows none, or one that is not trusted, is let in as nobody: see caller.ts.
+    // Who shows none, or one that is not trusted, is let in as nobody: see verified-peer.ts.
     const handshake = { requestCert: true, rejectUnauthorized: false }
     super({ ...handshake, handshakeTimeout: HANDSHAKE_TIMEOUT_MS }, contextOf(material))
   }

@@ -11,6 +11,7 @@ import { isNodeCertificate } from '../../security/subject.ts'
 import type { NetLog } from '../grpc/net-log.ts'
 import { REVOKED, type Revocations } from '../grpc/revocations.ts'
 import type { Handlers } from '../grpc/services.ts'
+import { verifiedPeerOf } from '../grpc/verified-peer.ts'
 
 export interface Identity {
   readonly clusterId: string
@@ -60,15 +61,15 @@ export function forNodesOnly<Service>(
 ): Handlers<Service> {
   const guarded = Object.entries(handlers).map(([name, handler]) => {
     const guard: Handler = (call, callback) => {
-      const { sslPeerCertificate: certificate } = call.getAuthContext()
-      const isRevoked = revocations.has(certificate)
+      const { certificate, id } = verifiedPeerOf(call) ?? {}
+      const isRevoked = revocations.covers(id)
       if (isNodeCertificate(certificate) && !isRevoked) {
         ;(handler as Handler)(call, callback)
         return
       }
       const peer = call.getPeer()
       if (!isRevoked) {
-        log({ kind: 'not-a-node', peer, name: String(certificate?.subject.CN ?? '') })
+        log({ kind: 'not-a-node', peer, name: String(certificate?.subject?.CN ?? '') })
       } else if (revocations.isLogDue()) {
         log({ kind: 'revoked-certificate', peer, serial: certificate!.serialNumber })
       }

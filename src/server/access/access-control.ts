@@ -17,10 +17,12 @@ import { gateProblem } from '../../placement/gates.ts'
 import { Rights } from '../../placement/rights.ts'
 import type { TokenKey } from '../../placement/token-keys.ts'
 import { readToken, signToken } from '../../security/access-token.ts'
+import { RevokedSet, type CertificateId } from '../../security/certificate-id.ts'
 import type { Secrets } from '../../security/secrets.ts'
 import type { ClusterState } from '../cluster/cluster-state.ts'
 import type { Certificates } from './certificates.ts'
 import { Demand } from './demand.ts'
+import { LoginLimiter } from './login-limiter.ts'
 import { Passwords } from './passwords.ts'
 import { Refusals } from './refusals.ts'
 import { REQUEST_RIGHTS } from './request-rights.ts'
@@ -51,14 +53,15 @@ export class AccessControl {
   private readonly options: AccessControlOptions
   private readonly passwords: Passwords | undefined
   private byUser = new Map<string, Demand>()
-  /** Serial numbers. They stay: a node that has just started may hear an older list first. */
-  private readonly revoked = new Set<string>()
+  /** They stay: a node that has just started may hear an older list first. */
+  private readonly revoked = new RevokedSet<CertificateId>()
 
   constructor(options: AccessControlOptions) {
     const { cluster, secrets } = options
     this.options = options
     this.isSecure = secrets !== undefined
-    this.passwords = secrets === undefined ? undefined : new Passwords(secrets)
+    this.passwords =
+      secrets === undefined ? undefined : new Passwords(secrets, new LoginLimiter(options.nowMs))
     if (this.isSecure) cluster.onChange(() => this.follow(rulesOf(cluster)))
   }
 
@@ -69,11 +72,11 @@ export class AccessControl {
 
   /** Who that is. Whoever shows nothing good is nobody, and is refused at the first request. */
   readonly identify: Identify = (shown: Shown): Identity => {
-    const { certificate, untilMs, token, serial } = shown
+    const { certificate, untilMs, token, certificateId } = shown
     if (token !== '') return this.bearer(token)
-    if (this.isRevoked(serial)) return nobody(new RingKvError('UNAUTHENTICATED', REVOKED))
+    if (this.isRevoked(certificateId)) return nobody(new RingKvError('UNAUTHENTICATED', REVOKED))
     if (certificate !== undefined && untilMs > this.options.nowMs()) {
-      return { user: certificate, untilMs, serial, since: undefined, problem: undefined }
+      return { user: certificate, untilMs, certificateId, since: undefined, problem: undefined }
     }
     return nobody(
       new RingKvError(
@@ -147,7 +150,7 @@ export class AccessControl {
     }
     if (this.signingKey() === undefined) throw noKey()
     const before = this.userNamed(user)
-    const isRight = await this.passwords.isRight(password, before?.password, from)
+    const isRight = await this.passwords.isRight(password, before?.password, { user, from })
     // The user may have been dropped, or have got another password, meanwhile.
     const now = this.userNamed(user)
     if (!isRight || now === undefined || now.since !== before?.since) {
@@ -168,7 +171,7 @@ export class AccessControl {
    */
   async provenHashOf(user: string, password: string, from: string): Promise<PasswordHash> {
     const known = this.userNamed(user)?.password
-    const isRight = await this.passwords?.isRight(password, known, from)
+    const isRight = await this.passwords?.isRight(password, known, { user, from })
     if (isRight === true) return known!
     throw new RingKvError(
       'PERMISSION_DENIED',
@@ -214,7 +217,7 @@ export class AccessControl {
 
   private stranger(identity: Identity | undefined): RingKvError {
     if (identity?.problem !== undefined) return identity.problem
-    if (this.isRevoked(identity?.serial)) return new RingKvError('UNAUTHENTICATED', REVOKED)
+    if (this.isRevoked(identity?.certificateId)) return new RingKvError('UNAUTHENTICATED', REVOKED)
     const user = identity?.user ?? ''
     const why = this.byUser.has(user)
       ? `the password of "${user}" was changed, or all tokens are void: log in again`
@@ -226,16 +229,17 @@ export class AccessControl {
    * A certificate can be revoked. A token is void when its user has got another password, or is
    * another one of the same name, and when its key may have been stolen.
    */
-  private isCurrent({ since, serial, key }: Identity, { rights }: Demand): boolean {
+  private isCurrent({ since, certificateId, key }: Identity, { rights }: Demand): boolean {
     if (since !== undefined) {
       const { tokenKeys = [] } = this.rules ?? {}
       return since === rights.user.since && tokenKeys.some(({ id }) => id === key)
     }
-    return !this.isRevoked(serial)
+    return !this.isRevoked(certificateId)
   }
 
-  private isRevoked(serial = ''): boolean {
-    return this.revoked.has(serial) || this.options.certificates?.isRevoked(serial) === true
+  private isRevoked(id: CertificateId | undefined): boolean {
+    if (id === undefined) return false
+    return this.revoked.covers(id) || this.options.certificates?.isRevoked(id) === true
   }
 
   private follow(rules: AccessRules | undefined): void {
@@ -247,7 +251,7 @@ export class AccessControl {
       rules.users.map((user) => [user.name, new Demand(new Rights(user, rules))]),
     )
     if (rules.revoked !== revokedBefore) {
-      for (const { serial } of rules.revoked) this.revoked.add(serial)
+      this.revoked.add(rules.revoked)
       this.options.certificates?.revoke(rules.revoked)
     }
     const changed = new Set<string>()

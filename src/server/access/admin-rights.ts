@@ -69,7 +69,7 @@ export const ADMIN_RIGHTS: { readonly [Name in keyof Service]: Rule<RequestOf<Na
   TakeHold: { check: (may, { keyspace }) => may.keyspace(keyspace), changes: true },
   RenewHold: ofHold,
   ReleaseHold: ofHold,
-  // Everybody may try, without end: the guard records what comes of it.
+  // Open to everybody. Failures are rate-limited, and the guard records the result.
   Login: { check: undefined, changes: false },
   WhoAmI: { check: () => undefined, changes: false },
   ListUsers: { ...secures, changes: false },
@@ -90,7 +90,7 @@ export const ADMIN_RIGHTS: { readonly [Name in keyof Service]: Rule<RequestOf<Na
   InviteNode: secures,
   ListInvitations: { ...secures, changes: false },
   WithdrawInvitation: secures,
-  // The same is true of this one as of Login.
+  // Open to everybody, and recorded like Login. A 256-bit secret needs no rate limit.
   TakeInvitation: { check: undefined, changes: false },
   RevokeCertificates: secures,
   ListRevoked: { ...secures, changes: false },

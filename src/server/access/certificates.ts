@@ -1,10 +1,11 @@
 /** What this node and the others show each other, for who judges callers. */
 import type { RevokedSerial } from '../../net/grpc/revocations.ts'
+import type { CertificateId } from '../../security/certificate-id.ts'
 
 export interface Certificates {
-  /** Serial number of the one that this node shows now. */
-  readonly ownSerial: string
+  /** The certificate that this node currently presents. */
+  readonly own: CertificateId
   /** Refuses these too, and ends connections on which they were shown. */
   revoke(certificates: readonly RevokedSerial[]): void
-  isRevoked(serial: string): boolean
+  isRevoked(certificate: CertificateId): boolean
 }

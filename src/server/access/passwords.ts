@@ -7,6 +7,7 @@ import { timingSafeEqual } from 'node:crypto'
 import { RingKvError } from '../../base/errors.ts'
 import type { PasswordHash } from '../../placement/access.ts'
 import type { Secrets } from '../../security/secrets.ts'
+import type { LoginAttempt, LoginLimiter } from './login-limiter.ts'
 
 const WAITING_MAX = 32
 const RETRY_AFTER_MS = 1_000
@@ -25,13 +26,15 @@ interface Waiting {
 
 export class Passwords {
   private readonly secrets: Secrets
+  private readonly limiter: LoginLimiter
   private waiting: readonly Waiting[] = []
   /** Whose hash is being made, or was made last. */
   private served = ''
   private isBusy = false
 
-  constructor(secrets: Secrets) {
+  constructor(secrets: Secrets, limiter: LoginLimiter) {
     this.secrets = secrets
+    this.limiter = limiter
   }
 
   /**
@@ -51,21 +54,29 @@ export class Passwords {
 
   /**
    * @param known undefined = there is no such user, or it has no password
-   * @param from address of who asks, without its port
-   * @throws RingKvError OVERLOADED
+   * @throws RingKvError OVERLOADED if the queue is full, or after too many failures
    */
-  async isRight(password: string, known: PasswordHash | undefined, from: string): Promise<boolean> {
+  async isRight(
+    password: string,
+    known: PasswordHash | undefined,
+    attempt: LoginAttempt,
+  ): Promise<boolean> {
     const { salt, hash } = known ?? NOBODY
-    await this.turnOf(from)
-    let tried: string
+    this.limiter.check(attempt)
+    await this.turnOf(attempt.from)
     try {
-      tried = await this.secrets.hash(password.slice(0, PASSWORD_CHARS_MAX), salt)
+      // Attempts that were ahead in the queue may have used up the limit.
+      this.limiter.check(attempt)
+      const tried = await this.secrets.hash(password.slice(0, PASSWORD_CHARS_MAX), salt)
+      const isSame = timingSafeEqual(Buffer.from(tried, 'hex'), Buffer.from(hash, 'hex'))
+      const isRight = isSame && known !== undefined
+      if (isRight) this.limiter.succeeded(attempt)
+      else this.limiter.failed(attempt)
+      return isRight
     } finally {
       this.isBusy = false
       this.next()
     }
-    const isSame = timingSafeEqual(Buffer.from(tried, 'hex'), Buffer.from(hash, 'hex'))
-    return isSame && known !== undefined
   }
 
   /** @throws RingKvError OVERLOADED */

@@ -109,7 +109,10 @@ function guardedBy(node: Node, name: Name, handler: Handler, audit: Audit | unde
     const { user = '' } = call.request as wire.LoginRequest.$Properties
     const entry = { address: call.getPeer(), action: name }
     if (code === 'ok') audit?.write({ ...entry, subject: user ?? '', outcome: code })
-    else access.refusals.tell({ ...entry, user: user ?? '', code, reason: 'the login failed' })
+    else if (code === 'OVERLOADED') {
+      // These are cheap to cause. Without the claimed name, the audit log aggregates them by address.
+      access.refusals.tell({ ...entry, user: '', code, reason: 'the login was rate-limited' })
+    } else access.refusals.tell({ ...entry, user: user ?? '', code, reason: 'the login failed' })
   }
 }
 

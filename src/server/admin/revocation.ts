@@ -1,7 +1,10 @@
 /** Revoked certificates in the Admin service. */
 import { RingKvError } from '../../base/errors.ts'
 import { timestamp } from '../../base/ids.ts'
+import { shown } from '../../base/shown.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
+import { FINGERPRINTS_SINCE } from '../../placement/gates.ts'
+import { parseSerial, RevokedSet } from '../../security/certificate-id.ts'
 import type { Node } from '../node/node.ts'
 import { changeRules, rulesOf } from './access-rules.ts'
 import { callerOf } from './guard.ts'
@@ -19,20 +22,23 @@ export async function revokeCertificates(
 ): Promise<object> {
   rulesOf(node)
   const now = node.clock.peek()
-  const certificates = request.certificates.map(({ serial, name, endsAt }) => ({
-    serial: (serial ?? '').replaceAll(':', '').toUpperCase(),
+  // Older placement members would drop the field, and their state would differ from the others'.
+  const keepsFingerprints = node.cluster.view.clusterVersion.number >= FINGERPRINTS_SINCE
+  const certificates = request.certificates.map(({ serial, fingerprint, name, endsAt }) => ({
+    serial: checkedSerial(serial ?? ''),
+    ...(keepsFingerprints && fingerprint ? { fingerprint: fingerprint.toLowerCase() } : {}),
     name: name ?? '',
     until: timestamp(endsAt || now + LIFE_MICROS_MAX),
   }))
   if (!request.force) {
-    const isRevoked = (own: string | undefined) => certificates.some(({ serial }) => serial === own)
-    if (isRevoked(callerOf(request)?.serial)) {
+    const revoked = new RevokedSet(certificates)
+    if (revoked.covers(callerOf(request)?.certificateId)) {
       throw new RingKvError(
         'CONFLICT',
         'you show this certificate yourself, and would be shut out: use another one, or say --force',
       )
     }
-    if (isRevoked(node.environment.certificates?.ownSerial)) {
+    if (revoked.covers(node.environment.certificates?.own)) {
       throw new RingKvError(
         'CONFLICT',
         `node ${node.self} shows this certificate, and perhaps others do: give them new ones first (kvctl cert renew), or say --force`,
@@ -45,5 +51,16 @@ export async function revokeCertificates(
 }
 
 export function listRevoked(node: Node): wire.RevokedCertificate.$Properties[] {
-  return rulesOf(node).revoked.map(({ serial, name, until }) => ({ serial, name, endsAt: until }))
+  return rulesOf(node).revoked.map(({ serial, fingerprint = '', name, until }) => {
+    return { serial, fingerprint, name, endsAt: until }
+  })
+}
+
+function checkedSerial(text: string): string {
+  const serial = parseSerial(text)
+  if (serial !== undefined) return serial
+  throw new RingKvError(
+    'INVALID_ARGUMENT',
+    `${shown(text)} is no serial number of a certificate: expected a hexadecimal integer of up to 32 bytes`,
+  )
 }

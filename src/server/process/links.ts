@@ -8,6 +8,7 @@ import { FatalError, RingKvError } from '../../base/errors.ts'
 import type { Config } from '../../config/config.ts'
 import { Revocations } from '../../net/grpc/revocations.ts'
 import { peerCredentials, TlsServerCredentials } from '../../net/grpc/tls.ts'
+import { RevokedSet } from '../../security/certificate-id.ts'
 import { readNodeCredentials } from '../../security/credentials.ts'
 import { RenewedCredentials } from '../../security/renewal.ts'
 import type { Audit } from '../admin/audit.ts'
@@ -85,13 +86,14 @@ export function openLinks(
     secure: true,
     revocations,
     certificates: {
-      get ownSerial() {
-        return renewed.current.serial
+      get own() {
+        const { serial, fingerprint } = renewed.current
+        return { serial, fingerprint }
       },
-      isRevoked: (serial) => revocations.hasSerial(serial),
+      isRevoked: (certificate) => revocations.covers(certificate),
       revoke: (certificates) => {
         revocations.add(certificates)
-        if (certificates.some(({ serial }) => serial === renewed.current.serial)) {
+        if (new RevokedSet(certificates).covers(renewed.current)) {
           log('error', `this node: ${REVOKED_ALARM.text}`)
         }
       },
@@ -103,7 +105,7 @@ export function openLinks(
     lives: () => livesOf(renewed.current, nowMs()),
     alarms: () => [
       ...certificateAlarms(renewed.current, refused, nowMs()),
-      ...(revocations.hasSerial(renewed.current.serial) ? [REVOKED_ALARM] : []),
+      ...(revocations.covers(renewed.current) ? [REVOKED_ALARM] : []),
     ],
     close: () => {
       expiry.cancel()

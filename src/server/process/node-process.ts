@@ -228,10 +228,10 @@ async function startIn(
     resources: () => resources.now,
     secrets: links.secure ? systemSecrets : undefined,
     certificates: links.certificates && {
-      get ownSerial() {
-        return links.certificates!.ownSerial
+      get own() {
+        return links.certificates!.own
       },
-      isRevoked: (serial) => links.certificates!.isRevoked(serial),
+      isRevoked: (certificate) => links.certificates!.isRevoked(certificate),
       revoke: (certificates) => {
         links.certificates!.revoke(certificates)
         revoked.keep(links.revocations.all)

@@ -25,7 +25,11 @@ export async function readRevoked(
     const { formatVersion, certificates } = stored
     if (formatVersion !== FORMAT_VERSION || !Array.isArray(certificates)) return []
     return (certificates as readonly Record<string, unknown>[])
-      .map(({ serial, until }) => ({ serial: String(serial), until: timestamp(Number(until)) }))
+      .map(({ serial, fingerprint, until }) => ({
+        serial: String(serial),
+        ...(typeof fingerprint === 'string' ? { fingerprint } : {}),
+        until: timestamp(Number(until)),
+      }))
       .filter(({ until }) => until > nowMicros)
   } catch {
     return []

@@ -1,5 +1,6 @@
 /** Who logs in while others guess passwords all the time. */
 import assert from 'node:assert/strict'
+import { LoginLimiter } from '../../../src/server/access/login-limiter.ts'
 import { Passwords } from '../../../src/server/access/passwords.ts'
 import type { RingKvError } from '../../../src/base/errors.ts'
 import type { Secrets } from '../../../src/security/secrets.ts'
@@ -18,14 +19,14 @@ describe('logging in', () => {
       random: (bytes) => 'ab'.repeat(bytes),
       hash: () => new Promise((resolve) => open.push(() => resolve('00'.repeat(32)))),
     }
-    passwords = new Passwords(secrets)
+    passwords = new Passwords(secrets, new LoginLimiter(() => 0))
   })
 
   function guess(from: string): void {
     const known = { salt: 'ab', hash: '00'.repeat(32) }
     const said = codes.get(from) ?? []
     codes.set(from, said)
-    passwords.isRight('a password', known, from).then(
+    passwords.isRight('a password', known, { user: 'ada', from }).then(
       (isRight) => said.push(String(isRight)),
       (error: unknown) => said.push((error as RingKvError).code),
     )
@@ -61,9 +62,9 @@ describe('logging in', () => {
       hash: () =>
         fails ? Promise.reject(new Error('no memory')) : Promise.resolve('11'.repeat(32)),
     }
-    const other = new Passwords(secrets)
-    await assert.rejects(other.isRight('one', undefined, 'a'), /no memory/)
+    const other = new Passwords(secrets, new LoginLimiter(() => 0))
+    await assert.rejects(other.isRight('one', undefined, { user: 'ada', from: 'a' }), /no memory/)
     fails = false
-    assert.equal(await other.isRight('two', undefined, 'a'), false)
+    assert.equal(await other.isRight('two', undefined, { user: 'ada', from: 'a' }), false)
   })
 })

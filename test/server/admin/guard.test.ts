@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { Metadata } from '@grpc/grpc-js'
 import { RingKvError } from '../../../src/base/errors.ts'
 import { ADMIN_SERVICE, type Handlers } from '../../../src/net/grpc/services.ts'
+import { encodeError, statusOfError } from '../../../src/net/wire/error-codec.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
 import { UndecodableRequest } from '../../../src/net/wire/request-check.ts'
 import { Audit } from '../../../src/server/admin/audit.ts'
@@ -13,6 +14,15 @@ import type { Node } from '../../../src/server/node/node.ts'
 import { RigCluster } from '../../cluster/rig/rig-cluster.ts'
 
 const SETTINGS = { tlsCa: 'ca.crt', tlsCert: 'node.crt', tlsKey: 'node.key' }
+
+const CERTIFICATE = {
+  ...{ subject: { CN: 'admin' }, valid_to: 'Jan 1 2100' },
+  ...{ serialNumber: '01', raw: Buffer.from('30023000', 'hex') },
+}
+/** The grpc-js internals of a call on a connection with the verified certificate of `admin`. */
+const AS_ADMIN = {
+  stream: { session: { socket: { authorized: true, getPeerCertificate: () => CERTIFICATE } } },
+}
 
 type Handler = (call: object, callback: (failure: object | null) => void) => void
 
@@ -36,12 +46,11 @@ describe('the guard of the Admin service', () => {
     const done: Handler = (_call, callback) => callback(null)
     const handlers = { SetPassword: done } as unknown as Handlers<typeof ADMIN_SERVICE>
     const guard = guarded(node, handlers, auditInto(lines)).SetPassword as unknown as Handler
-    const certificate = { subject: { CN: 'admin' }, valid_to: 'Jan 1 2100' }
     const fields = { name: 'admin', password: 'the new one', oldPassword: 'the old one' }
     const call = {
       ...{ request: new wire.SetPasswordRequest(fields), metadata: new Metadata() },
       ...{ getPeer: () => '10.0.0.1:1', getPath: () => '/ringkv.v1.Admin/SetPassword' },
-      getAuthContext: () => ({ sslPeerCertificate: certificate }),
+      call: AS_ADMIN,
     }
     await new Promise((resolve) => guard(call, resolve))
     const entries = lines.map((line) => JSON.parse(line) as Record<string, unknown>)
@@ -70,7 +79,7 @@ describe('the guard of the Admin service', () => {
       for (const name of names) {
         const call = {
           request: new UndecodableRequest(new RingKvError('INVALID_ARGUMENT', 'no message')),
-          ...{ metadata: new Metadata(), getAuthContext: () => ({}), getPeer: () => '10.0.0.9:1' },
+          ...{ metadata: new Metadata(), getPeer: () => '10.0.0.9:1' },
           getPath: () => `/ringkv.v1.Admin/${name}`,
         }
         let answers = 0
@@ -96,12 +105,32 @@ describe('the guard of the Admin service', () => {
     for (let port = 0; port < 100; port++) {
       const call = {
         ...{ request: new wire.LoginRequest({ user: 'ada', password: 'guess' }) },
-        ...{ metadata: new Metadata(), getAuthContext: () => ({}) },
+        ...{ metadata: new Metadata() },
         ...{ getPeer: () => `10.0.0.9:${port}`, getPath: () => '/ringkv.v1.Admin/Login' },
       }
       login(call, () => undefined)
     }
     assert.equal(lines.length, 1)
+  })
+
+  it('aggregates rate-limited logins by address, whatever names they claim', async () => {
+    const cluster = await RigCluster.started({ nodes: 1, settings: SETTINGS })
+    const { node } = cluster.node(1)
+    const lines: string[] = []
+    const audit = auditInto(lines)
+    node.access.refusals.listen(({ user: subject, address, action, reason: target }) => {
+      audit.denied({ subject, address, action, target })
+    })
+    const limited = statusOfError(encodeError(new RingKvError('OVERLOADED', 'too many')))
+    const fails: Handler = (_call, callback) => callback(limited)
+    const handlers = { Login: fails } as unknown as Handlers<typeof ADMIN_SERVICE>
+    const login = guarded(node, handlers, audit).Login as unknown as Handler
+    for (let i = 0; i < 100; i++) {
+      const request = new wire.LoginRequest({ user: `user-${i}`, password: 'guess' })
+      login({ request, metadata: new Metadata(), getPeer: () => `10.0.0.9:${i}` }, () => undefined)
+    }
+    assert.equal(lines.length, 1)
+    assert.match(lines[0]!, /rate-limited/)
   })
 
   it('has placement judge who changes users, not only the node that is asked', async () => {
@@ -125,10 +154,9 @@ describe('the guard of the Admin service', () => {
     }
     const handlers = { AddUser: add } as unknown as Handlers<typeof ADMIN_SERVICE>
     const guard = guarded(node, handlers, undefined).AddUser as unknown as Handler
-    const certificate = { subject: { CN: 'admin' }, valid_to: 'Jan 1 2100' }
     const call = {
       ...{ request, metadata: new Metadata(), getPeer: () => '10.0.0.1:1' },
-      getAuthContext: () => ({ sslPeerCertificate: certificate }),
+      call: AS_ADMIN,
     }
     await cluster.settled(new Promise((resolve) => guard(call, resolve)))
     assert.deepEqual(proposed, ['admin'])

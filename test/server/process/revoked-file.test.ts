@@ -28,6 +28,14 @@ describe('the list of revoked certificates', () => {
     assert.deepEqual(await read(), [])
   })
 
+  it('preserves the fingerprint of a revocation', async () => {
+    const exact = [{ serial: 'AB01', fingerprint: 'f'.repeat(64), until: timestamp(100) }]
+    const file = new RevokedFile(nodeFileSystem, data, (error) => assert.ifError(error))
+    file.keep(exact)
+    await file.close()
+    assert.deepEqual(await read(), exact)
+  })
+
   it('stays as it is when the disk is full, and is written when there is room', async () => {
     const failures: unknown[] = []
     const full = Object.create(nodeFileSystem) as FileSystem
