@@ -5,6 +5,8 @@ const RIGHTS = 'test/server/access/rights.test.ts'
 const CLUSTER = 'test/cluster/access.test.ts'
 const INVITATIONS = 'test/cluster/invitations.test.ts'
 const RULES = 'test/placement/access.test.ts'
+const IDS = 'test/cluster/bound-ids.test.ts'
+const LOGINS = 'test/server/access/login-limiter.test.ts'
 
 export const ACCESS_GROUP: MutantGroup = {
   title: 'Users and rights',
@@ -80,6 +82,78 @@ export const ACCESS_GROUP: MutantGroup = {
       find: 'if (!next.users.some(({ roles }) => roles.includes(ROOT))) {',
       put: 'if (next.users.length === 0) {',
       caughtBy: { tests: [RULES] },
+    },
+    {
+      name: 'operation-ids-shared-by-users',
+      rule: 'each user has a separate space of operation ids',
+      where: 'src/server/access/bound-ids.ts',
+      find: '`${id.client}@${user}`',
+      put: '`${id.client}@${user.slice(0, 0)}`',
+      caughtBy: { tests: [IDS] },
+    },
+    {
+      name: 'resolve-ignores-the-user',
+      rule: 'Resolve looks an operation id up under the calling user',
+      where: 'src/server/gateway/transactions.ts',
+      find: 'context.storedId(from, decodeOperationId(body.id, from.client))',
+      put: 'decodeOperationId(body.id, from.client)',
+      caughtBy: { tests: [IDS] },
+    },
+    {
+      name: 'minted-ids-unbound',
+      rule: 'ids that a gateway mints are bound to the user as well',
+      where: 'src/server/gateway/context.ts',
+      find: 'const id = this.storedId(from, minted)',
+      put: 'const id = minted',
+      caughtBy: { tests: [IDS] },
+    },
+    {
+      name: 'ids-bound-before-the-cutoff',
+      rule: 'an id that may have been stored unbound is never bound',
+      where: 'src/server/access/bound-ids.ts',
+      find: 'id.expiry <= binding.cutoff',
+      put: '(!binding.final && id.expiry <= binding.cutoff)',
+      caughtBy: { tests: [IDS] },
+    },
+    {
+      name: 'cutoff-final-too-early',
+      rule: 'the cutoff becomes final only when every node knows the provisional one',
+      where: 'src/server/control/id-cutoff.ts',
+      find: 'mapVersion >= announcedIn',
+      put: 'mapVersion >= Math.min(0, announcedIn)',
+      caughtBy: { tests: [IDS] },
+    },
+    {
+      name: 'stale-gateway-guesses-the-cutoff',
+      rule: 'a gateway rejects ids beyond a provisional cutoff',
+      where: 'src/server/access/bound-ids.ts',
+      find: 'if (!binding.final) {',
+      put: "if (!binding.final) return id\n  if (user === '') {",
+      caughtBy: { tests: [IDS] },
+    },
+    {
+      name: 'founded-before-the-version',
+      rule: 'a new cluster has its version before its first shards',
+      where: 'src/server/control/version-care.ts',
+      find: 'if (reachable > view.clusterVersion.number && !this.isAsking) return false',
+      put: 'if (reachable < 0) return false',
+      caughtBy: { tests: [IDS] },
+    },
+    {
+      name: 'failed-logins-unlimited',
+      rule: 'failed password checks are rate-limited',
+      where: 'src/server/access/passwords.ts',
+      find: 'else this.limiter.failed(attempt)',
+      put: '',
+      caughtBy: { tests: [LOGINS] },
+    },
+    {
+      name: 'guessers-lock-out-known-clients',
+      rule: 'a user is not locked out at an address from which it has logged in',
+      where: 'src/server/access/passwords.ts',
+      find: 'if (isRight) this.limiter.succeeded(attempt)',
+      put: 'if (isRight) return true',
+      caughtBy: { tests: [LOGINS] },
     },
   ],
 }

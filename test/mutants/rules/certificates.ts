@@ -4,6 +4,8 @@ import type { MutantGroup } from '../mutant.ts'
 const SERVICES = 'test/net/peer/node-certificates.test.ts'
 const DEPLOYED = 'test/deploy/certificates.test.ts'
 const CERTIFICATES = 'test/security/certificates.test.ts'
+const VERIFIED = 'test/net/grpc/verified-peer.test.ts'
+const IDS = 'test/security/certificate-id.test.ts'
 
 export const CERTIFICATES_GROUP: MutantGroup = {
   title: 'Certificates',
@@ -28,8 +30,8 @@ export const CERTIFICATES_GROUP: MutantGroup = {
       name: 'connections-outlive-revocation',
       rule: 'what is open with a certificate ends when it is revoked',
       where: 'src/net/grpc/revocations.ts',
-      find: 'if (this.ends.size > before) this.scheduler',
-      put: 'if (this.ends.size > before + 1) this.scheduler',
+      find: 'if (this.revoked.add(certificates)) this.scheduler',
+      put: 'if (this.revoked.add(certificates) && certificates.length > 1) this.scheduler',
       caughtBy: { tests: [SERVICES] },
     },
     {
@@ -47,6 +49,30 @@ export const CERTIFICATES_GROUP: MutantGroup = {
       find: 'if (rotation.begun() === 1) await distribute(current)',
       put: '',
       caughtBy: { tests: [DEPLOYED] },
+    },
+    {
+      name: 'unverified-certificates-accepted',
+      rule: 'a certificate counts only if a trusted CA has signed it',
+      where: 'src/net/grpc/verified-peer.ts',
+      find: 'if (!socket.authorized) return undefined',
+      put: '',
+      caughtBy: { tests: [VERIFIED] },
+    },
+    {
+      name: 'serials-compared-as-text',
+      rule: 'serial numbers are compared as integers',
+      where: 'src/security/certificate-id.ts',
+      find: 'parseSerial(revocation.serial) ?? revocation.serial',
+      put: 'revocation.serial',
+      caughtBy: { tests: [IDS] },
+    },
+    {
+      name: 'revocations-cross-cas',
+      rule: 'revoking a certificate leaves the same serial number of another CA valid',
+      where: 'src/security/certificate-id.ts',
+      find: 'revocation.fingerprint ?? EVERY_CA',
+      put: 'EVERY_CA',
+      caughtBy: { tests: [IDS] },
     },
   ],
 }
