@@ -26,7 +26,7 @@ export interface ClusterVersion {
 export interface IdBinding {
   /** Timestamp. Ids that expire at or before it are not bound. */
   readonly cutoff: number
-  /** True = ids that expire later are bound. False = the cutoff may still move, so they must wait. */
+  /** True = ids that expire later are bound. False = they are rejected; the cutoff may move. */
   readonly final: boolean
 }
 

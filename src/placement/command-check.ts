@@ -146,9 +146,7 @@ export function commandProblem(command: PlacementCommand): string | undefined {
     case 'set-cluster-version':
       return versionProblem(command)
     case 'bind-operation-ids':
-      return typeof command.final === 'boolean'
-        ? timeProblem(command.cutoff)
-        : 'the field "final" must be a boolean'
+      return cutoffProblem(command)
     case 'change-access':
       return (
         (['string', 'undefined'].includes(typeof command.by)
@@ -294,6 +292,10 @@ function versionProblem({
   if (typeof held !== 'boolean') return 'a version is held or not'
   if (!Array.isArray(lives) || !lives.every(isRecord)) return 'lives are nodes and their boots'
   return textProblem('software', software)
+}
+
+function cutoffProblem({ cutoff, final }: { cutoff: unknown; final: unknown }): string | undefined {
+  return typeof final === 'boolean' ? timeProblem(cutoff) : 'the field "final" must be a boolean'
 }
 
 function reasonProblem(reason: unknown): string | undefined {

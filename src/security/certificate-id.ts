@@ -11,7 +11,7 @@ export interface CertificateId {
   readonly fingerprint?: string | undefined
 }
 
-/** Digits, or groups of digits as tools print them: `0x8f11`, `00:8F:11`, `8f 11`, `serial=8F11`. */
+/** Digits, or groups, as tools print them: `0x8f11`, `00:8F:11`, `8f 11`, `serial=8F11`. */
 const SERIAL_SPELLING = /^(?:serial=)?-?(?:0x)?([0-9a-f]+(?:[:\s-]+[0-9a-f]+)*):?$/i
 const SPELLING_CHARS_MAX = 256
 /** RFC 5280 allows 20 bytes; some CAs use more. */

@@ -20,6 +20,12 @@ export function expiryOf(certificate: PeerCertificate): number {
   return Date.parse(certificate.valid_to)
 }
 
+/** Undefined if the certificate has no subject, no common name, or several. */
+export function peerNameOf(certificate: Partial<PeerCertificate> | undefined): string | undefined {
+  const name: unknown = certificate?.subject?.CN
+  return typeof name === 'string' ? name : undefined
+}
+
 /** Whether the other side of a connection, whose certificate has been verified, is a node. */
 export function isNodeCertificate(certificate: PeerCertificate | undefined): boolean {
   if (certificate?.subject === undefined) return false

@@ -2,7 +2,7 @@
 import type { Metadata, ServerUnaryCall } from '@grpc/grpc-js'
 import type { RingKvError } from '../../base/errors.ts'
 import type { CertificateId } from '../../security/certificate-id.ts'
-import { expiryOf } from '../../security/subject.ts'
+import { expiryOf, peerNameOf } from '../../security/subject.ts'
 import { verifiedPeerOf } from './verified-peer.ts'
 
 export interface Shown {
@@ -41,12 +41,10 @@ export type Call = Pick<ServerUnaryCall<unknown, unknown>, 'metadata'>
 
 export function shownBy(call: Call): Shown {
   const peer = verifiedPeerOf(call)
-  // A subject may have no common name, or several.
-  const name: unknown = peer?.certificate.subject?.CN
   const [authorization = ''] = call.metadata.get(AUTHORIZATION)
   const text = String(authorization)
   return {
-    certificate: typeof name === 'string' ? name : undefined,
+    certificate: peerNameOf(peer?.certificate),
     untilMs: peer === undefined ? 0 : expiryOf(peer.certificate),
     certificateId: peer?.id,
     token: text.startsWith(BEARER) ? text.slice(BEARER.length) : '',

@@ -7,7 +7,7 @@
 import { status, type sendUnaryData, type ServerUnaryCall } from '@grpc/grpc-js'
 import type { NodeId } from '../../base/ids.ts'
 import { textPrefix } from '../../base/text.ts'
-import { isNodeCertificate } from '../../security/subject.ts'
+import { isNodeCertificate, peerNameOf } from '../../security/subject.ts'
 import type { NetLog } from '../grpc/net-log.ts'
 import { REVOKED, type Revocations } from '../grpc/revocations.ts'
 import type { Handlers } from '../grpc/services.ts'
@@ -69,7 +69,7 @@ export function forNodesOnly<Service>(
       }
       const peer = call.getPeer()
       if (!isRevoked) {
-        log({ kind: 'not-a-node', peer, name: String(certificate?.subject?.CN ?? '') })
+        log({ kind: 'not-a-node', peer, name: peerNameOf(certificate) ?? '' })
       } else if (revocations.isLogDue()) {
         log({ kind: 'revoked-certificate', peer, serial: certificate!.serialNumber })
       }

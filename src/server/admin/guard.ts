@@ -110,7 +110,7 @@ function guardedBy(node: Node, name: Name, handler: Handler, audit: Audit | unde
     const entry = { address: call.getPeer(), action: name }
     if (code === 'ok') audit?.write({ ...entry, subject: user ?? '', outcome: code })
     else if (code === 'OVERLOADED') {
-      // These are cheap to cause. Without the claimed name, the audit log aggregates them by address.
+      // Cheap to cause. Without the claimed name, the audit log aggregates them by address.
       access.refusals.tell({ ...entry, user: '', code, reason: 'the login was rate-limited' })
     } else access.refusals.tell({ ...entry, user: user ?? '', code, reason: 'the login failed' })
   }

@@ -39,7 +39,7 @@ export class VersionCare {
   mayFound(replica: PlacementReplica, reports: readonly SpokenBy[], now: number): boolean {
     const { cluster, view } = replica.machine
     const { holders, reachable } = versionOutlook(view, reports, this.release)
-    // `tick` postpones the raise while entries are unapplied. It must precede the shards in the log.
+    // `tick` postpones the raise while entries are unapplied. It must precede the shards.
     if (reachable > view.clusterVersion.number && !this.isAsking) return false
     const isOld = now - (cluster?.createdAt ?? 0) > FOUNDING_MICROS
     return isOld || holders.every(({ speaks }) => speaks !== undefined)

@@ -1,6 +1,6 @@
 /** The rate limit on failed password checks (docs/SECURITY.md "Failed logins"). */
 import assert from 'node:assert/strict'
-import type { RingKvError } from '../../../src/base/errors.ts'
+import { RingKvError } from '../../../src/base/errors.ts'
 import { retryAfterMsOf } from '../../../src/net/wire/error-codec.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
 import { LoginLimiter, TRACKED_MAX } from '../../../src/server/access/login-limiter.ts'
@@ -28,7 +28,8 @@ describe('failed logins', () => {
   function attempt(user: string, from: string, password: string): Promise<boolean | number> {
     return passwords
       .isRight(password, { salt: '', hash: RIGHT.repeat(32) }, { user, from })
-      .catch((error: RingKvError) => {
+      .catch((error: unknown) => {
+        assert(error instanceof RingKvError)
         assert.equal(error.code, 'OVERLOADED')
         return retryAfterMsOf(error)
       })
