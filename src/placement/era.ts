@@ -9,13 +9,39 @@ import { PLACEMENT_SHARD, replicaId, type NodeId } from '../base/ids.ts'
 import type { Descriptor } from '../shard/descriptor.ts'
 import { cancelOperator } from './operator.ts'
 import type { PlacementState } from './state.ts'
+import type { ClusterView } from './view.ts'
 
 /** More than the others can have allotted without this member having heard of it. */
 export const UNHEARD_MAX = 2 ** 20
 
-/** How often placement was begun anew, as the descriptor of its group tells; 0 = never. */
+/** Number of residue classes into which recovery epochs are divided among nodes. */
+const EPOCH_CLASSES = 64
+/** Highest recovery epoch: above it, the replica ids of the group would exceed 2^30. */
+export const EPOCH_MAX = 1_000
+
+/** The recovery epoch of the placement group; 0 = it was never recovered. */
 export function eraOf(placement: Descriptor | undefined): number {
   return placement === undefined ? 0 : Math.floor(placement.epoch.config / UNHEARD_MAX)
+}
+
+/**
+ * The epoch that a recovery on `node` starts. Survivors cannot coordinate, so each node draws from
+ * its own residue class, as Paxos proposers do with ballot numbers. The class is the node's position
+ * in the registry, on which all members agree: removed nodes stay in it, and new ids are higher.
+ */
+export function nextEpoch(view: ClusterView, node: NodeId): number {
+  const position = view.nodes().filter(({ id }) => id < node).length
+  let epoch = eraOf(view.placement) + 1
+  while ((epoch - 1) % EPOCH_CLASSES !== position % EPOCH_CLASSES) epoch++
+  return epoch
+}
+
+/**
+ * How far a recovery on `node` advances every counter. It is proportional to the step of the epoch,
+ * so of two rival recoveries the one with the higher epoch also has the higher ids and map versions.
+ */
+export function counterJump(view: ClusterView, node: NodeId): number {
+  return (nextEpoch(view, node) - eraOf(view.placement)) * UNHEARD_MAX
 }
 
 /** Lets the counters jump, and returns the descriptor of the group: only `node` has a replica. */
@@ -23,19 +49,20 @@ export function beginEra(state: PlacementState, node: NodeId): Descriptor {
   const { next, view, operators } = state
   const { placement } = view
   assert(placement !== undefined, 'placement begins anew before the cluster has begun')
+  const jump = counterJump(view, node)
   // Nodes with these ids may exist. They register again, under the ids that they have.
-  const unheard = { from: next.node, to: next.node + UNHEARD_MAX }
+  const unheard = { from: next.node, to: next.node + jump }
   state.unheardNodes = [...state.unheardNodes, unheard]
-  for (const name of Object.keys(next) as (keyof typeof next)[]) next[name] += UNHEARD_MAX
+  for (const name of Object.keys(next) as (keyof typeof next)[]) next[name] += jump
   for (const operator of operators.values()) {
     if (operator.shard !== PLACEMENT_SHARD || operator.state !== 'running') continue
     const why = 'placement was begun anew'
     operators.set(operator.id, cancelOperator(operator, why, operator.changedAt))
   }
-  const replica = replicaId(placement.nextReplica + UNHEARD_MAX)
+  const replica = replicaId(placement.nextReplica + jump)
   return {
     ...placement,
-    epoch: { ...placement.epoch, config: placement.epoch.config + UNHEARD_MAX },
+    epoch: { ...placement.epoch, config: placement.epoch.config + jump },
     replicas: [{ replica, node, role: 'voter' }],
     nextReplica: replica + 1,
     settled: true,

@@ -36,7 +36,7 @@ import type { PlacementCommand, PlacementRefusal, PlacementReply } from './comma
 import { parseRecord, requireVersion } from './command.ts'
 import { snapshotProblem } from './delta-check.ts'
 import type { Maintenance } from './decide/observations.ts'
-import { beginEra, UNHEARD_MAX } from './era.ts'
+import { beginEra, counterJump } from './era.ts'
 import type { Operator } from './operator.ts'
 import type {
   ClusterRecord,
@@ -152,8 +152,9 @@ export class PlacementMachine {
    * @param lastIndex of the log that ends here
    */
   beginEra(lastIndex: number, node: NodeId): void {
+    const jump = counterJump(this.view, node)
     const placement = beginEra(this.state, node)
-    this.reach(lastIndex + UNHEARD_MAX)
+    this.reach(lastIndex + jump)
     this.change({ placement })
   }
 

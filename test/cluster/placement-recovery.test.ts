@@ -9,6 +9,8 @@ import { splitShard } from './rig/split-shard.ts'
 
 /** A silent node counts as down after so long. */
 const DOWN_AFTER = '15s'
+/** The first recovery epoch of node 3, which is the survivor in all these tests. */
+const EPOCH = 3
 
 describe('placement that is begun anew', () => {
   let cluster: RigCluster
@@ -35,7 +37,7 @@ describe('placement that is begun anew', () => {
     assert.deepEqual([...left.members], [1, 2, 3])
     await cluster.start(3)
     await cluster.time.until(
-      () => cluster.running.every((each) => eraOn(each) === 1),
+      () => cluster.running.every((each) => eraOn(each) === EPOCH),
       'the new era on all maps',
       60_000,
     )
@@ -84,7 +86,7 @@ describe('placement that is begun anew', () => {
     await cluster.time.pass(5_000)
     cluster.network.heal()
     await cluster.time.until(
-      () => cluster.running.every((each) => eraOn(each) === 1),
+      () => cluster.running.every((each) => eraOn(each) === EPOCH),
       'the new era on all maps',
       60_000,
     )
@@ -125,7 +127,7 @@ describe('placement that is begun anew', () => {
     cluster.crash(3)
     await cluster.start(3)
     await cluster.time.until(() => node.node.host.placement?.serving === true, 'a leader')
-    assert.equal(eraOn(node), 1)
+    assert.equal(eraOn(node), EPOCH)
   })
 })
 
@@ -166,7 +168,7 @@ describe('placement that is begun anew with an old map', () => {
     const onMap = (): boolean =>
       cluster.running.every((each) => {
         const { view } = each.node.cluster
-        return eraOf(view.placement) === 1 && view.shards.byShard(child) !== undefined
+        return eraOf(view.placement) === EPOCH && view.shards.byShard(child) !== undefined
       })
     await cluster.time.until(onMap, 'both halves on all maps', 60_000)
     cluster.assertHealthy()

@@ -1,7 +1,7 @@
 /** Placement goes on with what one member has: nothing that the others did may come again. */
 import assert from 'node:assert/strict'
 import { nodeId, replicaId } from '../../src/base/ids.ts'
-import { eraOf, UNHEARD_MAX } from '../../src/placement/era.ts'
+import { eraOf, nextEpoch, UNHEARD_MAX } from '../../src/placement/era.ts'
 import { PlacementMachine } from '../../src/placement/machine.ts'
 import { ClusterView } from '../../src/placement/view.ts'
 import { bootstrapCommand, machineAfter, registerCommand, send } from './commands.ts'
@@ -38,6 +38,37 @@ describe('a new era of placement', () => {
     assert.ok(copy.apply(delta))
     assert.equal(copy.version, machine.version)
     assert.equal(eraOf(copy.placement), 1)
+  })
+
+  it('gives different survivors different epochs, however often each has recovered', () => {
+    const owners = new Map<number, number>()
+    for (const node of [1, 2, 3]) {
+      for (const machine of [machineAfter([bootstrapCommand]), begun()]) {
+        for (let round = 0; round < 3; round++) {
+          const before = eraOf(machine.view.placement)
+          const announced = nextEpoch(machine.view, nodeId(node))
+          machine.beginEra(machine.appliedIndex, nodeId(node))
+          const epoch = eraOf(machine.view.placement)
+          assert.equal(epoch, announced)
+          assert.ok(epoch > before)
+          assert.equal(owners.get(epoch) ?? node, node, `two nodes use epoch ${epoch}`)
+          owners.set(epoch, node)
+        }
+      }
+    }
+  })
+
+  it('gives the rival with the higher epoch the higher ids and the newer map', () => {
+    const [lower, higher] = [begun(), machineAfter([bootstrapCommand])]
+    higher.beginEra(higher.appliedIndex, nodeId(2))
+    const [low, high] = [lower, higher].map((machine) => {
+      const reply = send(machine, register(0, 'new'))
+      assert.ok(reply.kind === 'node')
+      return reply.node.id
+    })
+    assert.ok(high! - low! >= UNHEARD_MAX)
+    assert.ok(higher.version > lower.version)
+    assert.equal(send(higher, register(low!, 'rival')).kind, 'node')
   })
 
   it('allots no id that others may have allotted', () => {

@@ -15,6 +15,7 @@
  * - There never was a majority: the node takes the time of nodes that have seen one. If it hears
  *   none, it goes after a while by the least of all clocks, since a stamp that is too early does no
  *   lasting harm. A node that hears no other node does not guess: no other clock would correct it.
+ *   The exception is the only voter of placement, without which lost nodes could never be removed.
  *
  * Between comparisons, time goes by the monotonic clock. A wall clock that jumps is believed only
  * when a majority shows the same time. A node that does not know the time serves no request.
@@ -35,6 +36,11 @@ export interface AgreedClockOptions {
    * (docs/decisions/0029).
    */
   readonly shiftMicros: () => number
+  /**
+   * How long after its start a node that reaches no other node waits before it uses its own clock,
+   * in milliseconds; Infinity = it never does.
+   */
+  readonly aloneAfterMs: () => number
   /** The time became known or leapt, or the own clock became wrong or right. */
   readonly changed: () => void
 }
@@ -226,9 +232,10 @@ export class AgreedClock implements Clock {
 
   /** This node has never seen a majority. */
   private guess(samples: readonly Reading[], told: readonly Reading[]): void {
+    const patienceMs = Math.max(PATIENCE_MS, samples.length > 1 ? 0 : this.options.aloneAfterMs())
     if (told.length > 0) this.follow(middleOf(told).base, 'told')
     else if (this.standing === 'told') return
-    else if (samples.length > 1 && this.monotonicMs() - this.startedMs >= PATIENCE_MS) {
+    else if (this.monotonicMs() - this.startedMs >= patienceMs) {
       // A guess stays when the node with the least clock falls silent.
       const least = Math.min(...samples.map(({ base }) => base))
       this.follow(Math.min(least, this.base ?? Infinity), 'guessed')

@@ -54,6 +54,7 @@ import { MapTrust } from './map-trust.ts'
 import { Measures } from './measures.ts'
 import { Meetings } from './meetings.ts'
 import { Newcomers } from './newcomers.ts'
+import { ownClockAfterMs } from './own-clock.ts'
 import { PlacementDoor } from './placement-door.ts'
 import { PlacementMember } from './placement-member.ts'
 import { processAlarms } from './process-alarms.ts'
@@ -114,6 +115,7 @@ export class NodeParts extends Given {
     others: () => this.peers,
     boundMicros: () => this.cluster.limits.clockMaxAheadMicros,
     shiftMicros: () => this.cluster.view.settings.clockShiftMs * 1000,
+    aloneAfterMs: () => ownClockAfterMs(this.cluster.view, this.self, this.config.nodeDownAfter),
     changed: () => {
       this.clockJudgement.changed()
       this.routes.timeChanged()
@@ -532,7 +534,8 @@ export class NodeParts extends Given {
 
   /** Another node is at this address now. */
   meet(node: NodeId, address: string): void {
-    if (node === this.self) return
+    // The list of initial members, which every start reads, still names removed nodes.
+    if (node === this.self || this.cluster.view.node(node)?.intent === 'removed') return
     this.peers.add(node)
     this.transport.setPeer(node, address)
   }

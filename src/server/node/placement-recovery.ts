@@ -8,7 +8,7 @@ import { assert } from '../../base/assert.ts'
 import { FatalError } from '../../base/errors.ts'
 import { nodeId, PLACEMENT_SHARD, type NodeId, type ReplicaId } from '../../base/ids.ts'
 import { decodeCommand } from '../../placement/command.ts'
-import { UNHEARD_MAX } from '../../placement/era.ts'
+import { EPOCH_MAX, nextEpoch, UNHEARD_MAX } from '../../placement/era.ts'
 import { foundersOf, foundingGroup } from '../../placement/founders.ts'
 import { PlacementMachine } from '../../placement/machine.ts'
 import { placementNodesOf, type ClusterView } from '../../placement/view.ts'
@@ -41,6 +41,8 @@ export interface PlacementLeft {
   readonly lastIndex: number
   /** Known to be committed; later entries may be, too. */
   readonly committed: number
+  /** The recovery epoch that a recovery on this node starts. */
+  readonly epoch: number
 }
 
 type Remains = Pick<PlacementLeft, 'lastTerm' | 'lastIndex' | 'committed'> & {
@@ -72,11 +74,16 @@ export async function recoverPlacementIn(
   const { nodeId: node, clusterId } = membership
   const members = placementNodesOf(group)
   if (members.length === 1) {
-    const message = `node ${members[0]!} alone holds placement already: there is nothing to recover`
+    const message = `node ${members[0]!} alone holds placement already, so placement needs no recovery: start the node, then ask kvctl doctor`
     throw new FatalError('bad-configuration', message)
   }
+  const epoch = nextEpoch(machine.view, node)
+  if (epoch > EPOCH_MAX) {
+    const message = `placement was recovered too often: its epoch would be ${epoch}, and the limit is ${EPOCH_MAX}`
+    throw new FatalError('data-directory-unusable', message)
+  }
   if (apply) await beginAnew(engine, node, remains)
-  return { ...log, node, clusterId, members, view: machine.view }
+  return { ...log, node, clusterId, members, epoch, view: machine.view }
 }
 
 /** Undefined: no replica of the placement group is here, or it has no state. */

@@ -52,7 +52,7 @@ export const PLACEMENT: MutantGroup = {
       name: 'ids-come-again',
       rule: 'no id is allotted twice, also if the majority that allotted it is lost',
       where: 'src/placement/era.ts',
-      find: 'next[name] += UNHEARD_MAX',
+      find: 'next[name] += jump',
       put: 'next[name] += 0',
       caughtBy: { tests: ['test/placement/era.test.ts'] },
     },

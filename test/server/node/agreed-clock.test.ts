@@ -51,6 +51,7 @@ class Machines {
         others: () => ids.filter((other) => other !== id),
         boundMicros: () => BOUND,
         shiftMicros: () => 0,
+        aloneAfterMs: () => Infinity,
         changed: () => this.changes++,
       }),
     }
