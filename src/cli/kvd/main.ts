@@ -19,7 +19,7 @@ import { FORMATS } from '../../server/process/formats.ts'
 import { standardErrorOutput } from '../../server/process/log-output.ts'
 import { startNode, type RunningNode } from '../../server/process/node-process.ts'
 import { ProcessLog, writeBeforeExit } from '../../server/process/process-log.ts'
-import { placementRecover, type RecoverFlags } from './placement-recover.ts'
+import { offlineConfig, placementRecover, type RecoverFlags } from './placement-recover.ts'
 import { buildProgram } from './program.ts'
 import { tellServiceManager } from './service-manager.ts'
 
@@ -80,7 +80,7 @@ async function run(flags: Flags): Promise<void> {
 
 async function recover(flags: Flags, how: RecoverFlags): Promise<void> {
   try {
-    process.stdout.write(await placementRecover(resolveConfig(...sourcesOf(flags)), how))
+    process.stdout.write(await placementRecover(offlineConfig(sourcesOf(flags)), how))
   } catch (error) {
     exitWith(error)
   }

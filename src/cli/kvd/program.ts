@@ -62,7 +62,7 @@ without it. Stop one of its nodes that are left, and run this there. If several 
 whose log goes furthest, by term and then by entry. The node is named by its data directory, or by the settings that it is started with:
   kvd placement-recover --data /var/lib/ringkv
   kvd placement-recover --data /var/lib/ringkv --apply --accept-loss
-Nodes that held placement and come back later give up what they have of it.`
+Apply it on one node only. It needs no TLS settings. Nodes that held placement and come back later give up what they have of it.`
 
 /** The help of a setting: what it does, the values that it takes, and its default. */
 function explained({ description, bounds, initial }: SettingEntry): string {

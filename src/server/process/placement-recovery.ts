@@ -1,4 +1,6 @@
 /** `kvd placement-recover`: on the data directory of a node that does not run. */
+import { statSync } from 'node:fs'
+import { join } from 'node:path'
 import { FatalError } from '../../base/errors.ts'
 import type { Config } from '../../config/config.ts'
 import { isDataDirectory } from '../../storage/data-directory.ts'
@@ -16,6 +18,7 @@ export async function recoverPlacement(config: Config, apply: boolean): Promise<
   if (!(await isDataDirectory(nodeFileSystem, data))) {
     throw new FatalError('data-directory-unusable', `${data} is not the data directory of a node`)
   }
+  becomeOwnerOf(data)
   const directory = await openDirectory(config, (error) => {
     throw error
   })
@@ -24,4 +27,16 @@ export async function recoverPlacement(config: Config, apply: boolean): Promise<
   } finally {
     await directory.close()
   }
+}
+
+/**
+ * Opening a directory creates files in it, even without `apply`. If root owned them, a node that
+ * runs as a service user could not start afterwards.
+ */
+function becomeOwnerOf(data: string): void {
+  if (process.getuid?.() !== 0) return
+  const { uid, gid } = statSync(join(data, 'node.json'))
+  if (uid === 0) return
+  process.setgid!(gid)
+  process.setuid!(uid)
 }
