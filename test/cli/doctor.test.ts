@@ -108,7 +108,7 @@ describe('kvctl doctor', () => {
     printFindings(output, findingsOf({ ...WELL, nodes: withStates('up', 'down') }))
     assert.deepEqual(text.split('\n'), [
       'error    node 2 at 10.0.0.2:7401 is down: 4 shards lack a replica',
-      '         Start it again with its data: it catches up by itself. If that is lost, give it up: kvctl node remove 2 --lost',
+      '         Start it again with its data: it catches up by itself. If that is lost, give it up: "kvctl node remove 2 --lost"',
       '         kvctl node show 2 --watch',
       'warning  shards 1 2 3 4 have just a majority left: the next node that fails stops them',
       '         Bring the missing nodes back before you stop any other.',

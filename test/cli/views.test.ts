@@ -36,13 +36,12 @@ describe('kvctl: what is shown', () => {
   async function kvctl(words: readonly string[]): Promise<string> {
     let printed = ''
     const environment = {
-      ...{ variables: {}, isTerminal: false, isColored: false },
+      ...{ variables: { RINGKV_ENDPOINTS: address }, isTerminal: false, isColored: false },
       write: (content: string | Uint8Array) => (printed += String(content)),
       ask: () => Promise.resolve(undefined),
     }
-    const args = [...words, '--endpoints', address]
-    const program = await buildProgram(environment, '', args)
-    await program.parseAsync(args, { from: 'user' })
+    const program = await buildProgram(environment, '', words)
+    await program.parseAsync(words, { from: 'user' })
     return printed
   }
 

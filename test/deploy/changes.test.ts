@@ -135,7 +135,7 @@ describe('a machine that is replaced', () => {
   it('is not lost while its disk has the data', () => {
     const hosts = new Hosts()
     hosts.of('b').set('identity 7400', encoded('{"nodeId":2,"clusterId":"test"}'))
-    assert.throws(() => summary(THREE, members, hosts), /it is not lost: ringkv-deploy start b/)
+    assert.throws(() => summary(THREE, members, hosts), /it is not lost: "ringkv-deploy start b"/)
   })
 })
 

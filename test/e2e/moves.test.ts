@@ -65,7 +65,7 @@ describe('shards that move to a node that joined', function () {
     })
     waiting.signal('SIGINT')
     assert.equal((await waiting.exit()).code, 130)
-    assert.match(waiting.stderr, new RegExp(`task ${task} goes on; "kvctl task wait ${task}"`))
+    assert.match(waiting.stderr, new RegExp(`task ${task} goes on; "kvctl ${args.join(' ')}"`))
     newcomer.signal('SIGCONT')
 
     await json('task', 'wait', `${task}`)

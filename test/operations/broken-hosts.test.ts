@@ -144,7 +144,7 @@ describe('a broken host', function () {
     const node = `${address}:7400`
     const change = ['config', '--limit', address]
     const ended = await vanishes(BROKEN, `${node}: other nodes take over`, ...change)
-    says(ended, node, '"ringkv-deploy resume" goes on from here')
+    says(ended, node, `"ringkv-deploy resume --file ${administrator.topology} --ssh-config `)
     await finishes(BROKEN, 'resume')
     assert.equal(await administrator.deploy(...change, '-o', 'name'), '')
   })

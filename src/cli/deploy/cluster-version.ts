@@ -38,7 +38,7 @@ export async function endUpgrade(session: DeploySession, finalize: boolean): Pro
     const { version, held } = await patiently(() => admin.showVersion())
     if (!held) return
     session.tell(
-      `the cluster keeps version ${version}, so nodes can go back; when all is well, end that by "kvctl cluster finalize"`,
+      `the cluster keeps version ${version}, so nodes can go back; when all is well, end that by "${session.kvctlHints.command('cluster finalize')}"`,
     )
   })
 }

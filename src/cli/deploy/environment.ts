@@ -1,5 +1,5 @@
 /** What a shell needs so that `kvctl` and programs find the cluster. */
-import { shellQuoted } from '../../deploy/remote/script.ts'
+import { quotedWord } from '../../base/hints.ts'
 import type { DeploySession } from './session.ts'
 
 /**
@@ -22,6 +22,6 @@ export function printEnvironment({ endpoints, tls, output, tell }: DeploySession
   }
   tell('the cluster serves; these variables are for "kvctl status" and all programs:')
   for (const [name, value] of Object.entries(variables)) {
-    output.line(`export ${name}=${/^[\w./:,@-]+$/.test(value) ? value : shellQuoted(value)}`)
+    output.line(`export ${name}=${quotedWord(value)}`)
   }
 }

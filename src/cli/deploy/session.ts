@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 import { hostname } from 'node:os'
 import type { Command } from 'commander'
 import { systemClock, systemScheduler } from '../../base/clock.ts'
+import { Hints } from '../../base/hints.ts'
 import { quoted } from '../../base/printable.ts'
 import { AdminClient } from '../../client/api/admin.ts'
 import { CertificateFolder } from '../../deploy/certificates/folder.ts'
@@ -21,6 +22,7 @@ import {
   EXIT_NOT_FOUND,
   usageError,
 } from '../kvctl/exit.ts'
+import { kvctlHints } from '../kvctl/hints.ts'
 import { FORMATS, Output, parseFormat, type Write } from '../kvctl/output.ts'
 import { parseCount } from '../kvctl/units.ts'
 import { Audit } from './audit.ts'
@@ -29,6 +31,8 @@ import { LeftLock } from './left-lock.ts'
 
 /** Every step is safe to repeat, and so is every command. */
 const AGAIN = 'what is done stays; mend the rest, and give the same command again'
+
+const DEFAULT_FILE = 'cluster.yaml'
 
 /** For one call to the cluster, over all nodes that it tries. */
 const CALL_WITHIN_MS = 10_000
@@ -58,7 +62,7 @@ interface Options {
 /** Adds the options that every command has that works on hosts. */
 export function withHosts(command: Command): Command {
   return command
-    .option('-f, --file <file>', 'the topology file', 'cluster.yaml')
+    .option('-f, --file <file>', 'the topology file', DEFAULT_FILE)
     .option('-o, --output <format>', FORMATS.join(' | '), 'table')
     .option('--limit <host...>', 'only these hosts of the topology')
     .option('--parallel <count>', 'hosts to work on at once', '16')
@@ -73,6 +77,12 @@ export function withChanges(command: Command): Command {
       '--take-over',
       'go on although another administrator is at work, or may be: one who has died',
     )
+}
+
+/** Hints for the same topology file and ssh configuration as the command that prints them. */
+export function deployHints({ file, sshConfig }: Partial<Options>): Hints {
+  const context = { file: file === DEFAULT_FILE ? undefined : file, 'ssh-config': sshConfig }
+  return new Hints('ringkv-deploy', context)
 }
 
 export class DeploySession {
@@ -100,14 +110,15 @@ export class DeploySession {
 
   constructor(command: Command, { write, isTerminal, isColored, tell, user }: Environment) {
     const options = command.opts<Options>()
-    this.output = new Output(parseFormat(options.output), isTerminal, write, isColored)
+    const hints = deployHints(options)
+    this.output = new Output(parseFormat(options.output), isTerminal, write, isColored, hints)
     this.file = options.file
     this.topology = topologyIn(options.file)
     this.hosts = limited(this.topology, options.limit)
     this.isLimited = options.limit !== undefined
     this.isDryRun = options.dryRun === true
     this.parallel = parseCount(options.parallel, '--parallel')
-    this.tell = tell
+    this.tell = (line) => tell(hints.within(line))
     this.user = user
     this.audit = new Audit(options.file, user)
     this.leftLock = new LeftLock(options.file)
@@ -138,6 +149,13 @@ export class DeploySession {
 
   get endpoints(): readonly string[] {
     return nodesOf(this.topology).map(({ address }) => address)
+  }
+
+  /** Hints for kvctl, which does not read the topology file. */
+  get kvctlHints(): Hints {
+    const { endpoints, tls } = this
+    const files = tls && { tlsCa: tls.ca, tlsCert: tls.certificate, tlsKey: tls.key }
+    return kvctlHints({ endpoints: endpoints.join(','), ...files })
   }
 
   /** A way to the cluster by these nodes, which the caller closes. */
@@ -243,6 +261,11 @@ export async function withSession(
   try {
     await work(session)
   } catch (error) {
+    if (error instanceof Error) {
+      const message = session.output.hints.within(error.message)
+      // The message of some errors, such as AbortError, is read-only.
+      if (message !== error.message) error.message = message
+    }
     if (error instanceof PlanError) throw new CliError(EXIT_CONFLICT, error.message)
     if (error instanceof ExecutionError) {
       throw new Error(`not all hosts did their part\n${error.message}\n${AGAIN}`, { cause: error })
@@ -262,7 +285,7 @@ function topologyIn(file: string): Topology {
     const isMissing = (error as NodeJS.ErrnoException).code === 'ENOENT'
     throw usageError(
       isMissing
-        ? `there is no topology file ${file}: name it by -f, or make one by "ringkv-deploy template ${file}"`
+        ? `there is no topology file ${file}: name it by -f, or make one by "${deployHints({}).command('template', [file])}"`
         : `the topology file cannot be read: ${(error as Error).message}`,
     )
   }

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import type { Command } from 'commander'
 import { CliError, EXIT_CONFLICT } from '../kvctl/exit.ts'
-import type { Environment } from './session.ts'
+import { deployHints, type Environment } from './session.ts'
 
 /** In the sources as in an installed package, three folders up. */
 const TEMPLATE = new URL('../../../deploy/cluster.example.yaml', import.meta.url)
@@ -24,6 +24,8 @@ export function addTemplateCommand(program: Command, { write, tell }: Environmen
         if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
         throw new CliError(EXIT_CONFLICT, `${file} exists already; name another file`)
       }
-      tell(`${file} is written: put your hosts in, then run "ringkv-deploy check -f ${file}"`)
+      tell(
+        `${file} is written: put your hosts in, then run "${deployHints({ file }).command('check')}"`,
+      )
     })
 }

@@ -57,7 +57,10 @@ Unless it is held, the version rises by itself when the last node runs newer sof
         const version = await session.admin().finalizeVersion({ hold, plan })
         if (output.structured) output.data({ applied: !plan, ...dataOf(version) })
         else if (output.format === 'name') output.line(String(version.version))
-        else output.line(`${plan ? '' : `${output.paint('green', 'OK')} `}${said(version, plan)}`)
+        else
+          output.line(
+            `${plan ? '' : `${output.paint('green', 'OK')} `}${output.hints.within(said(version, plan))}`,
+          )
       }),
     )
 }
@@ -80,7 +83,12 @@ function printVersion(output: Output, info: Version): void {
   }
   output.fields([
     ['version', `${version}, spoken by RingKV ${software} and newer`],
-    ['rises', held ? 'when you say "kvctl cluster finalize"' : 'by itself, when every node can'],
+    [
+      'rises',
+      held
+        ? `when you say "${output.hints.command('cluster finalize')}"`
+        : 'by itself, when every node can',
+    ],
     ['can rise', unknown ? 'not known: placement does not answer' : outlookOf(info)],
   ])
   const rows = info.holders ?? []

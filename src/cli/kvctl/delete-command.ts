@@ -1,10 +1,16 @@
 /** `del`: removes keys, or a range of one partition. */
 import type { Command } from 'commander'
-import { usageError } from './exit.ts'
+import { RingKvError } from '../../base/errors.ts'
+import type { KeyInput, WriteResult } from '../../client/index.ts'
+import { Failures, usageError } from './exit.ts'
 import { keyOfArgument } from './key-names.ts'
+import type { Output } from './output.ts'
 import type { CliSession, RunCommand } from './session.ts'
 import { addOverwriteFlags, overwriteOptions, type OverwriteFlags } from './write-flags.ts'
 import { printWrite } from './write-result.ts'
+
+const IN_PIECES =
+  'a large range is deleted in pieces, and resolve reports on the last piece that was sent: scan the range, or delete it again'
 
 interface DeleteFlags extends OverwriteFlags {
   readonly partitionOf?: string
@@ -47,10 +53,24 @@ Examples:
         }
         const kv = await session.kv()
         const options = overwriteOptions(flags)
-        const results = await Promise.all(keys.map((key) => kv.delete(key, options)))
-        results.forEach((result, index) => printWrite(session.output, keys[index]!, result))
+        const results = await Promise.allSettled(keys.map((key) => kv.delete(key, options)))
+        printDeletes(session.output, keys, results)
       }),
     )
+}
+
+/** Each key is a separate write, so each failure is reported, with its own operation id. */
+function printDeletes(
+  output: Output,
+  keys: readonly KeyInput[],
+  results: readonly PromiseSettledResult<WriteResult>[],
+): void {
+  const errors: unknown[] = []
+  results.forEach((result, index) => {
+    if (result.status === 'fulfilled') printWrite(output, keys[index]!, result.value)
+    else errors.push(result.reason)
+  })
+  if (errors.length > 0) throw new Failures(errors)
 }
 
 async function deleteRange(
@@ -65,12 +85,17 @@ async function deleteRange(
     throw usageError('give --prefix, --start and --end, or --all')
   }
   const kv = await session.kv()
-  const result = await kv.deleteRange({
-    partitionOf: keyOfArgument(partitionOf),
-    ...(prefix === undefined ? {} : { prefix: keyOfArgument(prefix) }),
-    ...(start === undefined ? {} : { start: keyOfArgument(start) }),
-    ...(end === undefined ? {} : { end: keyOfArgument(end) }),
-  })
+  const result = await kv
+    .deleteRange({
+      partitionOf: keyOfArgument(partitionOf),
+      ...(prefix === undefined ? {} : { prefix: keyOfArgument(prefix) }),
+      ...(start === undefined ? {} : { start: keyOfArgument(start) }),
+      ...(end === undefined ? {} : { end: keyOfArgument(end) }),
+    })
+    .catch((error: unknown) => {
+      const isUnknown = error instanceof RingKvError && error.code === 'OUTCOME_UNKNOWN'
+      throw isUnknown ? new Failures([error, new Error(IN_PIECES)]) : error
+    })
   const { output } = session
   if (output.structured) output.data(result)
   else output.line(`${output.paint('green', 'OK')} ${result.deleted ?? 'some'} deleted`)

@@ -1,10 +1,12 @@
 /** The one clear message that every error becomes: what happened, and what to do. */
 import { RingKvError } from '../../base/errors.ts'
+import type { Hints } from '../../base/hints.ts'
 import { printableLines } from '../../base/printable.ts'
 import { formatOperationId, isConflict, isOutcomeUnknown } from '../../client/wire/errors.ts'
 import { explainConflict } from './conflict-text.ts'
+import { Failures } from './exit.ts'
+import { keyspaceFlag, kvctlHints } from './hints.ts'
 import { nameOfKey } from './key-names.ts'
-import { quotedWord } from './shell-words.ts'
 
 const RIGHTS_ADVICE =
   '  "kvctl whoami" shows what you may do; who manages users gives more by "kvctl role grant"'
@@ -13,26 +15,32 @@ const RIGHTS_ADVICE =
  * The text to print for an error: harmless on a terminal and without a stack; empty = print
  * nothing.
  */
-export function describeError(error: unknown): string {
-  return printableLines(textOf(error))
+export function describeError(error: unknown, hints = kvctlHints()): string {
+  return printableLines(textOf(error, hints))
 }
 
-function textOf(error: unknown): string {
+function textOf(error: unknown, hints: Hints): string {
+  if (error instanceof Failures) {
+    return [...new Set(error.errors.map((each) => textOf(each, hints)))].join('\n')
+  }
   if (isConflict(error)) {
-    const explained = error.details!.conflicts.map((conflict) => explainConflict(conflict))
+    const explained = error.details!.conflicts.map((conflict) => explainConflict(conflict, hints))
     return [line(error), ...explained].join('\n\n')
   }
   if (isOutcomeUnknown(error)) {
     const { id, keys } = error.details!
-    const names = keys.map(({ key }) => quotedWord(nameOfKey(key))).join(' ')
-    return `error: ${error.message.split('; the operation')[0]!}; it may or may not have happened (OUTCOME_UNKNOWN)\n  find out with: kvctl resolve ${formatOperationId(id)} ${names}`
+    const names = new Set(keys.map(({ key }) => nameOfKey(key)))
+    // All keys of one kvctl command are in one keyspace.
+    const keyspace = keyspaceFlag(keys[0]?.keyspace)
+    const resolve = hints.command('resolve', [formatOperationId(id), ...names], { keyspace })
+    return `error: ${error.message.split('; the operation')[0]!}; it may or may not have happened (OUTCOME_UNKNOWN)\n  find out with: ${resolve}`
   }
   if (error instanceof RingKvError) {
     const isRight = error.code === 'PERMISSION_DENIED' && error.message.includes('lacks the right')
-    return isRight ? `${line(error)}\n${RIGHTS_ADVICE}` : line(error)
+    return hints.within(isRight ? `${line(error)}\n${RIGHTS_ADVICE}` : line(error))
   }
   const message = error instanceof Error ? error.message : String(error)
-  return message === '' ? '' : `error: ${message}`
+  return message === '' ? '' : `error: ${hints.within(message)}`
 }
 
 function line(error: RingKvError): string {

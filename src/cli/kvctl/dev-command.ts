@@ -6,6 +6,7 @@
 import { dirname, resolve } from 'node:path'
 import { createInterface } from 'node:readline'
 import type { Command } from 'commander'
+import { quotedWord } from '../../base/hints.ts'
 import type { AdminClient } from '../../client/api/admin.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { FATAL_EXIT_CODES } from '../../base/errors.ts'
@@ -24,7 +25,6 @@ import {
 import { CliError, EXIT_FAILED } from './exit.ts'
 import { Output } from './output.ts'
 import { DEFAULT_ENDPOINTS, ENDPOINTS_FILE, type Environment } from './session.ts'
-import { quotedWord } from './shell-words.ts'
 import { parseCount } from './units.ts'
 
 /** A start in which nothing changes for this long has failed. */
@@ -237,7 +237,7 @@ class DevCluster {
     output.line('Now type in another terminal:')
     const commands = ['put greeting hello', 'get greeting', 'status'].map((it) => `npx kvctl ${it}`)
     if (!this.isFoundByDefault) {
-      commands.unshift(`export RINGKV_ENDPOINTS=${plan.endpoints.join(',')}`)
+      commands.unshift(`export RINGKV_ENDPOINTS=${quotedWord(plan.endpoints.join(','))}`)
     }
     const { tls } = plan
     if (tls !== undefined && plan.data !== dirname(resolve(ENDPOINTS_FILE))) {

@@ -6,6 +6,7 @@ import { EXIT_UNWELL } from './exit.ts'
 import { SEVERITIES, type Cluster, type Finding } from './doctor/finding.ts'
 import { nodeFindings } from './doctor/node-findings.ts'
 import { placementFindings } from './doctor/placement-findings.ts'
+import { recoveryFindings } from './doctor/recovery-findings.ts'
 import { versionFindings } from './doctor/version-findings.ts'
 import type { Kind, Output, Paint } from './output.ts'
 import type { RunCommand } from './session.ts'
@@ -50,6 +51,7 @@ export function findingsOf(seen: Cluster): Finding[] {
   const cluster = { ...seen, nodes: seen.nodes.filter(({ intent }) => intent !== 'removed') }
   const rank = ({ severity }: Finding): number => SEVERITIES.indexOf(severity)
   const found = [
+    ...recoveryFindings(cluster),
     ...placementFindings(cluster),
     ...nodeFindings(cluster),
     ...versionFindings(cluster),
@@ -74,7 +76,11 @@ const PAINTS = { error: 'red', warning: 'yellow', note: 'cyan' } as const satisf
 >
 
 /** Sentences do not fit into a table. Exported for tests, which bring their own output. */
-export function printFindings(output: Output, rows: readonly Finding[]): void {
+export function printFindings(output: Output, findings: readonly Finding[]): void {
+  const { hints } = output
+  const rows = findings.map((each) => {
+    return { ...each, advice: hints.within(each.advice), next: hints.complete(each.next) }
+  })
   if (output.format !== 'table' || rows.length === 0) {
     output.list({ ...FINDINGS, rows })
     return

@@ -23,6 +23,16 @@ export class CliError extends Error {
   }
 }
 
+/** Several independent operations failed. Each error is printed; the first sets the exit code. */
+export class Failures extends CliError {
+  readonly errors: readonly unknown[]
+
+  constructor(errors: readonly unknown[]) {
+    super(exitCodeOf(errors[0]), `${errors.length} operations failed`)
+    this.errors = errors
+  }
+}
+
 export function usageError(message: string): CliError {
   return new CliError(EXIT_USAGE, message)
 }

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs'
 import type { Command } from 'commander'
 import { RingKvError } from '../../base/errors.ts'
+import { Hints } from '../../base/hints.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import {
   openStore,
@@ -117,7 +118,8 @@ function tell(
   const [host = ''] = invitation.hosts
   const listen = `${host.includes(':') ? `[${host}]` : host}:${DEFAULT_PORT}`
   // Others on the new machine can see arguments.
-  const command = `RINGKV_JOIN_TOKEN=${token} kvd --join ${join.join(',')} --listen ${listen} --data /var/lib/ringkv`
+  const options = { join: join.join(','), listen, data: '/var/lib/ringkv' }
+  const command = `RINGKV_JOIN_TOKEN=${token} ${new Hints('kvd').command('', [], options)}`
   if (output.structured) {
     output.data({ ...(INVITATIONS.data(invitation) as object), token, join, command })
   } else if (output.format === 'name') output.line(token)

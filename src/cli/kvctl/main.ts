@@ -4,6 +4,7 @@ import { VERSION } from '../../base/version.ts'
 import { ask } from './ask.ts'
 import { EXIT_FAILED, EXIT_OK } from './exit.ts'
 import { endWith } from './failure.ts'
+import { kvctlHints } from './hints.ts'
 import { buildProgram } from './program.ts'
 import { checkArguments } from './strict-text.ts'
 
@@ -32,7 +33,7 @@ export async function main(): Promise<void> {
     checkArguments(process.argv)
     await program.parseAsync()
   } catch (error) {
-    await endWith(error)
+    await endWith(error, kvctlHints(program.opts()))
   }
 
   // A connection to a node that hangs would keep this process alive after its work is done. What is

@@ -10,8 +10,10 @@ import { createRequire } from 'node:module'
 import type * as tables from 'console-table-printer'
 import pc from 'picocolors'
 import type * as yaml from 'yaml'
+import type { Hints } from '../../base/hints.ts'
 import { printable, printableJson, printableLines } from '../../base/printable.ts'
 import { usageError } from './exit.ts'
+import { kvctlHints } from './hints.ts'
 
 /** For what only some formats need: most commands print a line or two, and shall start fast. */
 const load = createRequire(import.meta.url)
@@ -67,6 +69,8 @@ export class Output {
   readonly format: Format
   /** Whether a person reads it. */
   readonly isTerminal: boolean
+  /** Builds the commands that are printed for copying. */
+  readonly hints: Hints
   private readonly write: Write
   private readonly isColored: boolean
   /** Whether data comes again and again, so that each time is one line. */
@@ -77,12 +81,14 @@ export class Output {
     isTerminal: boolean,
     write: Write,
     isColored = isTerminal,
+    hints = kvctlHints(),
     isRepeated = false,
   ) {
     this.format = format
     this.isTerminal = isTerminal
     this.write = write
     this.isColored = isColored
+    this.hints = hints
     this.isRepeated = isRepeated
   }
 
@@ -100,10 +106,10 @@ export class Output {
    * What `print` writes, as text. In a pipe its data takes one line, as more of it follows.
    */
   rendered(print: (output: Output) => void): string {
-    const { format, isTerminal, isColored } = this
+    const { format, isTerminal, isColored, hints } = this
     let text = ''
     const write: Write = (content) => (text += String(content))
-    print(new Output(format, isTerminal, write, isColored, !isTerminal))
+    print(new Output(format, isTerminal, write, isColored, hints, !isTerminal))
     return text
   }
 

@@ -53,21 +53,22 @@ export function printPlanned(
     const time = planned.seconds ? `, about ${formatSeconds(planned.seconds)}` : ''
     output.line(`${count}, ${formatBytes(bytes ?? 0)}${time}; ${failuresText(planned)}`)
   }
-  if (plan) output.line(nextText(planned))
-  else if (task != null) output.line(`${output.paint('green', 'OK')} ${stateText(planned, isDone)}`)
+  if (plan) output.line(nextText(planned, output))
+  else if (task != null)
+    output.line(`${output.paint('green', 'OK')} ${stateText(planned, isDone, output)}`)
 }
 
-function nextText({ plan }: Planned): string {
+function nextText({ plan }: Planned, { hints }: Output): string {
   return plan
-    ? `nothing is changed yet: "kvctl rebalance --apply ${plan}" does exactly this`
+    ? `nothing is changed yet: "${hints.command('rebalance', [], { apply: plan })}" does exactly this`
     : 'nothing is changed yet: without --plan it is'
 }
 
-function stateText({ task, existed }: Planned, isDone: boolean): string {
+function stateText({ task, existed }: Planned, isDone: boolean, { hints }: Output): string {
   const id = task?.id ?? 0
   if (isDone) return `task ${id} is done`
   const state = `task ${id} ${existed ? 'was at work already' : 'is at work'}`
-  return `${state}; "kvctl task wait ${id}" waits for it`
+  return `${state}; "${hints.command('task wait', [id])}" waits for it`
 }
 
 /** Of the shards that move, the one that is worst off counts. */

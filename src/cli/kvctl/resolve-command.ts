@@ -1,5 +1,6 @@
 /** `resolve`: finds out what became of a write whose answer was lost. */
 import type { Command } from 'commander'
+import { quotedWord } from '../../base/hints.ts'
 import { timestamp, type OperationId } from '../../base/ids.ts'
 import { CliError, EXIT_CONFLICT, usageError } from './exit.ts'
 import { bytesOfName } from './key-names.ts'
@@ -12,7 +13,8 @@ export function addResolveCommand(program: Command, run: RunCommand): void {
     .addHelpText(
       'after',
       `
-The operation id and the keys are those that the error named. Exit code 4 if it did not happen.
+Copy the whole command from the error. Exit code 4 if the write did not happen.
+Only the shards of the given keys are asked: with another key, keyspace, cluster or user, a write that happened is reported as aborted.
 
 Example:
   kvctl resolve 0f5c…/17/1763856000000000 'user:1'`,
@@ -29,10 +31,19 @@ Example:
         if (session.output.structured) session.output.data(resolution)
         else if (resolution.outcome === 'committed') {
           session.output.line(`committed at ${resolution.timestamp}: it happened`)
-        } else session.output.line('aborted: it did not happen and never will')
+        } else {
+          session.output.line('aborted: it did not happen and never will')
+          session.output.line(session.output.paint('dim', scopeOf(keys, keyspace)))
+        }
         if (resolution.outcome === 'aborted') throw new CliError(EXIT_CONFLICT, '')
       }),
     )
+}
+
+/** A shard that has no record of an operation cannot tell that it was asked by mistake. */
+function scopeOf(keys: readonly string[], keyspace = 'default'): string {
+  const what = keys.length === 1 ? `key ${quotedWord(keys[0]!)}` : `these ${keys.length} keys`
+  return `this holds only if the write went to ${what} in keyspace ${quotedWord(keyspace)} of this cluster, as the same user`
 }
 
 function parseOperationId(text: string): OperationId {

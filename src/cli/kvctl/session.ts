@@ -12,6 +12,7 @@ import type { LoginOptions } from '../../client/api/login-options.ts'
 import type { ClientFiles } from '../../client/api/tls.ts'
 import { isSecure, userFiles } from './dev-certificates.ts'
 import { usageError } from './exit.ts'
+import { kvctlHints } from './hints.ts'
 import { Output, parseFormat, type Write } from './output.ts'
 import { parseDuration } from './units.ts'
 
@@ -71,7 +72,8 @@ export class CliSession {
     this.ask = environment.ask
     this.caller = options.actor ?? environment.variables['USER'] ?? ''
     const { isTerminal, write, isColored } = environment
-    this.output = new Output(parseFormat(options.output), isTerminal, write, isColored)
+    const format = parseFormat(options.output)
+    this.output = new Output(format, isTerminal, write, isColored, kvctlHints(options))
     this.timeoutMs = parseDuration(options.timeout)
     this.endpoints = findEndpoints(options.endpoints, environment.variables)
     this.tls = findCertificate(options, environment.variables)

@@ -58,11 +58,6 @@ function readWord(line: string, start: number): { word: Word; end: number } {
   return { word: { text, quoted }, end: at }
 }
 
-/** `text` as one word of a command line, quoted where it must be. */
-export function quotedWord(text: string): string {
-  return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`
-}
-
 export function trimBlanks(line: string): string {
   return line.replace(/^[ \t\r\n]+|[ \t\r\n]+$/g, '')
 }

@@ -46,7 +46,7 @@ export function printStatus(output: Output, status: Status, nodes: readonly Node
     output.line(status.clusterId ?? '')
     return
   }
-  const problems = problemsOf(status).map(printable)
+  const problems = problemsOf(status).map((text) => printable(output.hints.within(text)))
   const health =
     problems.length === 0 ? output.paint('green', 'healthy') : output.paint('yellow', 'not well')
   const rows: [string, string][] = [

@@ -78,16 +78,16 @@ export async function watchView(
     } catch (error) {
       if (exitCodeOf(error) !== EXIT_UNAVAILABLE) throw error
       // What a program reads has only data in it.
-      text = output.isTerminal || !output.structured ? await messageOf(error) : ''
+      text = output.isTerminal || !output.structured ? await messageOf(error, output) : ''
     }
     output.text(output.isTerminal ? inPlace(text, screen.rows()) : text)
     await screen.wait()
   }
 }
 
-async function messageOf(error: unknown): Promise<string> {
+async function messageOf(error: unknown, { hints }: Output): Promise<string> {
   const { describeError } = await import('./describe-error.ts')
-  return `${describeError(error)}\n`
+  return `${describeError(error, hints)}\n`
 }
 
 /** Written over what stands there, so that nothing flickers, and not longer than the screen. */

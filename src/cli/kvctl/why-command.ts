@@ -60,7 +60,11 @@ export function printHistory(
   { conflicts, since }: ConflictHistory,
 ): void {
   if (output.structured) {
-    output.data({ key: jsonOfKey(key), since, conflicts: conflicts.map(conflictData) })
+    output.data({
+      key: jsonOfKey(key),
+      since,
+      conflicts: conflicts.map((each) => conflictData(each, output)),
+    })
     return
   }
   if (output.format === 'name') {
@@ -78,7 +82,7 @@ export function printHistory(
   conflicts.forEach((conflict) => {
     output.line(output.paint('bold', headline(conflict)))
     output.line('')
-    output.line(explainConflict(conflict, conflict.at))
+    output.line(explainConflict(conflict, output.hints, conflict.at))
     for (const line of mergedLines(conflict)) output.line(line)
     output.line('')
   })
@@ -111,7 +115,7 @@ function mergedLines({ base, merged }: LoggedConflict): string[] {
   ]
 }
 
-function conflictData(conflict: LoggedConflict): object {
+function conflictData(conflict: LoggedConflict, { hints }: Output): object {
   const { at, outcome, policy, relation, reason, detail, base, theirs, mine, merged } = conflict
   const { client, sequence, expiry } = conflict.id
   return {
@@ -127,7 +131,7 @@ function conflictData(conflict: LoggedConflict): object {
     mine: sideData(mine),
     ...(merged === undefined ? {} : { merged: sideData(merged) }),
     operation: `${client}/${sequence}/${expiry}`,
-    explanation: explainConflict(conflict, at),
+    explanation: explainConflict(conflict, hints, at),
   }
 }
 

@@ -41,7 +41,7 @@ export function planReplacement<Known extends Member>(
     return !isRunning(state.nodes.get(Number(address.split(':')[1]))!)
   })
   if (dead.length === 0 && idle.length > 0) {
-    throw new PlanError(`${name} has its data, so it is not lost: ringkv-deploy start ${name}`)
+    throw new PlanError(`${name} has its data, so it is not lost: "ringkv-deploy start ${name}"`)
   }
   return { dead, joining: idle }
 }

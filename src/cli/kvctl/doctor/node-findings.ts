@@ -1,6 +1,7 @@
 /** What `kvctl doctor` finds at single nodes: their state, disks, clocks and versions. */
 import { offText } from '../status-problems.ts'
 import { counted, finding, votersOf, type Cluster, type Finding } from './finding.ts'
+import { silentNodeAdvice, timeAdvice } from './recovery-findings.ts'
 
 export function nodeFindings(cluster: Cluster): Finding[] {
   return [
@@ -47,7 +48,8 @@ function reportedProblems({ status }: Cluster): Finding[] {
   })
 }
 
-function silentNodes({ nodes, shards }: Cluster): Finding[] {
+function silentNodes(cluster: Cluster): Finding[] {
+  const { nodes, shards } = cluster
   return nodes.flatMap((node) => {
     const { id = 0, liveness: state, intent } = node
     if (intent === 'removed') return []
@@ -57,9 +59,7 @@ function silentNodes({ nodes, shards }: Cluster): Finding[] {
     return finding(state === 'down' ? 'error' : 'warning', `node-${state}`, {
       nodes: [id ?? 0],
       problem: `node ${id ?? 0} at ${node.address ?? ''} ${how}: ${counted(missing, 'shard')} lack a replica`,
-      advice:
-        'Start it again with its data: it catches up by itself. ' +
-        `If that is lost, give it up: kvctl node remove ${id ?? 0} --lost`,
+      advice: silentNodeAdvice(cluster, id ?? 0),
       next: `kvctl node show ${id ?? 0} --watch`,
     })
   })
@@ -83,7 +83,8 @@ function smallDisks({ status, nodes }: Cluster): Finding[] {
 
 const FREE_PART_MIN = 0.1
 
-function clocks({ status }: Cluster): Finding[] {
+function clocks(cluster: Cluster): Finding[] {
+  const { status } = cluster
   const wrong = (status.wrongClocks ?? []).map(({ node = 0, aheadMs }) =>
     finding('warning', 'clock-wrong', {
       nodes: [node ?? 0],
@@ -97,7 +98,7 @@ function clocks({ status }: Cluster): Finding[] {
     wrong.push(
       finding('error', 'time-not-agreed', {
         problem: 'no majority of nodes agrees on the time',
-        advice: 'Set the clocks of the nodes right.',
+        advice: timeAdvice(cluster),
         next: 'kvctl node list',
       }),
     )

@@ -2,10 +2,10 @@
 import { DOMAINS, type Node } from '../kinds/node.ts'
 import type { Shard } from '../kinds/shard.ts'
 import { finding, listed, some, votersOf, type Cluster, type Finding } from './finding.ts'
+import { hasMajority, living } from './recovery-findings.ts'
 
 export function placementFindings(cluster: Cluster): Finding[] {
   return [
-    ...placementWithoutLeader(cluster),
     ...stoppedShards(cluster),
     ...weakShards(cluster),
     ...sharedDomains(cluster),
@@ -14,43 +14,12 @@ export function placementFindings(cluster: Cluster): Finding[] {
   ]
 }
 
-function placementWithoutLeader({ status }: Cluster): Finding[] {
-  if ((status.placementLeader ?? 0) !== 0) return []
-  return [
-    finding('error', 'no-placement-leader', {
-      problem: 'the placement group has no leader: nodes, shards and keyspaces cannot be changed',
-      advice: 'Most of the first founding nodes must run and reach each other.',
-      next: 'kvctl node list',
-    }),
-  ]
-}
-
-/** Nodes that placement believes to live; one that is leaving serves until it has left. */
-function living(nodes: readonly Node[]): ReadonlySet<number> {
-  const isAlive = ({ liveness }: Node): boolean => liveness === 'up'
-  return new Set(nodes.filter(isAlive).map(({ id }) => id ?? 0))
-}
-
-function stoppedShards({ status, nodes, shards }: Cluster): Finding[] {
-  const alive = living(nodes)
-  const hasMajority = (shard: Shard): boolean => {
-    const voters = votersOf(shard)
-    return voters.filter((node) => alive.has(node)).length > voters.length / 2
-  }
+function stoppedShards(cluster: Cluster): Finding[] {
+  const { status, shards } = cluster
+  const alive = living(cluster)
   const leaderless = shards.filter(({ leader, leaderUnknown }) => !leader && leaderUnknown !== true)
-  const lost = shards.filter((shard) => !hasMajority(shard))
-  const idle = leaderless.filter(hasMajority)
-  const dead = [...new Set(lost.flatMap(votersOf))].filter((node) => !alive.has(node)).sort()
+  const idle = leaderless.filter((shard) => hasMajority(votersOf(shard), alive))
   return [
-    ...some(lost, (ids) =>
-      finding('error', 'majority-lost', {
-        shards: ids,
-        nodes: dead,
-        problem: `${listed(ids)} cannot be written: most of the replicas are on nodes that do not answer`,
-        advice: `Start one of these nodes again: ${dead.join(' ')}. If they are gone for good, use "kvctl shard recover".`,
-        next: `kvctl shard show ${ids[0]!}`,
-      }),
-    ),
     ...some(
       shards.filter(({ leaderUnknown }) => leaderUnknown === true),
       (ids) =>
@@ -72,8 +41,9 @@ function stoppedShards({ status, nodes, shards }: Cluster): Finding[] {
   ]
 }
 
-function weakShards({ status, nodes, shards }: Cluster): Finding[] {
-  const alive = living(nodes)
+function weakShards(cluster: Cluster): Finding[] {
+  const { status, shards } = cluster
+  const alive = living(cluster)
   const wanted = status.replicasWanted ?? 0
   const isAtLimit = (shard: Shard): boolean => {
     const voters = votersOf(shard)
@@ -95,7 +65,8 @@ function weakShards({ status, nodes, shards }: Cluster): Finding[] {
         finding('warning', 'few-replicas', {
           shards: ids,
           problem: `${listed(ids, 'have')} fewer than the ${wanted} replicas that are wanted`,
-          advice: 'The cluster was founded with too few nodes for more.',
+          advice:
+            'Each replica needs a node of its own: if there are too few, add nodes with kvd --join.',
           next: 'kvctl placement show',
         }),
     ),

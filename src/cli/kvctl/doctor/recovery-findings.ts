@@ -1,0 +1,104 @@
+/** Lost majorities in `kvctl doctor`: which procedure of docs/OPERATIONS.md applies. */
+import type { Shard } from '../kinds/shard.ts'
+import { finding, listed, some, votersOf, type Cluster, type Finding } from './finding.ts'
+
+export function recoveryFindings(cluster: Cluster): Finding[] {
+  return [...placementWithoutLeader(cluster), ...shardsWithoutMajority(cluster)]
+}
+
+/** Ids of the nodes that are up; one that is leaving serves until it has left. */
+export function living({ nodes }: Cluster): ReadonlySet<number> {
+  return new Set(nodes.filter(({ liveness }) => liveness === 'up').map(({ id }) => id ?? 0))
+}
+
+export function hasMajority(voters: readonly number[], alive: ReadonlySet<number>): boolean {
+  return voters.filter((node) => alive.has(node)).length * 2 > voters.length
+}
+
+/** What to do about a node that does not respond. */
+export function silentNodeAdvice(cluster: Cluster, node: number): string {
+  const alive = living(cluster)
+  // The removal of a node is rejected while one of its groups has no majority.
+  const isBlocked =
+    isPlacementLost(cluster) ||
+    cluster.shards.map(votersOf).some((each) => each.includes(node) && !hasMajority(each, alive))
+  const when = isBlocked ? 'recover the lost majorities first, then give' : 'give'
+  return `Start it again with its data: it catches up by itself. If that is lost, ${when} it up: "kvctl node remove ${node} --lost"`
+}
+
+/** What to do when no majority agrees on the time. */
+export function timeAdvice(cluster: Cluster): string {
+  const all = cluster.nodes.map(({ id }) => id ?? 0)
+  return hasMajority(all, living(cluster))
+    ? 'Set the clocks of the nodes right.'
+    : 'Nodes that do not answer count in this majority: start them, or remove those that are lost.'
+}
+
+function isPlacementLost(cluster: Cluster): boolean {
+  const { placementNodes, placementLeader, problems } = cluster.status
+  const voters = placementNodes ?? []
+  // A node outside the group may still name the last leader that it knew.
+  const isLed = Boolean(placementLeader) && !problems?.some(({ kind }) => kind === 'no-reports')
+  return !isLed && voters.length > 0 && !hasMajority(voters, living(cluster))
+}
+
+function placementWithoutLeader(cluster: Cluster): Finding[] {
+  const isLost = isPlacementLost(cluster)
+  if (!isLost && (cluster.status.placementLeader ?? 0) !== 0) return []
+  return [
+    finding('error', 'no-placement-leader', {
+      problem: 'the placement group has no leader: nodes, shards and keyspaces cannot be changed',
+      ...(isLost ? placementRecovery(cluster) : { advice: ELECTION, next: 'kvctl node list' }),
+    }),
+  ]
+}
+
+const ELECTION =
+  'An election takes a few seconds. The only placement node of a cluster waits for --node-down-after when it starts alone. ' +
+  'If it lasts, check that the placement nodes reach each other.'
+
+function placementRecovery(cluster: Cluster): Pick<Finding, 'nodes' | 'advice' | 'next'> {
+  const alive = living(cluster)
+  const voters = cluster.status.placementNodes ?? []
+  const dead = sorted(voters.filter((node) => !alive.has(node)))
+  const left = sorted(voters.filter((node) => alive.has(node)))
+  const start = `Start these placement nodes again: ${dead.join(' ')}. If they are gone for good,`
+  const where = left.length === 1 ? `node ${left[0]!}` : `one of the nodes ${left.join(' ')}`
+  const advice =
+    left.length === 0
+      ? `${start} no copy of placement is left: found a new cluster, and load a backup.`
+      : `${start} stop ${where} and run "kvd placement-recover" on its data directory.`
+  return { nodes: dead, advice, next: 'kvctl placement show' }
+}
+
+function shardsWithoutMajority(cluster: Cluster): Finding[] {
+  const alive = living(cluster)
+  const lost = cluster.shards.filter((shard) => !hasMajority(votersOf(shard), alive))
+  const hasCopy = ({ replicas }: Shard): boolean =>
+    (replicas ?? []).some(({ node }) => alive.has(node ?? 0))
+  const isWaiting = isPlacementLost(cluster)
+  const describe = (shards: readonly Shard[], isRecoverable: boolean): Finding[] =>
+    some(shards, (ids) => {
+      const dead = sorted([...new Set(shards.flatMap(votersOf))].filter((id) => !alive.has(id)))
+      const first = isWaiting ? 'recover placement first, then ' : ''
+      const otherwise = isRecoverable
+        ? `${first}use kvctl shard recover for each shard.`
+        : 'no replica is left to recover from: found a new cluster, and load a backup.'
+      return finding('error', 'majority-lost', {
+        shards: ids,
+        nodes: dead,
+        problem: `${listed(ids)} cannot be written: ${isRecoverable ? 'most' : 'all'} of the replicas are on nodes that do not answer`,
+        advice: `Start one of these nodes again: ${dead.join(' ')}. If they are gone for good, ${otherwise}`,
+        next:
+          isRecoverable && !isWaiting
+            ? `kvctl shard recover ${ids[0]!} --plan`
+            : `kvctl shard show ${ids[0]!}`,
+      })
+    })
+  const withoutCopy = lost.filter((shard) => !hasCopy(shard))
+  return [...describe(lost.filter(hasCopy), true), ...describe(withoutCopy, false)]
+}
+
+function sorted(ids: readonly number[]): number[] {
+  return ids.toSorted((left, right) => left - right)
+}
