@@ -6,8 +6,8 @@ import { FatalError } from '../base/errors.ts'
 import { fileErrorText } from './file-system.ts'
 
 const REBUILD =
-  'move its data directory away, and start it on an empty one with a --node-id that the cluster never ' +
-  'had; the other nodes still have its data'
+  'move its data directory away, and start it on an empty one with --join (without --node-id and --members), ' +
+  'and remove its old id with kvctl node remove ID --lost; the other nodes still have its data'
 
 /** The log has lost something that was durable. */
 export function logCorrupt(path: string, offset: number, what: string): FatalError {

@@ -412,6 +412,6 @@ function logMissing(directory: string): FatalError {
   return new FatalError(
     'data-directory-unusable',
     `the Raft log in ${directory} is gone: the node must not go on without its votes. Start it on ` +
-      'an empty directory, with a --node-id that the cluster never had',
+      'an empty directory with --join (without --node-id and --members), and remove its old id',
   )
 }

@@ -33,6 +33,10 @@ const SCENES: readonly Scene[] = [
 /** These need a node that does not run, or a secure cluster: other tests run them. */
 const ELSEWHERE = [
   { command: /^kvd placement-recover/, test: 'test/operations/placement-recovery.test.ts' },
+  {
+    command: /^kvctl node remove \d+ --lost --wait/,
+    test: 'test/operations/runbook-recovery.test.ts',
+  },
   { command: /^kvctl node invite/, test: 'test/e2e/invitations.test.ts' },
 ]
 

@@ -29,7 +29,7 @@ function corrupt(path: string, offset: number): (error: unknown) => boolean {
     assert.ok(error instanceof FatalError, String(error))
     assert.equal(error.kind, 'log-corrupt')
     assert.match(error.message, new RegExp(`${path} is damaged at offset ${offset}:`))
-    assert.match(error.message, /--node-id that the cluster never had/)
+    assert.match(error.message, /with --join \(without --node-id/)
     return true
   }
 }

@@ -3,6 +3,7 @@ import type { MutantGroup } from '../mutant.ts'
 
 const RULES = 'test/server/node/agreed-clock.test.ts'
 const CLUSTER = 'test/cluster/wrong-clock.test.ts'
+const RECOVERY = 'test/cluster/recovery-procedures.test.ts'
 
 export const CLOCKS: MutantGroup = {
   title: 'Clocks',
@@ -75,9 +76,33 @@ export const CLOCKS: MutantGroup = {
       name: 'guess-of-a-lone-node',
       rule: 'a node that hears no other one does not guess the time',
       where: 'src/server/node/agreed-clock.ts',
-      find: 'else if (samples.length > 1 && ',
-      put: 'else if (samples.length > 0 && ',
+      find: 'samples.length > 1 ? 0 : ',
+      put: 'samples.length > 0 ? 0 : ',
       caughtBy: { tests: [RULES, CLUSTER] },
+    },
+    {
+      name: 'lone-survivor-never-knows-the-time',
+      rule: 'the only voter of placement uses its own clock when it reaches no other node',
+      where: 'src/server/node/own-clock.ts',
+      find: 'return eraOf(view.placement) > 0 ? 0 : downAfterMs',
+      put: 'return eraOf(view.placement) > 0 ? Infinity : downAfterMs',
+      caughtBy: { tests: [RECOVERY] },
+    },
+    {
+      name: 'one-of-two-trusts-its-clock-at-once',
+      rule: 'without a recovery, a lone node uses its own clock only when the other counts as lost',
+      where: 'src/server/node/own-clock.ts',
+      find: '> 0 ? 0 : downAfterMs',
+      put: '> 0 ? 0 : 0 * downAfterMs',
+      caughtBy: { tests: [RECOVERY] },
+    },
+    {
+      name: 'removed-members-vote-on-time',
+      rule: 'removed initial members do not count in the clock majority after a restart',
+      where: 'src/server/node/compose.ts',
+      find: "node === this.self || this.cluster.view.node(node)?.intent === 'removed'",
+      put: 'node === this.self',
+      caughtBy: { tests: [RECOVERY] },
     },
     {
       name: 'guess-follows-who-is-left',

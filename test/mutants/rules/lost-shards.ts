@@ -64,6 +64,16 @@ export const LOST_SHARDS: MutantGroup = {
       caughtBy: { tests: [CLUSTER] },
     },
     {
+      name: 'two-survivors-share-an-epoch',
+      rule: 'two survivors that both recover placement get different epochs',
+      where: 'src/placement/era.ts',
+      find: 'view.nodes().filter(({ id }) => id < node).length',
+      put: '0 * node',
+      caughtBy: {
+        tests: ['test/placement/era.test.ts', 'test/cluster/recovery-procedures.test.ts'],
+      },
+    },
+    {
       name: 'undecidable-is-aborted',
       rule: 'what a lost majority may have committed is not aborted because the others forgot it',
       where: 'src/txn/votes.ts',
