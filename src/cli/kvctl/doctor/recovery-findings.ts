@@ -82,7 +82,7 @@ function shardsWithoutMajority(cluster: Cluster): Finding[] {
       const dead = sorted([...new Set(shards.flatMap(votersOf))].filter((id) => !alive.has(id)))
       const first = isWaiting ? 'recover placement first, then ' : ''
       const otherwise = isRecoverable
-        ? `${first}use kvctl shard recover for each shard.`
+        ? `${first}recover each shard with kvctl shard recover.`
         : 'no replica is left to recover from: found a new cluster, and load a backup.'
       return finding('error', 'majority-lost', {
         shards: ids,
