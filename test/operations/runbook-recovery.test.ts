@@ -162,9 +162,11 @@ describe('the recovery procedures of the runbook', function () {
 
   it('five nodes: a shard loses its majority, then placement does', async () => {
     const machines = await found(5)
+    // Replicas must stay where this test has seen them.
+    await cluster.succeeds(['kvctl', 'config', 'set', 'balance=0'])
     const [, corrupt, wiped] = (await holdersOfShards())[0] as [Machine, Machine, Machine]
-    await corruptLog(corrupt)
-    await loseDisks(wiped)
+    // Both fail at once; otherwise the cluster could repair the first loss by itself.
+    await Promise.all([corruptLog(corrupt), loseDisks(wiped)])
     await recoverShards([corrupt, wiped])
     await replace(corrupt, wiped)
     // One shard keeps exactly one replica, and the other at least one.
