@@ -12,10 +12,16 @@ export interface RecoverFlags {
 }
 
 /** The settings that opening a data directory depends on. */
-const STORAGE_SETTINGS: ReadonlySet<string> = new Set([
-  ...['data', 'clusterId', 'nodeId'],
-  ...['memory', 'writeBuffer', 'logFileSize', 'logMax', 'logCache'],
-] satisfies (keyof Config)[])
+const STORAGE_SETTINGS: ReadonlySet<string> = new Set<keyof Config>([
+  'data',
+  'clusterId',
+  'nodeId',
+  'memory',
+  'writeBuffer',
+  'logFileSize',
+  'logMax',
+  'logCache',
+])
 
 /**
  * The configuration of a command that only opens a data directory. It uses no network, so

@@ -65,8 +65,7 @@ function weakShards(cluster: Cluster): Finding[] {
         finding('warning', 'few-replicas', {
           shards: ids,
           problem: `${listed(ids, 'have')} fewer than the ${wanted} replicas that are wanted`,
-          advice:
-            'Each replica needs a node of its own: if there are too few, add a node.',
+          advice: 'Each replica needs a node of its own: if there are too few, add a node.',
           next: 'kvctl placement show',
         }),
     ),
