@@ -26,7 +26,7 @@ export function eraOf(placement: Descriptor | undefined): number {
 
 /**
  * The epoch that a recovery on `node` starts. Survivors cannot coordinate, so each node draws from
- * its own residue class, as Paxos proposers do with ballot numbers. The class is the node's position
+ * its own residue class, as Paxos proposers do with ballot numbers. The class is its position
  * in the registry, on which all members agree: removed nodes stay in it, and new ids are higher.
  */
 export function nextEpoch(view: ClusterView, node: NodeId): number {
@@ -38,7 +38,7 @@ export function nextEpoch(view: ClusterView, node: NodeId): number {
 
 /**
  * How far a recovery on `node` advances every counter. It is proportional to the step of the epoch,
- * so of two rival recoveries the one with the higher epoch also has the higher ids and map versions.
+ * so of two rival recoveries the higher epoch also has the higher ids and map versions.
  */
 export function counterJump(view: ClusterView, node: NodeId): number {
   return (nextEpoch(view, node) - eraOf(view.placement)) * UNHEARD_MAX

@@ -1,5 +1,5 @@
 /**
- * The recovery procedures of docs/OPERATIONS.md in simulated time, each through to a healthy cluster
+ * The recovery procedures of docs/OPERATIONS.md in simulated time, each up to a healthy cluster
  * of the former size. test/operations/runbook-recovery.test.ts runs them on real processes.
  */
 import assert from 'node:assert/strict'

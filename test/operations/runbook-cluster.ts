@@ -1,4 +1,4 @@
-/** Real nodes, and an administrator who types the commands of docs/OPERATIONS.md as they are printed. */
+/** Real nodes, and an administrator who types the commands of docs/OPERATIONS.md as printed. */
 import assert from 'node:assert/strict'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -36,7 +36,7 @@ export class RigOperator {
     })
   }
 
-  /** Stops the node if it runs, applies `kvd placement-recover`, and starts it. Returns the epoch. */
+  /** Stops the node, applies `kvd placement-recover`, and starts it. Returns the epoch. */
   async recoverPlacement(node: RigNode): Promise<number> {
     const { time } = this.cluster
     if (node.isUp) await time.settled(node.shutDown(), 'a stop', 60_000)
@@ -69,7 +69,7 @@ export class RigOperator {
     })
   }
 
-  /** Waits until every running node reports a healthy cluster that consists of the running nodes. */
+  /** Waits until each running node reports a healthy cluster of exactly the running nodes. */
   healthy(): Promise<void> {
     const { running } = this.cluster
     return this.retried(async () => {
