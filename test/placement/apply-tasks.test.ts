@@ -78,7 +78,7 @@ describe('tasks', () => {
     assert.equal(end(machine, 1, 'done').kind, 'error')
     assert.equal(machine.tasks()[0]?.state, 'running')
     ask(machine, remove)
-    const over = endedTasks(machine.tasks(), machine.view, timestamp(7_000))
+    const over = endedTasks(machine.tasks(), machine.view, machine.operators(), timestamp(7_000))
     assert.deepEqual(
       over.map(({ task }) => task),
       [2],
@@ -97,7 +97,7 @@ describe('tasks', () => {
       const placement = foundingGroup('c', members.map(nodeId))
       const { shards } = view
       const seen = { shards, placement, node: (id: NodeId) => view.node(id) }
-      return endedTasks(machine.tasks(), seen, timestamp(7_000)).length
+      return endedTasks(machine.tasks(), seen, machine.operators(), timestamp(7_000)).length
     }
     assert.deepEqual([over([1, 2, 4]), over([1, 2])], [0, 1])
     assert.deepEqual(emptiedNodes(machine.tasks(), view.shards), [4])
@@ -154,16 +154,17 @@ describe('tasks', () => {
     assert.equal(machine.tasks().find(({ id }) => id === 1)?.state, 'done')
   })
 
-  it('end when the node that was to take the replicas has been removed', () => {
+  it('fail when the node that was to take the replicas has been removed', () => {
     const machine = withSpare()
     const moves = [{ shard: shardId(1), from: nodeId(3), to: nodeId(4) }]
     ask(machine, { kind: 'move', plan: '', moves })
-    const over = () => endedTasks(machine.tasks(), machine.view, timestamp(7_000))
+    const over = () =>
+      endedTasks(machine.tasks(), machine.view, machine.operators(), timestamp(7_000))
     assert.deepEqual(over(), [])
     send(machine, { kind: 'set-node-intent', node: nodeId(4), to: 'removed' })
     assert.deepEqual(
-      over().map(({ task, note }) => [task, note]),
-      [[1, '1 of 1 moves did not fit any more']],
+      over().map(({ task, state, note }) => [task, state, note]),
+      [[1, 'failed', '1 of 1 moves did not fit any more: node 4 was removed']],
     )
   })
 })

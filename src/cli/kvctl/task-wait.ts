@@ -48,10 +48,11 @@ async function ended(session: CliSession, id: number, signal: AbortSignal): Prom
   for (;;) {
     try {
       const task = await taskNamed(session, id)
-      if (task.state === 'done') return task
-      if (task.state !== 'running') {
+      const state = stateOf(task)
+      if (state === 'done') return task
+      if (state !== 'running') {
         const why = task.note ? `: ${task.note}` : ''
-        throw new CliError(EXIT_FAILED, `task ${id} is ${task.state ?? 'over'}${why}`)
+        throw new CliError(EXIT_FAILED, `task ${id} is ${state}${why}`)
       }
       showProgress(session, progressText(task))
     } catch (error) {
@@ -59,6 +60,12 @@ async function ended(session: CliSession, id: number, signal: AbortSignal): Prom
     }
     await pause(LOOK_EVERY_MS, undefined, { signal })
   }
+}
+
+/** Earlier releases record a task whose moves were dropped as `done`, with this note. */
+function stateOf({ state, note }: Task): string {
+  const hasDropped = state === 'done' && (note ?? '').endsWith('moves did not fit any more')
+  return hasDropped ? 'failed' : (state ?? 'over')
 }
 
 function progressText(task: Task): string {

@@ -2,7 +2,8 @@
 import type { NodeId, Timestamp } from '../../base/ids.ts'
 import type { PlacementCommand } from '../command.ts'
 import type { ShardMap } from '../map.ts'
-import type { Task, TaskMove } from '../task.ts'
+import type { Operator } from '../operator.ts'
+import type { MoveState, Task, TaskMove } from '../task.ts'
 import { moveState } from '../task.ts'
 import type { ClusterView } from '../view.ts'
 
@@ -63,10 +64,14 @@ export function emptiedNodes(tasks: readonly Task[], shards: ShardMap): readonly
     .filter((node) => replicasOn(shards, node) === 0)
 }
 
-/** Commands that end the tasks that are over. What should go to a removed node never will. */
+/**
+ * Commands that end the tasks that are over. A task is done only if all of its moves happened.
+ * @param operators all that placement remembers
+ */
 export function endedTasks(
   tasks: readonly Task[],
   view: Pick<ClusterView, 'node' | 'shards' | 'placement'>,
+  operators: readonly Operator[],
   now: Timestamp,
 ): readonly Extract<PlacementCommand, { kind: 'task-end' }>[] {
   // A removed node is heard no more, so it leaves the placement group before.
@@ -76,17 +81,65 @@ export function endedTasks(
   return tasks
     .filter((task) => task.state === 'running' && !isNeeded(task))
     .flatMap((task) => {
-      const { request } = task
-      const { done, total, dropped: changed } = progressOf(task, view.shards)
-      const moves = request.kind === 'move' ? request.moves : []
-      const vain = moves.filter((move) => {
-        return view.node(move.to)?.intent === 'removed' && moveState(move, view.shards) === 'left'
-      })
-      const dropped = changed + vain.length
-      if (done + dropped < total) return []
-      const note = dropped === 0 ? '' : `${dropped} of ${total} moves did not fit any more`
-      return [{ kind: 'task-end', at: now, task: task.id, state: 'done', note } as const]
+      const end = endOf(task, view, operators)
+      return end === undefined
+        ? []
+        : [{ kind: 'task-end', at: now, task: task.id, ...end } as const]
     })
+}
+
+/** Undefined while the task has work left. */
+function endOf(
+  task: Task,
+  view: Pick<ClusterView, 'node' | 'shards'>,
+  operators: readonly Operator[],
+): { readonly state: 'done' | 'failed'; readonly note: string } | undefined {
+  const { request } = task
+  if (request.kind !== 'move') {
+    const { done, total } = progressOf(task, view.shards)
+    return done < total ? undefined : { state: 'done', note: '' }
+  }
+  const dropped: TaskMove[] = []
+  for (const move of request.moves) {
+    const outcome = outcomeOf(move, task, view, operators)
+    if (outcome === 'left') return undefined
+    if (outcome === 'void') dropped.push(move)
+  }
+  const [first] = dropped
+  if (first === undefined) return { state: 'done', note: '' }
+  const count = `${dropped.length} of ${request.moves.length} moves did not fit any more`
+  const why =
+    view.node(first.to)?.intent === 'removed'
+      ? `node ${first.to} was removed`
+      : `the replicas of shard ${first.shard} changed`
+  return { state: 'failed', note: `${count}: ${why}` }
+}
+
+/** `moveState`, corrected by what the map alone does not show. */
+function outcomeOf(
+  move: TaskMove,
+  { createdAt }: Task,
+  view: Pick<ClusterView, 'node' | 'shards'>,
+  operators: readonly Operator[],
+): MoveState {
+  const state = moveState(move, view.shards)
+  if (state === 'done') return state
+  if (state === 'left') return view.node(move.to)?.intent === 'removed' ? 'void' : state
+  const own = operators.filter(({ shard, action, reason }) => {
+    const isAsked = reason === 'asked' && action.kind === 'replace'
+    return isAsked && shard === move.shard && action.add === move.to
+  })
+  // During a swap both nodes may have a voter.
+  if (own.some((operator) => operator.state === 'running')) return 'left'
+  // The replica arrived, and has moved on while other moves of the task were running.
+  const hasArrived =
+    (move.from === 0 || !isOn(view.shards, move.shard, move.from)) &&
+    own.some((operator) => operator.state === 'done' && operator.createdAt >= createdAt)
+  return hasArrived ? 'done' : 'void'
+}
+
+function isOn(shards: ShardMap, shard: TaskMove['shard'], node: NodeId): boolean {
+  return shards.byShard(shard)?.replicas.some((place) => place.node === node) === true
 }
 
 /** How many replicas the node has, of any role. */

@@ -99,7 +99,7 @@ export class Decisions {
         if (command.kind === 'operator-add') deciding.refused(command, clock.peek(), why)
       })
     }
-    for (const command of endedTasks(machine.tasks(), machine.view, now)) {
+    for (const command of endedTasks(machine.tasks(), machine.view, machine.operators(), now)) {
       this.propose(replica, command, () => undefined)
     }
     this.spread.tick(machine, observations, nowMs)

@@ -1,0 +1,32 @@
+import assert from 'node:assert/strict'
+import { EXIT_FAILED, exitCodeOf } from '../../src/cli/kvctl/exit.ts'
+import type { Task } from '../../src/cli/kvctl/kinds/task.ts'
+import type { CliSession } from '../../src/cli/kvctl/session.ts'
+import { waitForTask } from '../../src/cli/kvctl/task-wait.ts'
+
+function waitFor(task: Task): Promise<Task> {
+  const admin = { listTasks: () => Promise.resolve([{ id: 1, ...task }]) }
+  const session = { admin: () => admin, output: { isTerminal: false } }
+  return waitForTask(session as unknown as CliSession, 1)
+}
+
+describe('waiting for a task', () => {
+  it('succeeds for a task that is done', async () => {
+    assert.equal((await waitFor({ state: 'done', note: 'node 4 was gone' })).id, 1)
+  })
+
+  for (const [what, task] of Object.entries({
+    failed: { state: 'failed', note: '1 of 1 moves did not fit any more: node 4 was removed' },
+    'was cancelled': { state: 'cancelled', note: 'cancelled by ada' },
+    'an earlier release ended without its move': {
+      state: 'done',
+      note: '1 of 1 moves did not fit any more',
+    },
+  })) {
+    it(`exits with 1 and the reason for a task that ${what}`, async () => {
+      await assert.rejects(waitFor(task), (error: Error) => {
+        return exitCodeOf(error) === EXIT_FAILED && error.message.endsWith(task.note)
+      })
+    })
+  }
+})
