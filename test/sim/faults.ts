@@ -73,6 +73,11 @@ type FaultAction =
   | { readonly kind: 'restart'; readonly victim: Victim }
   | { readonly kind: 'rolling-restart' }
   | { readonly kind: 'pause'; readonly victim: Victim }
+  /**
+   * The machine sleeps: its monotonic clock stands still, its wall clock goes on, and it receives
+   * nothing. After it wakes, clients reach it `reconnectMs` earlier than the other nodes do.
+   */
+  | { readonly kind: 'suspend'; readonly victim: Victim; readonly reconnectMs: number }
   | { readonly kind: 'clock-jump'; readonly victim: Victim; readonly byMs: number }
   | { readonly kind: 'clock-drift'; readonly victim: Victim; readonly rate: number }
   /** The disk is gone; the node tries to begin anew after a while, and is refused. */
@@ -181,6 +186,7 @@ export const FAULT_KINDS = [
   'join',
   'drain',
   'give-up',
+  'suspend',
 ] as const satisfies readonly FaultKind[]
 
 /** How often a kind is drawn, relative to the others. */
@@ -217,6 +223,7 @@ const WEIGHTS: Readonly<Record<FaultKind, number>> = {
   join: 2,
   drain: 3,
   'give-up': 0.5,
+  suspend: 2,
 }
 
 interface PlanOptions {
@@ -302,6 +309,12 @@ function makeAction(random: Random, kind: FaultKind, options: ActionOptions): Fa
     case 'wipe':
     case 'give-up':
       return { kind, victim: victim(random, options) }
+    case 'suspend':
+      return {
+        kind,
+        victim: victim(random, options),
+        reconnectMs: rounded(exponential(random, 300)),
+      }
     case 'join':
       return { kind }
     case 'drain':

@@ -149,6 +149,9 @@ export class Injector {
       case 'pause':
         this.pause(fault, this.careOf(fault.victim).node)
         break
+      case 'suspend':
+        this.suspend(fault, this.careOf(fault.victim).node)
+        break
       case 'clock-jump':
         this.moveWallClock(this.careOf(fault.victim).node, Math.round(fault.byMs * 1000))
         break
@@ -467,6 +470,12 @@ export class Injector {
   private pause(fault: Fault, { time }: RigNode): void {
     time.pause()
     this.later(fault.forMs, () => time.resume())
+  }
+
+  private suspend(fault: Extract<Fault, { kind: 'suspend' }>, { id, time }: RigNode): void {
+    time.suspend()
+    this.cutFor(this.linksAround(id), fault.forMs + fault.reconnectMs)
+    this.later(fault.forMs, () => time.wake())
   }
 
   /**

@@ -46,7 +46,7 @@ export class RigTime {
   }
 
   /** @param life what the task belongs to and dies with; nothing without */
-  after(delayMs: number, run: () => void, life?: NodeTime): Timer {
+  after(delayMs: number, run: () => void, life?: NodeTime): Task {
     const waitMs = delayMs > 0 ? Math.max(STEP_MIN_MS, delayMs) : 0
     const task = new Task(this.now + waitMs, this.order++, run, life)
     this.tasks.add(task, this.now)
@@ -126,6 +126,10 @@ export class NodeTime implements Clock, Scheduler {
   }
   private alive = true
   private paused = false
+  /** True time at which the machine was suspended; undefined while it runs. */
+  private suspendedAtMs: number | undefined
+  /** Total time of earlier suspends, which only the wall clock has counted. */
+  private sleptMs = 0
   /** How fast the clocks of this node run. */
   private clockRate = 1
   /** Since when they run so, and what the monotonic one showed then. */
@@ -133,6 +137,8 @@ export class NodeTime implements Clock, Scheduler {
   private monotonicThenMs: number
   /** What came due while the process was paused. */
   private readonly late: (() => void)[] = []
+  /** Timers that came due by true time while the machine was suspended. */
+  private readonly frozen: Task[] = []
   private readonly turnEnd = new TurnEnd((run) => void this.after(0, run))
 
   constructor(time: RigTime) {
@@ -147,7 +153,7 @@ export class NodeTime implements Clock, Scheduler {
 
   set rate(rate: number) {
     this.monotonicThenMs = this.monotonicMs()
-    this.rateSinceMs = this.time.nowMs
+    this.rateSinceMs = this.suspendedAtMs ?? this.time.nowMs
     this.clockRate = rate
   }
 
@@ -155,16 +161,30 @@ export class NodeTime implements Clock, Scheduler {
     return this.alive
   }
 
+  get isSuspended(): boolean {
+    return this.suspendedAtMs !== undefined
+  }
+
+  /** Time that the monotonic clock has not counted. */
+  private get missedMs(): number {
+    const { nowMs } = this.time
+    return this.sleptMs + (nowMs - (this.suspendedAtMs ?? nowMs))
+  }
+
   monotonicMs(): number {
-    return this.monotonicThenMs + (this.time.nowMs - this.rateSinceMs) * this.clockRate
+    const runMs = (this.suspendedAtMs ?? this.time.nowMs) - this.rateSinceMs
+    return this.monotonicThenMs + runMs * this.clockRate
   }
 
   wallMicros(): number {
-    return WALL_START_MICROS + Math.floor(this.monotonicMs() * 1000) + this.wallOffsetMicros
+    const elapsedMs = this.monotonicMs() + this.missedMs
+    return WALL_START_MICROS + Math.floor(elapsedMs * 1000) + this.wallOffsetMicros
   }
 
   after(delayMs: number, run: () => void): Timer {
-    return this.time.after(delayMs / this.clockRate, run, this)
+    const task = this.time.after(delayMs / this.clockRate, run, this)
+    task.missedMs = this.missedMs
+    return task
   }
 
   every(intervalMs: number, run: () => void): Timer {
@@ -187,18 +207,29 @@ export class NodeTime implements Clock, Scheduler {
   /** Something comes in from outside: it happens now, or when the process goes on. */
   arrive(run: () => void): void {
     if (!this.alive) return
-    if (this.paused) this.late.push(run)
+    if (this.paused || this.isSuspended) this.late.push(run)
     else this.run(run)
   }
 
   /** A task of this life is due: as `arrive`, unless it is cancelled before the process goes on. */
   due(task: Task): void {
-    if (this.alive && !this.paused) this.run(() => task.run())
+    if (this.alive && this.isSuspended) this.frozen.push(task)
+    else if (task.missedMs < this.sleptMs) this.postpone(task)
+    else if (this.alive && !this.paused) this.run(() => task.run())
     else {
       this.arrive(() => {
         if (!task.cancelled) task.run()
       })
     }
+  }
+
+  /** Timers follow the monotonic clock: one that was set before a suspend is late by its length. */
+  private postpone(task: Task): void {
+    const dueMs = task.atMs + this.sleptMs - task.missedMs
+    const again = (): void => {
+      if (!task.cancelled) task.run()
+    }
+    this.time.after(dueMs - this.time.nowMs, again, this).missedMs = this.sleptMs
   }
 
   private run(task: () => void): void {
@@ -225,6 +256,24 @@ export class NodeTime implements Clock, Scheduler {
   resume(): void {
     this.paused = false
     for (const run of this.late.splice(0)) this.after(0, run)
+  }
+
+  /**
+   * The machine sleeps: the process, its timers and its monotonic clock stand still, and the wall
+   * clock goes on. What still arrives is buffered; cut the links to lose it.
+   */
+  suspend(): void {
+    this.suspendedAtMs ??= this.time.nowMs
+  }
+
+  wake(): void {
+    if (this.suspendedAtMs === undefined) return
+    const forMs = this.time.nowMs - this.suspendedAtMs
+    this.suspendedAtMs = undefined
+    this.sleptMs += forMs
+    this.rateSinceMs += forMs
+    for (const task of this.frozen.splice(0)) this.postpone(task)
+    if (!this.paused) this.resume()
   }
 }
 

@@ -12,6 +12,8 @@ export class Task implements Timer {
   readonly run: () => void
   readonly life: NodeTime | undefined
   cancelled = false
+  /** How long the machine of `life` had been suspended in all when the task was planned. */
+  missedMs = 0
 
   constructor(atMs: number, order: number, run: () => void, life: NodeTime | undefined) {
     this.atMs = atMs
