@@ -5,12 +5,12 @@
 export interface Clock {
   /**
    * Milliseconds on a clock that never goes back and is not set; fractional. For leases and
-   * timeouts.
+   * timeouts. It stands still while the machine is suspended: see suspend-detector.ts.
    */
   monotonicMs(): number
   /**
    * Microseconds since 1970 on the machine's wall clock, a safe integer. May jump. For the hybrid
-   * clock only.
+   * clock, and to detect a suspend.
    */
   wallMicros(): number
 }

@@ -317,25 +317,27 @@ export class RawNode {
   /**
    * Whether this leader may serve reads of its applied state. To be asked *after* the value was
    * read: the process may have been paused in between.
+   * @param clockStepMs when the monotonic clock last may have stood still
    */
-  hasLease(nowMs: number): boolean {
+  hasLease(nowMs: number, clockStepMs = -Infinity): boolean {
     const { state } = this
     const { readMode, electionTimeoutMs, leaseMarginMs } = state.config
     return (
       readMode === 'lease' &&
       state.committedInTerm &&
       state.log.applied >= state.termStartIndex &&
-      state.rounds.leaseHolds(nowMs, electionTimeoutMs - leaseMarginMs)
+      state.rounds.leaseHolds(nowMs, electionTimeoutMs - leaseMarginMs, clockStepMs)
     )
   }
 
   /**
    * Whether this leader has led in the last election timeout, as a quorum knows. A process that
    * stood still goes on as a leader for a moment, however long ago another one was elected.
+   * @param clockStepMs as for `hasLease`
    */
-  ledLately(nowMs: number): boolean {
+  ledLately(nowMs: number, clockStepMs: number): boolean {
     const { isLeader, rounds, config } = this.state
-    return isLeader && rounds.isAnswered(nowMs, config.electionTimeoutMs)
+    return isLeader && rounds.isAnswered(nowMs, config.electionTimeoutMs, clockStepMs)
   }
 
   // ---- coalesced heartbeats (coalesced-heartbeats.ts)

@@ -11,7 +11,8 @@
  *   entry of its term is committed.
  * - **Lease**: a replica that answers promises not to vote for an election timeout after it
  *   *received* the heartbeat. So the leader may serve until (begin of the newest answered round) +
- *   election timeout − margin, on its monotonic clock.
+ *   election timeout − margin, on its monotonic clock. If that clock may have stood still since
+ *   (a suspended machine), the round grants no lease, whenever its responses arrive.
  *
  * A leader that tells another replica to campaign gives up its lease for the rest of the term,
  * because such an election ignores the promises.
@@ -98,16 +99,21 @@ export class HeartbeatRounds {
 
   /**
    * Whether a lease of `durationMs` from the begin of the newest answered round holds at `nowMs`.
+   * @param clockStepMs rounds that began at or before this time do not count
    */
-  leaseHolds(nowMs: number, durationMs: number): boolean {
+  leaseHolds(nowMs: number, durationMs: number, clockStepMs: number): boolean {
     if (this.leaseForfeited || this.answered < this.leaseFrom) return false
-    return this.isAnswered(nowMs, durationMs)
+    return this.isAnswered(nowMs, durationMs, clockStepMs)
   }
 
-  /** Whether a quorum has answered a round that began less than `withinMs` before `nowMs`. */
-  isAnswered(nowMs: number, withinMs: number): boolean {
+  /**
+   * Whether a quorum has answered a round that began less than `withinMs` before `nowMs`, and after
+   * `clockStepMs`.
+   */
+  isAnswered(nowMs: number, withinMs: number, clockStepMs: number): boolean {
     const round = this.answered
     if (round === 0 || this.last - round >= REMEMBERED_ROUNDS) return false
-    return nowMs < this.beganMs[round % REMEMBERED_ROUNDS]! + withinMs
+    const beganMs = this.beganMs[round % REMEMBERED_ROUNDS]!
+    return beganMs > clockStepMs && nowMs < beganMs + withinMs
   }
 }

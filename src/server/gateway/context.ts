@@ -37,6 +37,8 @@ export interface GatewayOptions {
   readonly timeKnown: () => boolean
   /** Whether it only guesses: no node that it hears has seen a majority of clocks agree. */
   readonly timeGuessed: () => boolean
+  /** How far `clock` may be behind after a suspend of the machine, microseconds. */
+  readonly possibleLagMicros: () => number
   /** Its wall clock is the time that nodes agree on, not what this machine shows. */
   readonly monotonic: Clock
   readonly requestTimeoutMs: number

@@ -6,6 +6,7 @@
  * replicas on this node have closed, if that is fresh enough. Else it takes the oldest time that
  * the client accepts: leaders can nearly always answer that without logging anything.
  */
+import { RingKvError } from '../../base/errors.ts'
 import { timestamp, type Timestamp } from '../../base/ids.ts'
 import { wire } from '../../net/wire/protobuf.ts'
 import { invalid } from '../../net/wire/request-context.ts'
@@ -41,13 +42,29 @@ export function readTime(
   const floor = timestamp(asked.floor ?? 0)
   context.checkReadTime(floor)
   if (asked.consistency === CONSISTENCY_SNAPSHOT) {
-    return at === 0 ? timestamp(Math.max(context.options.clock.now(), floor)) : at
+    if (at !== 0) return at
+    stalenessLeft(context, 0)
+    return timestamp(Math.max(context.options.clock.now(), floor))
   }
   if (at !== 0) throw invalid('a stale read chooses its time itself; read at a time by a snapshot')
-  const now = context.options.clock.peek()
   const stalenessMs = asked.maxStalenessMs ?? 0
-  const oldest = now - (stalenessMs === 0 ? STALENESS_DEFAULT_MS : stalenessMs) * 1000
+  const leftMicros = stalenessLeft(context, stalenessMs === 0 ? STALENESS_DEFAULT_MS : stalenessMs)
+  const now = context.options.clock.peek()
+  const oldest = now - leftMicros
   return timestamp(Math.max(1, oldest, floor, Math.min(now, closedUpTo(context, tokens))))
+}
+
+/**
+ * The accepted staleness minus the possible lag of this node's clock, microseconds.
+ * @throws RingKvError NO_QUORUM if the lag alone may exceed it
+ */
+function stalenessLeft({ options }: GatewayContext, stalenessMs: number): number {
+  const leftMicros = stalenessMs * 1000 - Math.ceil(options.possibleLagMicros())
+  if (leftMicros >= 0) return leftMicros
+  throw new RingKvError(
+    'NO_QUORUM',
+    'this node was suspended or its wall clock was set, and other nodes have not confirmed the time yet',
+  )
 }
 
 /** The time up to which replicas on this node have closed all these shards; 0 if one is missing. */

@@ -81,6 +81,8 @@ const PATIENCE_MS = 3_000
 const JITTER_MICROS = 2_000
 /** A change of the time that is too large for a clock that is being set right gently. */
 const LEAP_MICROS = 1_000_000
+/** A smaller step of the own wall clock is within the error of a measurement. */
+const SUSPEND_MICROS_MIN = ERROR_MICROS_MAX
 /** How many stamps a node may still answer. */
 const ASKED_MAX = 16
 
@@ -92,6 +94,10 @@ export class AgreedClock implements Clock {
   private base: number | undefined
   private standing: Standing = 'unknown'
   private ownIsWrong = false
+  /** `ownBase` when it was last checked for a step. */
+  private lastOwnBase = Infinity
+  /** Forward steps of the own wall clock that no majority has been compared with, microseconds. */
+  private uncheckedMicros = 0
 
   constructor(options: AgreedClockOptions) {
     this.options = options
@@ -115,6 +121,15 @@ export class AgreedClock implements Clock {
   /** Whether this node's own wall clock is off by more than the bound. */
   get wrong(): boolean {
     return this.ownIsWrong
+  }
+
+  /**
+   * How far cluster time may be ahead of `wallMicros` because the machine was suspended,
+   * microseconds; 0 once the clocks of a majority have been measured again.
+   */
+  possibleLagMicros(): number {
+    if (this.noteStep()) this.judge()
+    return this.uncheckedMicros
   }
 
   monotonicMs(): number {
@@ -171,6 +186,7 @@ export class AgreedClock implements Clock {
 
   /** A beat brought this stamp. */
   heard(node: NodeId, stamp: ClockStamp): void {
+    this.noteStep()
     const nowMs = this.monotonicMs()
     const nowMicros = nowMs * 1000
     const peer = this.peer(node)
@@ -184,10 +200,12 @@ export class AgreedClock implements Clock {
     const errorMicros = roundTrip / 2
     if (errorMicros > ERROR_MICROS_MAX) return
     peer.sample = { base: stamp.wallMicros + errorMicros - nowMicros, errorMicros, atMs: nowMs }
+    if (this.uncheckedMicros > 0) this.judge()
   }
 
   /** Compares the clocks. Call some times a second. */
   judge(): void {
+    this.noteStep()
     const { known, wrong, base: before } = this
     const own = this.ownBase()
     this.decide(own)
@@ -199,6 +217,23 @@ export class AgreedClock implements Clock {
     }
     const isLeap = Math.abs((base ?? 0) - (before ?? 0)) > LEAP_MICROS
     if (this.known !== known || this.wrong !== wrong || isLeap) this.options.changed()
+  }
+
+  /**
+   * Returns whether the own wall clock has stepped forward. If the machine was suspended, all
+   * samples are behind by that step, and so are responses to earlier stamps: they are discarded.
+   */
+  private noteStep(): boolean {
+    const own = this.ownBase()
+    const stepMicros = own - this.lastOwnBase
+    this.lastOwnBase = own
+    if (stepMicros <= SUSPEND_MICROS_MIN) return false
+    this.uncheckedMicros += stepMicros
+    for (const peer of this.peers.values()) {
+      peer.sample = undefined
+      peer.asked.length = 0
+    }
+    return true
   }
 
   private decide(own: number): void {
@@ -215,6 +250,7 @@ export class AgreedClock implements Clock {
         told.push({ ...sample, base: sample.base + correction })
       }
     }
+    if (samples.length * 2 > nodes) this.uncheckedMicros = 0
     const agreeing = majorityOf(samples, nodes, this.options.boundMicros())
     if (agreeing !== undefined) {
       const middle = middleOf(agreeing)

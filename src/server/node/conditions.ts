@@ -1,5 +1,6 @@
 /** The conditions under which replicas work on this node, as its parts know them. */
 import type { NodeId } from '../../base/ids.ts'
+import type { SuspendDetector } from '../../base/suspend-detector.ts'
 import type { Config } from '../../config/config.ts'
 import type { ClusterState } from '../cluster/cluster-state.ts'
 import type { ShardSettings } from '../cluster/shard-settings.ts'
@@ -8,11 +9,20 @@ import type { Conditions } from '../replica/conditions.ts'
 import type { DiskRoom } from '../replica/disk-room.ts'
 import type { AgreedClock } from './agreed-clock.ts'
 
+/**
+ * Longest wait for other nodes to confirm the time after a possible suspend. A shard must stay
+ * available when its own majority is there and that of all nodes is not.
+ */
+const TIME_WAIT_MS = 2_000
+
 export interface NodeConditionsOptions {
   readonly self: NodeId
   readonly config: Pick<Config, 'outcomesMax'>
   readonly cluster: Pick<ClusterState, 'shardSettings'>
-  readonly time: Pick<AgreedClock, 'known' | 'guessed'>
+  readonly time: Pick<AgreedClock, 'known' | 'guessed' | 'monotonicMs' | 'possibleLagMicros'>
+  readonly suspends: SuspendDetector
+  /** `MapTrust.isInDoubt`. */
+  readonly isMapInDoubt: () => boolean
   readonly room: DiskRoom
   readonly standings: PeerStandings
   readonly replicaCount: () => number
@@ -22,6 +32,8 @@ export interface NodeConditionsOptions {
 
 export class NodeConditions implements Conditions {
   private readonly options: NodeConditionsOptions
+  /** The last step of the wall clock after which leaders may go on. */
+  private checkedStepMs = -Infinity
 
   constructor(options: NodeConditionsOptions) {
     this.options = options
@@ -49,6 +61,20 @@ export class NodeConditions implements Conditions {
 
   get isDiskNearlyOut(): boolean {
     return this.options.room.isNearlyOut
+  }
+
+  clockStepMs(): number {
+    return this.isResuming() ? Infinity : this.checkedStepMs
+  }
+
+  isResuming(): boolean {
+    const { suspends, time, isMapInDoubt } = this.options
+    const { lastStepMs } = suspends
+    if (lastStepMs === this.checkedStepMs) return false
+    const mayLag = time.possibleLagMicros() > 0
+    if (isMapInDoubt() || (mayLag && time.monotonicMs() < lastStepMs + TIME_WAIT_MS)) return true
+    this.checkedStepMs = lastStepMs
+    return false
   }
 
   isDiskShort(node: NodeId): boolean {

@@ -18,6 +18,17 @@ export interface Conditions {
   readonly isAnyDiskShort: boolean
   /** Whether this node's data disk has used up a good part of its reserve. */
   readonly isDiskNearlyOut: boolean
+  /**
+   * Monotonic time of the last possible suspend of the machine: heartbeat rounds up to then grant
+   * no lease. Infinity while `isResuming`.
+   */
+  clockStepMs(): number
+  /**
+   * Whether the machine may have been suspended, and other nodes have not yet confirmed the time
+   * or, after a long suspend, the map. Leaders hold back writes and strict reads meanwhile: values
+   * may have expired, and the shard may have been replaced.
+   */
+  isResuming(): boolean
   isDiskShort(node: NodeId): boolean
   lives(node: NodeId): boolean
   /** Whether the node lives and could lead. */

@@ -34,6 +34,8 @@ export class ShardLeader {
   private readonly members: MemberChanges
   private readonly sweeps: Sweeps
   private hasEnded = false
+  /** The last batch stayed open because the node was resuming: each tick tries again. */
+  private isHeldBack = false
   /** A request has come since `mayRest` was last asked. */
   private wasAsked = false
 
@@ -105,6 +107,8 @@ export class ShardLeader {
   /** End of turn: proposes what has gathered. */
   closeBatch(): void {
     if (!this.serving) return
+    this.isHeldBack = this.replica.environment.conditions.isResuming()
+    if (this.isHeldBack) return
     this.proposals.closeBatch()
     this.reads.closeRound()
   }
@@ -155,6 +159,7 @@ export class ShardLeader {
   tick(nowMs: number): void {
     this.reads.tick(nowMs)
     if (!this.serving) return
+    if (this.isHeldBack) this.wake()
     if (!this.waiting.isEmpty) this.waiting.tick(nowMs)
     if (!this.split.isIdle) this.split.look()
     // Commands also gather while leadership moves; this move may have failed.

@@ -298,11 +298,14 @@ export class ShardRead {
 
   /** The value has been read; may it be called the newest? */
   private vouch(reply: ReadReply): void {
+    if (this.isConfirmed || this.hasLease()) this.answer({ kind: 'read', reply })
+    else this.place.wait(this, 'round')
+  }
+
+  private hasLease(): boolean {
     const { node, environment } = this.place.replica
-    const { readMode, monotonic } = environment
-    if (this.isConfirmed || (readMode === 'lease' && node.hasLease(monotonic.monotonicMs()))) {
-      this.answer({ kind: 'read', reply })
-    } else this.place.wait(this, 'round')
+    const { readMode, monotonic, conditions } = environment
+    return readMode === 'lease' && node.hasLease(monotonic.monotonicMs(), conditions.clockStepMs())
   }
 
   /** Why the machine has no answer: the read waits, fetches rows, or is refused. */

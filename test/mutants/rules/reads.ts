@@ -4,6 +4,7 @@ import type { MutantGroup } from '../mutant.ts'
 const PARTICIPANT = 'test/txn/participant-rules.test.ts'
 const READS = 'test/server/replica/reads.test.ts'
 const FOLLOWERS = 'test/cluster/follower-reads.test.ts'
+const SUSPEND = 'test/cluster/suspend.test.ts'
 const READ_ONLY = 'test/cluster/read-only-transactions.test.ts'
 
 export const READS_GROUP: MutantGroup = {
@@ -23,9 +24,44 @@ export const READS_GROUP: MutantGroup = {
       name: 'lease-not-checked',
       rule: 'a strict read needs a lease or a confirmed round',
       where: 'src/server/replica/read.ts',
-      find: "if (this.isConfirmed || (readMode === 'lease' && node.hasLease(monotonic.monotonicMs()))) {",
-      put: "if (this.isConfirmed || readMode === 'lease' || node.hasLease(monotonic.monotonicMs())) {",
+      find: "return readMode === 'lease' && node.hasLease(",
+      put: "return readMode === 'lease' || node.hasLease(",
       caughtBy: { sim: { faults: ['depose'], workloads: ['fresh'], seconds: 20 }, tests: [READS] },
+    },
+    {
+      name: 'lease-survives-a-suspend',
+      rule: 'a heartbeat round from before a step of the wall clock grants no lease',
+      where: 'src/raft/read-index.ts',
+      find: 'return beganMs > clockStepMs && nowMs',
+      put: 'return nowMs',
+      caughtBy: {
+        sim: { faults: ['suspend'], workloads: ['fresh'], seconds: 20 },
+        tests: [SUSPEND],
+      },
+    },
+    {
+      name: 'suspended-majority-serves',
+      rule: 'after a long suspend, leaders hold requests back until placement confirms the map',
+      where: 'src/server/node/conditions.ts',
+      find: 'isMapInDoubt() || ',
+      put: '',
+      caughtBy: { tests: [SUSPEND] },
+    },
+    {
+      name: 'expiry-ignores-a-suspend',
+      rule: 'after a suspend, leaders hold requests back until other nodes confirm the time',
+      where: 'src/server/node/conditions.ts',
+      find: 'time.possibleLagMicros() > 0',
+      put: 'time.possibleLagMicros() < 0',
+      caughtBy: { tests: [SUSPEND] },
+    },
+    {
+      name: 'staleness-ignores-a-suspend',
+      rule: 'the time that a node may have been suspended counts against the staleness of a read',
+      where: 'src/server/gateway/read-time.ts',
+      find: ' - Math.ceil(options.possibleLagMicros())',
+      put: '',
+      caughtBy: { tests: [SUSPEND] },
     },
     {
       name: 'round-from-before-the-read',

@@ -153,6 +153,8 @@ export class TestLedReplica implements LedReplica {
       isAnyDiskShort: false,
       isDiskNearlyOut: false,
       isDiskShort: () => this.conditions.isAnyDiskShort,
+      clockStepMs: () => -Infinity,
+      isResuming: () => false,
       lives: () => false,
       mayLead: () => false,
       ...conditions,
