@@ -208,6 +208,9 @@ function heartbeatShare(): number {
     replica: () => replica as unknown as PlacementReplica,
     clock: new HybridClock(systemClock),
     monotonic: systemClock,
+    suspends: { lastStepMs: -Infinity },
+    isConnected: () => true,
+    probe: () => Promise.resolve(),
     ...{ clusterId: 'large', members: [], replicas: REPLICAS, initialShards: SHARDS },
     ...{
       nodeDownAfterMs: 300_000,

@@ -77,6 +77,13 @@ export class Liveness {
     known.hasHeartbeat = true
   }
 
+  /** The leader's own process did not run for `forMs`: that time is no silence of other nodes. */
+  stalled(forMs: number, nowMs: number): void {
+    for (const known of this.nodes.values()) {
+      known.lastHeardMs = Math.min(nowMs, known.lastHeardMs + forMs)
+    }
+  }
+
   /** How long `node` has been silent; undefined if it is not tracked. */
   silentMs(node: NodeId, nowMs: number): number | undefined {
     const known = this.nodes.get(node)

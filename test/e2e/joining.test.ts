@@ -67,6 +67,26 @@ describe('a process that joins', () => {
     await again.exited
   })
 
+  it('is refused, and not registered, if it cannot be reached at its advertised address', async () => {
+    const [own, unused] = await freePorts(2)
+    const flags = ['--join', cluster.endpoints[0]!, '--advertise', `127.0.0.1:${unused}`]
+    const child = kvd(`127.0.0.1:${own}`, 'unreachable', ...flags)
+    const admin = new AdminClient(cluster.endpoints, { timeoutMs: 5_000 })
+    try {
+      await child.says(`cannot reach it at its advertised address 127.0.0.1:${unused}`)
+      const addresses = (await admin.listNodes()).map(({ address }) => address)
+      assert(!addresses.includes(`127.0.0.1:${unused}`))
+      // A client that comes too early is told to try again.
+      await assert.rejects(RingKv.connect([`127.0.0.1:${own}`], { timeoutMs: 500 }), {
+        code: 'NO_QUORUM',
+      })
+    } finally {
+      admin.close()
+      child.signal('SIGTERM')
+      await child.exited
+    }
+  })
+
   it('ends when a copy of its directory is started', async () => {
     cpSync(join(cluster.directory, 'joined'), join(cluster.directory, 'copy'), { recursive: true })
     const original = kvd(listen, 'joined')

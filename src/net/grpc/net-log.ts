@@ -21,6 +21,16 @@ export type NetEvent =
       readonly stream: string
       readonly reason: string
     }
+  /** A peer has not accepted a connection for `forMs`; once a minute for each address. */
+  | {
+      readonly kind: 'peer-unreachable'
+      readonly node: number
+      readonly address: string
+      readonly reason: string
+      readonly forMs: number
+    }
+  /** A peer that was logged as unreachable has accepted a connection. */
+  | { readonly kind: 'peer-reachable'; readonly node: number; readonly address: string }
   /** Bytes that no peer of this version sends. */
   | { readonly kind: 'malformed-frame'; readonly peer: string; readonly reason: string }
   /** A request handler threw: a bug. */

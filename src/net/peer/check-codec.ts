@@ -78,10 +78,10 @@ export interface ReplicaAlarm {
 }
 
 /**
- * `certificate`: it expires soon, or a new one cannot be used. `audit`, `log`: it cannot be written.
- * `open-files`: the node is short of file descriptors.
+ * `certificate`: it expires soon, or a new one cannot be used. `audit`, `log`: writes fail.
+ * `open-files`: the node is short of file descriptors. `unreachable`: it cannot be dialed.
  */
-const ALARM_KINDS = ['certificate', 'audit', 'log', 'open-files'] as const
+const ALARM_KINDS = ['certificate', 'audit', 'log', 'open-files', 'unreachable'] as const
 export type AlarmKind = (typeof ALARM_KINDS)[number]
 
 export function encodeDigestRequest(request: DigestRequest): wire.DigestRequest.$Properties {

@@ -135,6 +135,10 @@ export class GrpcTransport implements Transport {
     peer.forward.start()
   }
 
+  peerRemoved(node: NodeId): void {
+    this.peers.get(node)?.listener.failures.mute()
+  }
+
   sendRaft(to: NodeId, envelope: RaftEnvelope): void {
     const sender = this.senders.get(to)
     if (sender?.send(envelope) !== true) this.raftDropped++

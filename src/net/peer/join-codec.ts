@@ -19,9 +19,9 @@ export function encodeJoin(request: JoinRequest): wire.JoinRequest.$Properties {
 }
 
 export function decodeJoin(request: wire.JoinRequest): JoinRequest {
-  const { clusterId, identity, node, protocol, capacity, version } = request
+  const { clusterId, identity, node, protocol, capacity, version, listening } = request
   return {
-    ...{ clusterId, identity, protocol, capacity, version },
+    ...{ clusterId, identity, protocol, capacity, version, listening },
     speaks: decodeRange(request),
     node: node === 0 ? 0 : nodeId(node),
     labels: { ...request.labels },

@@ -9,11 +9,12 @@
  */
 import { Metadata, type ClientReadableStream, type ServerWritableStream } from '@grpc/grpc-js'
 import type { ChannelCredentials } from '@grpc/grpc-js'
-import type { Scheduler } from '../../base/clock.ts'
+import type { Clock, Scheduler } from '../../base/clock.ts'
 import { timestamp, type NodeId } from '../../base/ids.ts'
 import { dial } from '../grpc/channel.ts'
 import { FrameQueue } from '../grpc/frame-queue.ts'
 import type { NetLog } from '../grpc/net-log.ts'
+import { DialFailures } from './dial-failures.ts'
 import type { PeerAddresses } from './peer-addresses.ts'
 import type { Identity } from './peer-identity.ts'
 import { wire } from '../wire/protobuf.ts'
@@ -42,6 +43,7 @@ export interface RaftStreamOptions extends Identity {
   readonly bootId: string
   /** Where peers can reach this node; empty = not said. */
   readonly address: string
+  readonly clock: Clock
   readonly scheduler: Scheduler
   readonly credentials: ChannelCredentials
   readonly clockReading: () => number
@@ -97,6 +99,7 @@ export class RaftSender {
  * answers.
  */
 export class RaftListener {
+  readonly failures: DialFailures
   private readonly redialler: Redialler<ClientReadableStream<Buffer>>
   private readonly peer: NodeId
   private readonly handlers: NodeHandlers
@@ -112,6 +115,7 @@ export class RaftListener {
   ) {
     this.peer = peer
     this.handlers = handlers
+    this.failures = new DialFailures(peer, options.clock, options.log)
     const { Listen } = RAFT_SERVICE
     const hello = new wire.RaftHello({
       clusterId: options.clusterId,
@@ -134,10 +138,12 @@ export class RaftListener {
       up: () => {
         this.up = true
         addresses.reached()
+        this.failures.succeeded(addresses.current)
         options.log({ kind: 'peer-connected', node: peer, stream: 'raft' })
       },
       data: (_call, frame) => this.received(wire.RaftFrame.decode(frame)),
       down: (reason, wasUp) => {
+        if (!wasUp) this.failures.failed(addresses.current, reason)
         addresses.lost()
         if (!wasUp) return
         options.log({ kind: 'peer-disconnected', node: peer, stream: 'raft', reason })

@@ -285,6 +285,8 @@ export interface JoinRequest extends NodeProfile {
   readonly protocol: number
   /** The cluster versions that it speaks. */
   readonly speaks: VersionRange
+  /** Whether it already listens (join-listener.ts), so that the member can check its address. */
+  readonly listening: boolean
 }
 
 export type JoinAnswer =
@@ -435,6 +437,8 @@ export interface Transport {
    * until the node answers. Nothing can be sent to unknown peers.
    */
   setPeer(node: NodeId, address: string): void
+  /** The node was removed from the cluster: a transport that logs dial failures stops doing so. */
+  peerRemoved?(node: NodeId): void
   /**
    * Queues for the peer's next frame; sent at the end of this turn. Dropped when the peer is
    * unreachable.

@@ -21,6 +21,7 @@ import type {
 } from '../../net/peer/transport.ts'
 import { isRegistered, type RegisterNode } from '../../placement/apply-nodes.ts'
 import { rangeProblem, type Release } from '../../base/release.ts'
+import type { SuspendDetector } from '../../base/suspend-detector.ts'
 import { PROTOCOL, protocolProblem } from '../../base/version.ts'
 import { AddressClaims } from '../../placement/address-claims.ts'
 import { commandProblem } from '../../placement/command-check.ts'
@@ -35,12 +36,17 @@ import { AccessCare } from './access-care.ts'
 import { ClusterFounding } from './cluster-founding.ts'
 import { GroupCare } from './group-care.ts'
 import { GrowthMeter } from './keyspace-growth.ts'
+import { Reachability, type ReachabilityOptions } from './reachability.ts'
 import { RefusedNodes } from './refused-nodes.ts'
 import { ReplaceOperators, type ReplaceOperatorsOptions } from './replace-operators.ts'
 import { SplitOperators, type AskSplit } from './split-operators.ts'
 import type { PlacementReplica } from './placement-replica.ts'
 import { IdCutoff } from './id-cutoff.ts'
 import { VersionCare } from './version-care.ts'
+
+const TICK_MS = 1_000
+/** A tick that is later than this shows that the leader's own process was stalled. */
+const STALL_MS_MIN = 500
 
 interface ShardUsage {
   readonly term: number
@@ -53,11 +59,12 @@ export type PlacementVerdict = Pick<
   'notLeader' | 'leader' | 'wantFull' | 'refusal'
 >
 
-export interface PlacementControllerOptions {
+export interface PlacementControllerOptions extends Omit<ReachabilityOptions, 'clock'> {
   /** The present replica: a snapshot replaces it. */
   readonly replica: () => PlacementReplica
   readonly clock: HybridClock
   readonly monotonic: Pick<Clock, 'monotonicMs'>
+  readonly suspends: Pick<SuspendDetector, 'lastStepMs'>
   readonly clusterId: string
   readonly members: readonly { readonly node: number; readonly address: string }[]
   readonly replicas: number
@@ -80,6 +87,8 @@ export interface PlacementControllerOptions {
 export class PlacementController {
   private readonly options: PlacementControllerOptions
   private liveness: Liveness
+  private reachability: Reachability
+  private lastTickMs = Infinity
   private addresses = new AddressClaims()
   private term = 0
   /** Nodes whose full shard list this leader has. */
@@ -109,6 +118,7 @@ export class PlacementController {
   constructor(options: PlacementControllerOptions) {
     this.options = options
     this.liveness = this.newLiveness()
+    this.reachability = this.newReachability()
     this.growth = new GrowthMeter(options.monotonic.monotonicMs())
     this.group = new GroupCare(options.clock)
     this.versions = new VersionCare(options.release)
@@ -137,7 +147,8 @@ export class PlacementController {
     const nodes = [...this.reports.values()].map((heartbeat) => {
       const { node, bootCounter, speaks, diskFreeBytes, diskTotalBytes } = heartbeat
       const { diskReserveBytes, memoryBytes, memoryLimitBytes } = heartbeat
-      const { uptimeSeconds, standing, alarms } = heartbeat
+      const { uptimeSeconds, standing } = heartbeat
+      const alarms = [...heartbeat.alarms, ...this.reachability.alarmsOf(node)]
       return {
         ...{ node, bootCounter, speaks, uptimeSeconds, standing, alarms },
         ...{ diskFreeBytes, diskTotalBytes, diskReserveBytes, memoryBytes, memoryLimitBytes },
@@ -163,11 +174,11 @@ export class PlacementController {
   }
 
   heartbeat(heartbeat: NodeHeartbeat): PlacementVerdict {
-    const { monotonic } = this.options
+    const { monotonic, suspends } = this.options
     const replica = this.options.replica()
     const noNode = nodeId(0)
     // Nodes take what it has for the newest map.
-    if (!replica.serving || !replica.node.ledLately(monotonic.monotonicMs())) {
+    if (!replica.serving || !replica.node.ledLately(monotonic.monotonicMs(), suspends.lastStepMs)) {
       const leader = replica.leaderNode ?? noNode
       return { notLeader: true, leader, wantFull: false, refusal: undefined }
     }
@@ -182,7 +193,10 @@ export class PlacementController {
       return { notLeader: false, leader: noNode, wantFull: false, refusal }
     }
     this.refused.remove(node, address)
-    this.liveness.heartbeat(node, monotonic.monotonicMs())
+    if (node !== replica.leaderNode) {
+      const nowMs = monotonic.monotonicMs()
+      this.reachability.reported(heartbeat, () => this.liveness.heartbeat(node, nowMs))
+    }
     if (heartbeat.full) this.complete.add(node)
     this.reports.set(node, heartbeat)
     if (heartbeat.shards.length > 0) this.reportsOfShards++
@@ -260,20 +274,29 @@ export class PlacementController {
     this.splits.tick(replica)
     this.replacements.tick(replica)
     this.decisions.tick(replica)
-    const nodes = view.nodes()
-    for (const { id, liveness, intent } of nodes) {
-      if (intent === 'removed') {
-        this.liveness.forget(id)
-        this.reports.delete(id)
-      } else this.liveness.track(id, liveness, now)
-    }
-    for (const { node, from, to } of this.liveness.due(now)) {
-      this.options.log(`node ${node} is ${to}`, { node, from, to })
-      void replica.propose({ kind: 'set-node-liveness', node, from, to })
-    }
+    this.updateLiveness(replica, now)
     const at = this.options.clock.peek()
     if (view.holds.some(({ expiresAt }) => expiresAt <= at)) {
       void replica.propose({ kind: 'release-hold', at, hold: 0 })
+    }
+  }
+
+  private updateLiveness(replica: PlacementReplica, nowMs: number): void {
+    const lateMs = nowMs - this.lastTickMs - TICK_MS
+    this.lastTickMs = nowMs
+    if (lateMs > STALL_MS_MIN) this.liveness.stalled(lateMs, nowMs)
+    for (const { id, liveness, intent } of replica.machine.view.nodes()) {
+      if (intent === 'removed') {
+        this.liveness.forget(id)
+        this.reachability.forget(id)
+        this.reports.delete(id)
+      } else this.liveness.track(id, liveness, nowMs)
+      // The leader is alive, whatever became of its own status reports.
+      if (id === replica.leaderNode) this.liveness.heartbeat(id, nowMs)
+    }
+    for (const { node, from, to } of this.liveness.due(nowMs)) {
+      this.options.log(`node ${node} is ${to}`, { node, from, to })
+      void replica.propose({ kind: 'set-node-liveness', node, from, to })
     }
   }
 
@@ -313,6 +336,7 @@ export class PlacementController {
     if (term === this.term) return
     this.term = term
     this.liveness = this.newLiveness()
+    this.reachability = this.newReachability()
     this.addresses = new AddressClaims()
     this.complete.clear()
     this.reports.clear()
@@ -326,6 +350,11 @@ export class PlacementController {
 
   private newLiveness(): Liveness {
     return new Liveness({ ...DEFAULT_LIVENESS, downAfterMs: this.options.nodeDownAfterMs })
+  }
+
+  private newReachability(): Reachability {
+    const { monotonic: clock, isConnected, probe } = this.options
+    return new Reachability({ clock, isConnected, probe })
   }
 
   private newDecisions(): Decisions {

@@ -7,7 +7,7 @@
  * not, the first member makes a random one, and the others ask for it. Any other node asks a member
  * of the cluster for an id.
  */
-import type { Scheduler } from '../../base/clock.ts'
+import type { Scheduler, Timer } from '../../base/clock.ts'
 import { FatalError } from '../../base/errors.ts'
 import { nodeId } from '../../base/ids.ts'
 import type { Release } from '../../base/release.ts'
@@ -16,11 +16,13 @@ import type { Config, NodeConfig } from '../../config/config.ts'
 import { RefusedByPeer, type JoinAnswer, type JoinRequest } from '../../net/peer/transport.ts'
 import type { DataDirectory, Membership } from '../../storage/data-directory.ts'
 import type { NodeLog } from './environment.ts'
-import { finalForNewcomer } from './refusals.ts'
+import { ADDRESS_UNREACHABLE, finalForNewcomer } from './refusals.ts'
 
 const ASK_AGAIN_MS = 500
 /** Every so many rounds the log says why the node still waits. */
 const ROUNDS_UNSAID = 20
+/** A joining node ends if members still cannot dial it this long after the first one failed to. */
+const UNREACHABLE_MS_MAX = 10_000
 
 export interface AdmissionOptions {
   readonly config: Config
@@ -33,6 +35,11 @@ export interface AdmissionOptions {
   readonly newClusterId: () => string
   /** Asks the node at an address; rejects when none answers. */
   readonly ask: (address: string, request: JoinRequest) => Promise<JoinAnswer>
+  /**
+   * Listens at the node's address while it asks to join; resolves to the function that stops it.
+   * Without this, members do not check the address.
+   */
+  readonly listen?: () => Promise<() => void>
   /** The start is given up: `admit` rejects with `StartCancelled`. */
   readonly cancelled: AbortSignal
   readonly log: NodeLog
@@ -44,6 +51,12 @@ export class StartCancelled extends Error {
 }
 
 type Member = Extract<JoinAnswer, { kind: 'member' }>
+
+/** Runs from the first time that a member could not dial this node. */
+interface AddressDeadline {
+  timer?: Timer
+  isOver: boolean
+}
 
 /**
  * The configuration of the node that the directory belongs to, now and for ever.
@@ -117,7 +130,12 @@ async function agreedClusterId(options: AdmissionOptions): Promise<string> {
 
 async function join(options: AdmissionOptions): Promise<void> {
   const { config, directory } = options
-  const { clusterId, node, contacts } = await askAll(options, config.join)
+  const stopListening = await options.listen?.()
+  const deadline: AddressDeadline = { isOver: false }
+  const { clusterId, node, contacts } = await askAll(options, config.join, deadline).finally(() => {
+    deadline.timer?.cancel()
+    stopListening?.()
+  })
   if (config.nodeId !== undefined && config.nodeId !== node) {
     throw new FatalError(
       'data-directory-foreign',
@@ -130,12 +148,16 @@ async function join(options: AdmissionOptions): Promise<void> {
 }
 
 /** Asks one after the other until a member answers. */
-async function askAll(options: AdmissionOptions, addresses: readonly string[]): Promise<Member> {
+async function askAll(
+  options: AdmissionOptions,
+  addresses: readonly string[],
+  deadline?: AddressDeadline,
+): Promise<Member> {
   const { scheduler, cancelled, log } = options
   for (let round = 1; ; round++) {
     let reason = 'nobody answers'
     for (const address of addresses) {
-      const answer = await askOne(options, address)
+      const answer = await askOne(options, address, deadline)
       if (cancelled.aborted) throw new StartCancelled()
       if (typeof answer === 'object') return answer
       reason = answer ?? reason
@@ -152,6 +174,7 @@ async function askAll(options: AdmissionOptions, addresses: readonly string[]): 
 async function askOne(
   options: AdmissionOptions,
   address: string,
+  deadline?: AddressDeadline,
 ): Promise<Member | string | undefined> {
   let answer: JoinAnswer
   try {
@@ -161,12 +184,15 @@ async function askOne(
     return error instanceof RefusedByPeer ? error.message : undefined
   }
   if (answer.kind === 'member') return answer
-  const failure = finalForNewcomer(answer.refusal)
+  if (answer.refusal.error === ADDRESS_UNREACHABLE && deadline !== undefined) {
+    deadline.timer ??= options.scheduler.after(UNREACHABLE_MS_MAX, () => (deadline.isOver = true))
+  }
+  const failure = finalForNewcomer(answer.refusal, deadline?.isOver ?? false)
   if (failure !== undefined) throw failure
   return answer.refusal.message
 }
 
-function requestOf({ config, directory, bootId, release }: AdmissionOptions): JoinRequest {
+function requestOf({ config, directory, bootId, release, listen }: AdmissionOptions): JoinRequest {
   const { clusterId = '', members, labels, capacity, advertise, http } = config
   return {
     clusterId,
@@ -179,5 +205,6 @@ function requestOf({ config, directory, bootId, release }: AdmissionOptions): Jo
     labels,
     capacity,
     version: VERSION,
+    listening: members.length === 0 && listen !== undefined,
   }
 }

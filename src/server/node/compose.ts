@@ -10,6 +10,7 @@
 import { unreachable } from '../../base/assert.ts'
 import { HybridClock } from '../../base/hybrid-clock.ts'
 import { nodeId, PLACEMENT_SHARD, type NodeId, type ShardId } from '../../base/ids.ts'
+import { SuspendDetector } from '../../base/suspend-detector.ts'
 import { silentTrace } from '../../base/trace.ts'
 import type { NodeConfig } from '../../config/config.ts'
 import type { HeartbeatAnswer, NodeHandlers, Transport } from '../../net/peer/transport.ts'
@@ -122,6 +123,7 @@ export class NodeParts extends Given {
     },
   })
   readonly clock = new HybridClock(this.time)
+  private readonly suspends = new SuspendDetector(this.environment.clock)
   readonly clockJudgement: ClockJudgement = new ClockJudgement({
     self: this.self,
     time: this.time,
@@ -211,6 +213,8 @@ export class NodeParts extends Given {
       config: this.config,
       cluster: this.cluster,
       time: this.time,
+      suspends: this.suspends,
+      isMapInDoubt: () => this.mapTrust.isInDoubt(),
       room: this.fitness.room,
       standings: this.driver.standings,
       replicaCount: () => this.host.count,
@@ -306,6 +310,7 @@ export class NodeParts extends Given {
       transactions: this.transactions,
       commits: this.host.commits,
       clock: this.clock,
+      possibleLagMicros: () => this.time.possibleLagMicros(),
       timeKnown: () => this.time.known,
       timeGuessed: () => this.time.guessed,
       monotonic: this.time,
@@ -347,6 +352,8 @@ export class NodeParts extends Given {
     transport: this.transport,
     cluster: this.cluster,
     publisher: this.publisher,
+    suspends: this.suspends,
+    isConnected: (node) => this.driver.hears(node),
     isRestored: () => this.isRestored,
     hinted: (hints) => this.hinted(hints),
     lastLeader: () => this.heartbeats.confirmedLeader,
@@ -408,7 +415,7 @@ export class NodeParts extends Given {
     inherit: (replica, heir, at) => this.host.inherit(replica, heir, at),
     remove: (replica) => this.host.remove(replica),
   })
-  readonly mapTrust = new MapTrust({
+  readonly mapTrust: MapTrust = new MapTrust({
     clock: this.environment.clock,
     downAfterMs: this.config.nodeDownAfter,
     keptMs: this.environment.contacts.currentAtMs,
@@ -462,6 +469,8 @@ export class NodeParts extends Given {
     cluster: this.cluster,
     contacts: this.book,
     placement: this.placement,
+    transport: this.transport,
+    scheduler: this.environment.scheduler,
     reaches: (node) => this.driver.answers(node),
   })
   readonly meetings = new Meetings({
@@ -543,6 +552,7 @@ export class NodeParts extends Given {
   /** The node was removed for good: it does not count any more. */
   part(node: NodeId): void {
     this.peers.delete(node)
+    this.transport.peerRemoved?.(node)
     this.book.forget(node)
   }
 

@@ -1,13 +1,19 @@
 /** What a member answers to a node that wants to join: see admission.ts for the other side. */
+import type { Scheduler } from '../../base/clock.ts'
+import { NO_CONTACTS } from '../../base/contacts.ts'
 import type { HybridClock } from '../../base/hybrid-clock.ts'
 import { RingKvError, type ErrorCode } from '../../base/errors.ts'
 import type { NodeId } from '../../base/ids.ts'
 import { rangeProblem } from '../../base/release.ts'
 import { PROTOCOL, protocolProblem } from '../../base/version.ts'
-import type { JoinAnswer, JoinRequest } from '../../net/peer/transport.ts'
+import type { JoinAnswer, JoinRequest, Transport } from '../../net/peer/transport.ts'
 import type { ClusterState } from '../cluster/cluster-state.ts'
 import type { ContactBook } from './contact-book.ts'
 import type { PlacementDoor } from './placement-door.ts'
+import { ADDRESS_UNREACHABLE } from './refusals.ts'
+
+/** Well below the timeout of the join request, so that the joining node learns the reason. */
+const PROBE_TIMEOUT_MS = 2_000
 
 export interface NewcomersOptions {
   readonly self: NodeId
@@ -16,6 +22,8 @@ export interface NewcomersOptions {
   readonly cluster: ClusterState
   readonly contacts: Pick<ContactBook, 'contacts'>
   readonly placement: Pick<PlacementDoor, 'propose'>
+  readonly transport: Pick<Transport, 'meet'>
+  readonly scheduler: Scheduler
   /** Whether the node answers this one. */
   readonly reaches: (node: NodeId) => boolean
 }
@@ -32,6 +40,14 @@ export class Newcomers {
     const { clusterId, contacts } = this.options
     const problem = this.problemOf(request)
     if (problem !== undefined) return problem
+    if (request.listening) {
+      const { rpc } = request.addresses
+      const failure = await this.probe(rpc)
+      if (failure !== undefined) {
+        const message = `node ${this.options.self} cannot reach it at its advertised address ${rpc} (${failure}): correct --advertise, or open the firewall for that address`
+        return refused(ADDRESS_UNREACHABLE, message)
+      }
+    }
     try {
       const node = request.node === 0 ? await this.register(request) : request.node
       return typeof node === 'number'
@@ -64,6 +80,24 @@ export class Newcomers {
     // This passes if that node has just died, as when its machine joins anew.
     const where = `node ${holder.id} is at ${addresses.rpc}`
     return refused('NO_QUORUM', `${where}: give this node an address of its own`)
+  }
+
+  /** Why the joining node does not respond at this address; undefined = it does. */
+  private probe(address: string): Promise<string | undefined> {
+    const { transport, scheduler } = this.options
+    return new Promise((resolve) => {
+      const timer = scheduler.after(PROBE_TIMEOUT_MS, () => {
+        resolve(`no response within ${PROBE_TIMEOUT_MS} ms`)
+      })
+      const dial = async (): Promise<string | undefined> => {
+        const { nodes } = await transport.meet(address, NO_CONTACTS)
+        return nodes.length === 0 ? undefined : 'another node of this cluster responds there'
+      }
+      void dial()
+        .catch((error: unknown) => (error instanceof Error ? error.message : String(error)))
+        .then(resolve)
+        .finally(() => timer.cancel())
+    })
   }
 
   private async register(request: JoinRequest): Promise<NodeId | JoinAnswer> {

@@ -7,6 +7,8 @@ import type { Clock } from '../../base/clock.ts'
 import type { HybridClock } from '../../base/hybrid-clock.ts'
 import { nodeId, type NodeId } from '../../base/ids.ts'
 import type { Release } from '../../base/release.ts'
+import type { SuspendDetector } from '../../base/suspend-detector.ts'
+import { NO_CONTACTS } from '../../base/contacts.ts'
 import { FatalError } from '../../base/errors.ts'
 import { unknownRequest, VERSION } from '../../base/version.ts'
 import type { NodeConfig } from '../../config/config.ts'
@@ -44,7 +46,10 @@ export interface PlacementMemberOptions {
   readonly time: Clock
   readonly host: ReplicaHost
   readonly router: ShardRouter
-  readonly transport: Pick<Transport, 'changeMembers'>
+  readonly transport: Pick<Transport, 'changeMembers' | 'meet'>
+  readonly suspends: SuspendDetector
+  /** Whether peer heartbeats of the node arrive here. */
+  readonly isConnected: (node: NodeId) => boolean
   readonly cluster: ClusterState
   readonly publisher: MapPublisher
   /** Whether all replicas of earlier lives are back. */
@@ -84,6 +89,9 @@ export class PlacementMember {
       replica: () => host.placement ?? first,
       clock,
       monotonic: time,
+      suspends: this.options.suspends,
+      isConnected: this.options.isConnected,
+      probe: (address) => transport.meet(address, NO_CONTACTS),
       clusterId,
       members,
       replicas,

@@ -2,6 +2,9 @@
 import { FatalError, type ErrorCode, type FatalKind } from '../../base/errors.ts'
 import type { NodeRefusal } from '../../net/peer/transport.ts'
 
+/** A member cannot dial the address of a joining node. That may pass: a DNS record can be late. */
+export const ADDRESS_UNREACHABLE: ErrorCode = 'NOT_FOUND'
+
 const FINAL: Partial<Record<ErrorCode, FatalKind>> = {
   PERMISSION_DENIED: 'node-removed',
   ALREADY_EXISTS: 'data-directory-foreign',
@@ -20,8 +23,17 @@ export function finalForMember(refusal: NodeRefusal): FatalError | undefined {
   return failure(FINAL[refusal.error], refusal)
 }
 
-/** Why a node that joins must end; undefined = it may ask again. */
-export function finalForNewcomer(refusal: NodeRefusal): FatalError | undefined {
+/**
+ * Why a node that joins must end; undefined = it may ask again.
+ * @param isAddressOverdue its address has had enough time to become reachable
+ */
+export function finalForNewcomer(
+  refusal: NodeRefusal,
+  isAddressOverdue: boolean,
+): FatalError | undefined {
+  if (refusal.error === ADDRESS_UNREACHABLE && isAddressOverdue) {
+    return failure('bad-configuration', refusal)
+  }
   return failure(FINAL_TO_NEWCOMERS[refusal.error], refusal)
 }
 

@@ -1,9 +1,11 @@
 /**
  * Tells the placement leader once a second that this node lives, and which shards it leads
- * (docs/design/06-placement.md "Liveness and routing").
+ * (docs/design/06-placement.md "Liveness and routing"). A report that gets no response does not
+ * delay the next one: the timeout of a call is as long as the silence that makes a node suspect.
  */
 import type { Clock, Scheduler, Timer } from '../../base/clock.ts'
 import type { NodeId, ShardId } from '../../base/ids.ts'
+import { SuspendDetector } from '../../base/suspend-detector.ts'
 import {
   RefusedByPeer,
   type HeartbeatAnswer,
@@ -54,6 +56,15 @@ export interface HeartbeatsOptions {
   readonly refused: (refusal: NodeRefusal | undefined) => void
 }
 
+/** Where one report goes. */
+interface Target {
+  readonly target: NodeId
+  /** Set if the placement replica of this node named the target. */
+  readonly trusted: NodeId | undefined
+  /** The target is only asked for the leader, because the presumed leader does not respond. */
+  readonly isDetour: boolean
+}
+
 export class Heartbeats {
   private readonly options: HeartbeatsOptions
   private timer: Timer | undefined
@@ -70,11 +81,19 @@ export class Heartbeats {
    */
   private disproved: NodeId | undefined
   private full = true
+  /** Numbers of the newest report that was sent, that has ended, and that a leader responded to. */
+  private sent = 0
+  private completed = 0
+  private accepted = 0
+  /** Nodes to which a report on shards is in flight. */
+  private readonly inFlight = new Set<NodeId>()
+  private readonly suspends: SuspendDetector
   /** The last report on each shard, as text. Only changes are sent. */
   private readonly reported = new Map<ShardId, string>()
 
   constructor(options: HeartbeatsOptions) {
     this.options = options
+    this.suspends = new SuspendDetector(options.clock)
   }
 
   start(): void {
@@ -104,7 +123,7 @@ export class Heartbeats {
     if (this.hasNews || this.closed) return
     this.hasNews = true
     const isFar = this.dueMs > this.options.clock.monotonicMs() + SOON_MS
-    if (this.timer !== undefined && isFar) this.wait(SOON_MS)
+    if (this.timer !== undefined && isFar && this.completed === this.sent) this.wait(SOON_MS)
   }
 
   private wait(delayMs: number): void {
@@ -116,44 +135,30 @@ export class Heartbeats {
 
   private async beat(): Promise<void> {
     const { options } = this
-    this.timer = undefined
-    this.hasNews = false
-    const known = options.knownLeader()
-    if (known !== this.disproved) this.disproved = undefined
-    const trusted = this.disproved === undefined ? known : undefined
-    const target = trusted ?? this.placementLeader ?? options.nextCandidate() ?? options.self
+    const number = ++this.sent
+    const { target, trusted, isDetour } = this.nextTarget()
     const isGuess = trusted === undefined && this.confirmed === 0
     const holdsBack = isGuess && this.reported.size > GUESSING_REPORTS_MAX
-    const shards = holdsBack ? [] : this.changes()
-    void options.sizes.look()
+    // Changes must arrive in order, so a report that may overtake another one carries none.
+    const hasShards = !holdsBack && !isDetour && !this.inFlight.has(target)
     const heartbeat: NodeHeartbeat = {
       ...options.describe(),
-      shards,
-      full: this.full && !holdsBack,
+      shards: hasShards ? this.changes() : [],
+      full: this.full && hasShards,
     }
-    let isSearching = false
-    const sentAtMs = options.clock.monotonicMs()
+    void options.sizes.look()
+    if (hasShards) {
+      this.full = this.hasNews = false
+      this.inFlight.add(target)
+    }
+    this.wait(INTERVAL_MS)
+    const sentAtMs = this.elapsedMs()
+    let answer: HeartbeatAnswer | undefined
     try {
-      const answer =
+      answer =
         target === options.self
           ? options.ownAnswer(heartbeat)
           : await options.transport.heartbeat(target, heartbeat)
-      const roundTripMs = options.clock.monotonicMs() - sentAtMs
-      if (!answer.notLeader) {
-        options.refused(answer.refusal)
-        options.heard(answer, roundTripMs)
-      }
-      if (answer.notLeader) {
-        this.disproved ??= trusted
-        this.leader = answer.leader
-        this.confirmed = 0
-        this.full = true
-        isSearching = true
-      } else {
-        this.leader = this.confirmed = target
-        this.full = answer.wantFull || holdsBack
-        isSearching = this.full
-      }
     } catch (error) {
       // The reason does not name the node: every node of another cluster answers the same.
       if (error instanceof RefusedByPeer) {
@@ -161,13 +166,60 @@ export class Heartbeats {
         const message = isRevoked ? reason : `another node answers: ${reason}`
         options.refused({ error: 'UNAUTHENTICATED', message })
       }
-      this.disproved ??= trusted
-      this.leader = this.confirmed = 0
-      this.full = true
-      isSearching = true
     }
-    const isAwaited = isSearching || this.hasNews || !options.isFounded()
-    if (!this.closed) this.wait(isAwaited ? SOON_MS : INTERVAL_MS)
+    if (this.closed) return
+    if (hasShards) this.inFlight.delete(target)
+    if (answer?.notLeader !== false) this.full ||= hasShards
+    else if (!this.inFlight.has(target)) this.full ||= answer.wantFull
+    // The result of a newer report says more about the leader.
+    if (number > this.completed) {
+      this.completed = number
+      this.noteLeader({ target, trusted, isDetour }, answer)
+    }
+    if (answer?.notLeader === false && number > this.accepted) {
+      this.accepted = number
+      options.refused(answer.refusal)
+      options.heard(answer, this.elapsedMs() - sentAtMs)
+    }
+    const isAwaited = this.confirmed === 0 || this.full || this.hasNews || !options.isFounded()
+    if (number === this.sent) this.wait(isAwaited ? SOON_MS : INTERVAL_MS)
+  }
+
+  /**
+   * While reports stay without a response, every second one takes a detour to another node, which
+   * may know a newer leader.
+   */
+  private nextTarget(): Target {
+    const { knownLeader, nextCandidate, self } = this.options
+    const known = knownLeader()
+    if (known !== this.disproved) this.disproved = undefined
+    const trusted = this.disproved === undefined ? known : undefined
+    const target = trusted ?? this.placementLeader ?? nextCandidate() ?? self
+    const overdue = this.sent - 1 - this.completed
+    const other = overdue > 0 && overdue % 2 === 0 && this.inFlight.has(target) && nextCandidate()
+    return other === false || other === undefined || other === target
+      ? { target, trusted, isDetour: false }
+      : { target: other, trusted: undefined, isDetour: true }
+  }
+
+  /** @param answer undefined = the call failed */
+  private noteLeader(
+    { target, trusted, isDetour }: Target,
+    answer: HeartbeatAnswer | undefined,
+  ): void {
+    if (answer?.notLeader === false) {
+      this.leader = this.confirmed = target
+      return
+    }
+    if (isDetour && answer === undefined) return
+    this.disproved ??= trusted
+    this.leader = answer?.leader ?? 0
+    this.confirmed = 0
+  }
+
+  /** A monotonic clock that includes suspends: a response may have been buffered during one. */
+  private elapsedMs(): number {
+    return this.options.clock.monotonicMs() + this.suspends.missedMs
   }
 
   /**

@@ -19,6 +19,7 @@ import { addHealthAndReflection } from '../../net/grpc/server-extras.ts'
 import { ADMIN_SERVICE, KV_SERVICE } from '../../net/grpc/services.ts'
 import { takeInvitation } from '../../net/peer/invitation-client.ts'
 import { askToJoin } from '../../net/peer/join-client.ts'
+import { joinListener } from '../../net/peer/join-listener.ts'
 import { GrpcTransport } from '../../net/peer/grpc-transport.ts'
 import { kvService } from '../../net/session/kv-service.ts'
 import { OpenRequests } from '../../net/session/open-requests.ts'
@@ -113,6 +114,11 @@ export async function startNode(
       newClusterId: () => randomHex(16),
       ask: (address, request) =>
         askToJoin(address, request, { clock: systemClock, credentials: opened.dialling }),
+      listen: async () => {
+        const server = joinListener()
+        await bind(server, protectedConfig.listen, opened.serving)
+        return () => server.forceShutdown()
+      },
       cancelled,
       log,
     })
@@ -435,6 +441,7 @@ function logNetEvent(log: NodeLog, event: NetEvent): void {
     log('debug', kind, fields)
     return
   }
-  const quiet = kind === 'peer-connected' || kind === 'peer-disconnected'
+  const quiet =
+    kind === 'peer-connected' || kind === 'peer-disconnected' || kind === 'peer-reachable'
   log(quiet ? 'info' : kind === 'handler-failed' ? 'error' : 'warn', kind, fields)
 }

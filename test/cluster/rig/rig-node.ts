@@ -65,6 +65,8 @@ export class RigNode {
   /** Told of every failure that ends a life. */
   died: (error: unknown) => void = () => undefined
   engineLatencyMs: (operation: string) => number = () => ENGINE_LATENCY_MS
+  /** As `AdmissionOptions.listen`. Undefined = it joins as earlier releases do, unchecked. */
+  listen: (() => Promise<() => void>) | undefined
   /** For the next life. */
   config: Config
   /** The software of the next life. */
@@ -128,6 +130,7 @@ export class RigNode {
       ask: (address, request) => {
         return this.network.callAt(address, time, (handlers) => handlers.join(request))
       },
+      ...(this.listen === undefined ? {} : { listen: this.listen }),
       cancelled: new AbortController().signal,
       log: () => undefined,
     })

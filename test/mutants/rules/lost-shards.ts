@@ -51,7 +51,7 @@ export const LOST_SHARDS: MutantGroup = {
       name: 'paused-placement-leader-is-believed',
       rule: 'only a placement leader that has led lately says which map is current',
       where: 'src/server/control/controller.ts',
-      find: ' || !replica.node.ledLately(monotonic.monotonicMs())',
+      find: ' || !replica.node.ledLately(monotonic.monotonicMs(), suspends.lastStepMs)',
       put: '',
       caughtBy: { tests: [CLUSTER] },
     },

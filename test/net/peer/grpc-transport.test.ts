@@ -150,6 +150,7 @@ const JOIN: JoinRequest = {
   labels: { zone: 'b' },
   capacity: 2,
   version: '0.1.0',
+  listening: true,
 }
 
 const MEMBER: JoinAnswer = {

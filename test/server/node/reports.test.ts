@@ -228,6 +228,39 @@ describe('what a node tells placement', () => {
     assert.equal(sent[2]!.to, 2)
   })
 
+  it('is sent every second while a report hangs, and then repeats what that one carried', async () => {
+    let fail = (): void => undefined
+    answer = () => new Promise((_, reject) => (fail = () => reject(new Error('timeout'))))
+    known = nodeId(1)
+    heartbeats.start()
+    answer = () => Promise.resolve({ ...KNOWN, wantFull: true })
+    await time.pass(3_500)
+    assert.deepEqual(told(), [[1, 2, 3], [], [], []])
+    answer = () => Promise.resolve(KNOWN)
+    fail()
+    await time.pass(1_000)
+    assert.deepEqual(told()[4], [1, 2, 3])
+    assert.equal(heartbeats.confirmedLeader, 1)
+  })
+
+  it('reaches a new leader while every call to the old one hangs', async () => {
+    heartbeats.start()
+    await time.settle()
+    answer = (to) => (to === 2 ? Promise.resolve(KNOWN) : new Promise(() => undefined))
+    await time.pass(3_500)
+    assert.equal(heartbeats.confirmedLeader, 2)
+  })
+
+  it('sends no more than one report a second to a leader that responds slowly', async () => {
+    answer = () => new Promise((resolve) => time.after(1_500, () => resolve(KNOWN)))
+    known = nodeId(1)
+    heartbeats.start()
+    await time.pass(9_500)
+    assert.equal(sent.length, 10)
+    assert.equal(sent.filter(({ heartbeat }) => heartbeat.full).length, 1)
+    assert.equal(heartbeats.confirmedLeader, 1)
+  })
+
   it('comes soon where others wait: for the first shards, and for who leads one now', async () => {
     isFounded = false
     heartbeats.start()

@@ -31,6 +31,10 @@ const REPORTED: Readonly<Record<string, readonly [Finding['severity'], advice: s
     'warning',
     'Raise its open file limit (LimitNOFILE, ulimit -n) and restart it, or use fewer connections.',
   ],
+  unreachable: [
+    'error',
+    'Correct its --advertise and restart it, or open the firewall for connections to that address.',
+  ],
   stopping: ['warning', 'Wait until it has stopped, and start it again.'],
   stranger: ['warning', 'Stop it there, or start it with the settings of this cluster.'],
 }
@@ -49,10 +53,12 @@ function reportedProblems({ status }: Cluster): Finding[] {
 }
 
 function silentNodes(cluster: Cluster): Finding[] {
-  const { nodes, shards } = cluster
+  const { nodes, shards, status } = cluster
+  // An unreachable node is running: the advice to start it, or to give it up, would be wrong.
+  const unreachable = (status.problems ?? []).filter(({ kind }) => kind === 'unreachable')
   return nodes.flatMap((node) => {
     const { id = 0, liveness: state, intent } = node
-    if (intent === 'removed') return []
+    if (intent === 'removed' || unreachable.some((problem) => problem.node === id)) return []
     if (state !== 'down' && state !== 'suspect' && state !== 'unknown') return []
     const missing = shards.filter((shard) => votersOf(shard).includes(id ?? 0)).length
     const how = state === 'down' ? 'is down' : 'does not answer'

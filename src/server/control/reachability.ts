@@ -1,0 +1,101 @@
+/**
+ * Checks at the placement leader that nodes can be dialed at the addresses they advertise
+ * (docs/design/06-placement.md "Liveness and routing"). A status report proves only the outbound
+ * direction. Raft messages travel on a stream that their receiver dials, so a node that cannot be
+ * dialed can neither vote nor acknowledge an entry.
+ *
+ * An address is probed once for each process of a node, and then repeatedly while the probe fails
+ * or no peer heartbeats arrive from that node.
+ */
+import type { Clock } from '../../base/clock.ts'
+import { PLACEMENT_SHARD, type NodeId } from '../../base/ids.ts'
+import type { ReplicaAlarm } from '../../net/peer/check-codec.ts'
+import type { NodeHeartbeat } from '../../net/peer/transport.ts'
+
+const PROBE_INTERVAL_MS = 2_000
+/** Consecutive failed probes that raise an alarm. */
+const ALARM_FAILURES = 2
+/** A node that has sent no report for this long may have stopped, which is another problem. */
+const RUNNING_MS = 5_000
+
+export interface ReachabilityOptions {
+  readonly clock: Pick<Clock, 'monotonicMs'>
+  /** Whether peer heartbeats of the node arrive here. */
+  readonly isConnected: (node: NodeId) => boolean
+  /** Rejects unless a node of this cluster responds at the address. */
+  readonly probe: (address: string) => Promise<unknown>
+}
+
+type Report = Pick<NodeHeartbeat, 'node' | 'address' | 'bootId' | 'standing'>
+
+interface Target {
+  readonly address: string
+  readonly bootId: string
+  /** Monotonic time of the node's last status report. */
+  reportedMs: number
+  /** Whether the last probe succeeded. */
+  isVerified: boolean
+  failures: number
+  lastError: string
+  /** Monotonic time before which no probe starts; Infinity while one is in flight. */
+  nextProbeMs: number
+}
+
+export class Reachability {
+  private readonly options: ReachabilityOptions
+  private readonly targets = new Map<NodeId, Target>()
+
+  constructor(options: ReachabilityOptions) {
+    this.options = options
+  }
+
+  /**
+   * Takes a status report of another node, and calls `reachable` if that node can take part in
+   * replication: at once, or when a probe succeeds.
+   */
+  reported({ node, address, bootId, standing }: Report, reachable: () => void): void {
+    const { clock, isConnected } = this.options
+    const nowMs = clock.monotonicMs()
+    let target = this.targets.get(node)
+    if (target?.address !== address || target.bootId !== bootId) {
+      const unprobed = { isVerified: false, failures: 0, lastError: '', nextProbeMs: nowMs }
+      target = { address, bootId, reportedMs: nowMs, ...unprobed }
+      this.targets.set(node, target)
+    }
+    target.reportedMs = nowMs
+    // A peer may still be connected through an earlier address of the node.
+    const connected = isConnected(node)
+    if (connected || target.isVerified) reachable()
+    // A node that is stopping accepts no new connections.
+    if ((connected && target.isVerified) || standing.stopping) return
+    if (nowMs >= target.nextProbeMs) void this.probe(target, reachable)
+  }
+
+  /** The node was removed. */
+  forget(node: NodeId): void {
+    this.targets.delete(node)
+  }
+
+  alarmsOf(node: NodeId): readonly ReplicaAlarm[] {
+    const target = this.targets.get(node)
+    if (target === undefined || target.failures < ALARM_FAILURES) return []
+    if (this.options.clock.monotonicMs() - target.reportedMs >= RUNNING_MS) return []
+    const text = `node ${node} runs, but cannot be reached at its advertised address ${target.address}: ${target.lastError}`
+    return [{ shard: PLACEMENT_SHARD, node, kind: 'unreachable', text }]
+  }
+
+  private async probe(target: Target, reachable: () => void): Promise<void> {
+    const { clock, probe } = this.options
+    target.nextProbeMs = Infinity
+    try {
+      await probe(target.address)
+      target.failures = 0
+    } catch (error) {
+      target.failures++
+      target.lastError = error instanceof Error ? error.message : String(error)
+    }
+    target.isVerified = target.failures === 0
+    target.nextProbeMs = clock.monotonicMs() + PROBE_INTERVAL_MS
+    if (target.isVerified) reachable()
+  }
+}
