@@ -75,7 +75,7 @@ type FaultAction =
   | { readonly kind: 'pause'; readonly victim: Victim }
   /**
    * The machine sleeps: its monotonic clock stands still, its wall clock goes on, and it receives
-   * nothing. After it wakes, clients reach it `reconnectMs` earlier than the other nodes do.
+   * nothing. After it wakes, only half of the clients reach it for `reconnectMs`.
    */
   | { readonly kind: 'suspend'; readonly victim: Victim; readonly reconnectMs: number }
   | { readonly kind: 'clock-jump'; readonly victim: Victim; readonly byMs: number }

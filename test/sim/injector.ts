@@ -472,10 +472,12 @@ export class Injector {
     this.later(fault.forMs, () => time.resume())
   }
 
-  private suspend(fault: Extract<Fault, { kind: 'suspend' }>, { id, time }: RigNode): void {
+  private suspend(fault: Extract<Fault, { kind: 'suspend' }>, { time }: RigNode): void {
     time.suspend()
-    this.cutFor(this.linksAround(id), fault.forMs + fault.reconnectMs)
-    this.later(fault.forMs, () => time.wake())
+    // Long enough for an election, and half of the clients keep trying the suspended node.
+    const forMs = Math.max(fault.forMs, DEPOSE_FOR_MS)
+    this.isolate([fault.victim], 'split', forMs + fault.reconnectMs)
+    this.later(forMs, () => time.wake())
   }
 
   /**
