@@ -7291,6 +7291,9 @@ export namespace ringkv {
             /** RevokedCertificate ofUser. */
             ofUser: boolean;
 
+            /** RevokedCertificate fingerprint. */
+            fingerprint: string;
+
             /**
              * Encodes the specified RevokedCertificate message. Does not implicitly {@link ringkv.v1.RevokedCertificate.verify|verify} messages.
              * @param message RevokedCertificate message or plain object to encode
@@ -7326,6 +7329,9 @@ export namespace ringkv {
 
                 /** RevokedCertificate ofUser */
                 ofUser?: (boolean|null);
+
+                /** RevokedCertificate fingerprint */
+                fingerprint?: (string|null);
 
             }
 
@@ -13359,6 +13365,9 @@ export namespace ringkv {
             /** HeartbeatRequest newestVersion. */
             newestVersion: number;
 
+            /** HeartbeatRequest mapVersion. */
+            mapVersion: number;
+
             /**
              * Encodes the specified HeartbeatRequest message. Does not implicitly {@link ringkv.v1.HeartbeatRequest.verify|verify} messages.
              * @param message HeartbeatRequest message or plain object to encode
@@ -13466,6 +13475,9 @@ export namespace ringkv {
 
                 /** HeartbeatRequest newestVersion */
                 newestVersion?: (number|null);
+
+                /** HeartbeatRequest mapVersion */
+                mapVersion?: (number|null);
 
             }
 
@@ -13814,6 +13826,9 @@ export namespace ringkv {
             /** JoinRequest version. */
             version: string;
 
+            /** JoinRequest listening. */
+            listening: boolean;
+
             /** JoinRequest oldestVersion. */
             oldestVersion: number;
 
@@ -13876,6 +13891,9 @@ export namespace ringkv {
 
                 /** JoinRequest version */
                 version?: (string|null);
+
+                /** JoinRequest listening */
+                listening?: (boolean|null);
 
                 /** JoinRequest oldestVersion */
                 oldestVersion?: (number|null);

@@ -10216,6 +10216,7 @@ export const ringkv = $root.ringkv = (() => {
                 this.name = "";
                 this.endsAt = 0;
                 this.ofUser = false;
+                this.fingerprint = "";
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -10237,6 +10238,8 @@ export const ringkv = $root.ringkv = (() => {
                     writer.uint32(/* id 3, wireType 0 =*/24).uint64(message.endsAt);
                 if (message.ofUser != null && message.ofUser !== false)
                     writer.uint32(/* id 4, wireType 0 =*/32).bool(message.ofUser);
+                if (message.fingerprint != null && message.fingerprint !== "")
+                    writer.uint32(/* id 5, wireType 2 =*/42).string(message.fingerprint);
                 return writer;
             };
 
@@ -10288,6 +10291,12 @@ export const ringkv = $root.ringkv = (() => {
                             if (wireType !== 0)
                                 break;
                             message.ofUser = reader.bool();
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 2)
+                                break;
+                            message.fingerprint = reader.stringVerify();
                             continue;
                         }
                     }
@@ -18535,6 +18544,7 @@ export const ringkv = $root.ringkv = (() => {
                 this.processors = 0;
                 this.oldestVersion = 0;
                 this.newestVersion = 0;
+                this.mapVersion = 0;
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -18607,6 +18617,8 @@ export const ringkv = $root.ringkv = (() => {
                     writer.uint32(/* id 40, wireType 0 =*/320).uint32(message.oldestVersion);
                 if (message.newestVersion != null && message.newestVersion !== 0)
                     writer.uint32(/* id 41, wireType 0 =*/328).uint32(message.newestVersion);
+                if (message.mapVersion != null && message.mapVersion !== 0)
+                    writer.uint32(/* id 50, wireType 0 =*/400).uint64(message.mapVersion);
                 return writer;
             };
 
@@ -18836,6 +18848,12 @@ export const ringkv = $root.ringkv = (() => {
                             if (wireType !== 0)
                                 break;
                             message.newestVersion = reader.uint32();
+                            continue;
+                        }
+                    case 50: {
+                            if (wireType !== 0)
+                                break;
+                            message.mapVersion = reader.uint64();
                             continue;
                         }
                     }
@@ -19285,6 +19303,7 @@ export const ringkv = $root.ringkv = (() => {
                 this.labels = $util.emptyObject;
                 this.capacity = 0;
                 this.version = "";
+                this.listening = false;
                 this.oldestVersion = 0;
                 this.newestVersion = 0;
                 if (properties)
@@ -19323,6 +19342,8 @@ export const ringkv = $root.ringkv = (() => {
                     writer.uint32(/* id 10, wireType 1 =*/81).double(message.capacity);
                 if (message.version != null && message.version !== "")
                     writer.uint32(/* id 11, wireType 2 =*/90).string(message.version);
+                if (message.listening != null && message.listening !== false)
+                    writer.uint32(/* id 12, wireType 0 =*/96).bool(message.listening);
                 if (message.oldestVersion != null && message.oldestVersion !== 0)
                     writer.uint32(/* id 40, wireType 0 =*/320).uint32(message.oldestVersion);
                 if (message.newestVersion != null && message.newestVersion !== 0)
@@ -19450,6 +19471,12 @@ export const ringkv = $root.ringkv = (() => {
                             if (wireType !== 2)
                                 break;
                             message.version = reader.stringVerify();
+                            continue;
+                        }
+                    case 12: {
+                            if (wireType !== 0)
+                                break;
+                            message.listening = reader.bool();
                             continue;
                         }
                     case 40: {

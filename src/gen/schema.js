@@ -146,7 +146,7 @@ export const MESSAGES = {
  ],
  "RevokeCertificatesRequest": [ [ 1, "certificates", "certificates", "message RevokedCertificate" ], [ 2, "force", "force", "bool" ]
  ],
- "RevokedCertificate": [ [ 1, "serial", "serial", "string" ], [ 2, "name", "name", "string" ], [ 3, "ends_at", "endsAt", "uint64" ], [ 4, "of_user", "ofUser", "bool" ]
+ "RevokedCertificate": [ [ 1, "serial", "serial", "string" ], [ 2, "name", "name", "string" ], [ 3, "ends_at", "endsAt", "uint64" ], [ 4, "of_user", "ofUser", "bool" ], [ 5, "fingerprint", "fingerprint", "string" ]
  ],
  "ListRevokedRequest": [],
  "Request": [ [ 1, "id", "id", "uint64" ], [ 2, "timeout_ms", "timeoutMs", "uint32" ], [ 3, "get", "get", "message GetRequest" ], [ 4, "batch_get", "batchGet", "message BatchGetRequest" ], [ 5, "scan", "scan", "message ScanRequest" ], [ 6, "put", "put", "message PutRequest" ], [ 7, "delete", "delete", "message DeleteRequest" ], [ 8, "increment", "increment", "message IncrementRequest" ], [ 9, "list_append", "listAppend", "message ListRequest" ], [ 10, "list_prepend", "listPrepend", "message ListRequest" ], [ 11, "list_remove", "listRemove", "message ListRequest" ], [ 12, "batch_put", "batchPut", "message BatchPutRequest" ], [ 13, "transact", "transact", "message TransactRequest" ], [ 14, "begin", "begin", "message BeginRequest" ], [ 15, "commit", "commit", "message CommitRequest" ], [ 16, "resolve", "resolve", "message ResolveRequest" ], [ 20, "conflicts", "conflicts", "message ConflictsRequest" ], [ 21, "history", "history", "message HistoryRequest" ], [ 22, "delete_range", "deleteRange", "message DeleteRangeRequest" ], [ 23, "watch", "watch", "message WatchRequest" ]
