@@ -3,18 +3,17 @@
  * One stream, dialled by the asker; requests of a turn leave in one frame; answers are matched by
  * id, in any order.
  *
- * Every request is answered exactly once: by the peer, by the stream's end, or by its deadline. One
- * timer of the transport checks all deadlines, so an answer may be up to one sweep late. If a
- * *command* that may have left this node gets no answer, it is unknown whether it was logged, and
- * the answer says so (docs/design/05-transactions.md "When an answer is final").
+ * The open requests of a connection are in its `ForwardQueue`. One timer of the transport checks
+ * the deadlines of all queues.
  */
-import { BusyMap } from '../../base/busy-map.ts'
 import { Metadata, type ChannelCredentials, type ClientDuplexStream } from '@grpc/grpc-js'
 import type { Clock, Scheduler } from '../../base/clock.ts'
 import { timestamp, type NodeId } from '../../base/ids.ts'
 import { dial } from '../grpc/channel.ts'
 import { decodeForwardAnswer, encodeForwardRequest, localRefusal } from './forward-codec.ts'
-import { FrameQueue } from '../grpc/frame-queue.ts'
+import { ForwardQueue, type OutgoingRequest } from './forward-queue.ts'
+import { FrameBuilder } from '../grpc/frame-builder.ts'
+import { FrameSender } from '../grpc/frame-sender.ts'
 import type { NetLog } from '../grpc/net-log.ts'
 import type { PeerAddresses } from './peer-addresses.ts'
 import type { Identity } from './peer-identity.ts'
@@ -23,11 +22,6 @@ import { Redialler } from './redialler.ts'
 import { INTERNAL_SERVICE } from '../grpc/services.ts'
 import type { ForwardAnswer, ForwardRequest, NodeHandlers } from './transport.ts'
 
-const FRAME_BYTES = 1 << 18
-/** Bytes that may wait for one peer; beyond them requests are refused at once. */
-const UNSENT_BYTES_MAX = 32 << 20
-/** Requests without an answer; beyond it further ones are refused at once. */
-const OPEN_REQUESTS_MAX = 65_536
 const WINDOW_BYTES = 4 << 20
 
 const FRAME_CLOCK = 3
@@ -41,13 +35,6 @@ export interface ForwardClientOptions extends Identity {
   readonly log: NetLog
 }
 
-interface OpenRequest {
-  readonly done: (answer: ForwardAnswer) => void
-  /** On the monotonic clock. */
-  readonly deadlineMs: number
-  readonly isCommand: boolean
-}
-
 type Call = ClientDuplexStream<Buffer, Buffer>
 
 export class ForwardClient {
@@ -55,11 +42,9 @@ export class ForwardClient {
   private readonly options: ForwardClientOptions
   private readonly handlers: NodeHandlers
   private readonly redialler: Redialler<Call>
-  private readonly open = new BusyMap<number, OpenRequest>()
-  private queue: FrameQueue | undefined
-  private lastId = 0
-  /** Requests up to this id were in frames that may have left. */
-  private lastLeftId = 0
+  private readonly frame = new FrameBuilder()
+  /** Undefined while the peer is not connected. */
+  private queue: ForwardQueue | undefined
 
   constructor(
     peer: NodeId,
@@ -106,38 +91,22 @@ export class ForwardClient {
   }
 
   forward(request: ForwardRequest, done: (answer: ForwardAnswer) => void): void {
-    const { queue } = this
-    if (queue === undefined) {
-      this.refuse(done, `node ${this.peer} is not connected`)
-      return
+    if (this.queue !== undefined) this.queue.add(request, done)
+    else {
+      const rejection = localRefusal('NO_QUORUM', `node ${this.peer} is not connected`, false)
+      // The caller does not expect a response before this call returns.
+      this.options.scheduler.endOfTurn(() => done(rejection))
     }
-    if (queue.unsentBytes >= UNSENT_BYTES_MAX || this.open.size >= OPEN_REQUESTS_MAX) {
-      this.refuse(done, `too much is waiting for node ${this.peer}`)
-      return
-    }
-    const id = this.lastId + 1
-    queue.add(FRAME_REQUESTS, wire.ForwardRequest, encodeForwardRequest(id, request))
-    this.lastId = id
-    this.open.set(id, {
-      done,
-      deadlineMs: this.options.clock.monotonicMs() + request.timeoutMs,
-      isCommand: request.command !== undefined,
-    })
   }
 
   /** Whether some request waits for its answer. */
   get hasOpen(): boolean {
-    return this.open.size > 0
+    return this.queue !== undefined && this.queue.size > 0
   }
 
   /** Answers every request whose deadline is not after `nowMs`. */
   expire(nowMs: number): void {
-    for (const [id, request] of [...this.open]) {
-      if (request.deadlineMs > nowMs || !this.open.delete(id)) continue
-      const maybeLogged = request.isCommand && id <= this.lastLeftId
-      const message = `node ${this.peer} did not answer in time`
-      request.done(localRefusal('DEADLINE', message, maybeLogged))
-    }
+    this.queue?.expire(nowMs)
   }
 
   /** Sends the first frame at once: the peer accepts the stream when it knows the caller. */
@@ -149,46 +118,41 @@ export class ForwardClient {
 
   private connected(call: Call): void {
     this.options.log({ kind: 'peer-connected', node: this.peer, stream: 'forward' })
-    this.queue = new FrameQueue(call, {
-      scheduler: this.options.scheduler,
-      frameBytes: FRAME_BYTES,
-      finish: (frame) => {
-        frame.addUint64(FRAME_CLOCK, this.options.clockReading())
-        this.lastLeftId = this.lastId
+    const sender = new FrameSender(call, () => queue.flush())
+    const queue: ForwardQueue = new ForwardQueue(
+      this.peer,
+      {
+        hasCapacity: () => sender.hasRoom,
+        send: (requests, nowMs) => sender.send(this.encodeFrame(requests, nowMs)),
       },
-    })
+      this.options,
+    )
+    this.queue = queue
+  }
+
+  private encodeFrame(requests: readonly OutgoingRequest[], nowMs: number): Buffer {
+    const { frame } = this
+    for (const { id, request, deadlineMs } of requests) {
+      const message = encodeForwardRequest(id, request, deadlineMs - nowMs)
+      frame.add(FRAME_REQUESTS, wire.ForwardRequest, message)
+    }
+    frame.addUint64(FRAME_CLOCK, this.options.clockReading())
+    return frame.take()
   }
 
   private received(frame: wire.ForwardReplyFrame): void {
     if (frame.clock !== 0) this.handlers.clockReading(timestamp(frame.clock))
     for (const reply of frame.replies) {
-      const id = reply.id ?? 0
-      const request = this.open.get(id)
-      if (request === undefined) continue
-      this.open.delete(id)
-      request.done(decodeForwardAnswer(reply))
+      this.queue?.responded(reply.id ?? 0, decodeForwardAnswer(reply))
     }
   }
 
   private disconnected(reason: string, wasUp: boolean): void {
-    this.queue?.stop()
+    const { queue } = this
     this.queue = undefined
     if (wasUp) {
       this.options.log({ kind: 'peer-disconnected', node: this.peer, stream: 'forward', reason })
     }
-    const broken = [...this.open]
-    this.open.clear()
-    for (const [id, request] of broken) {
-      const maybeLogged = request.isCommand && id <= this.lastLeftId
-      const message = `the connection to node ${this.peer} broke: ${reason}`
-      request.done(localRefusal('NO_QUORUM', message, maybeLogged))
-    }
-  }
-
-  /**
-   * Answers later, not inside `forward`: the caller does not expect an answer before it returns.
-   */
-  private refuse(done: (answer: ForwardAnswer) => void, message: string): void {
-    this.options.scheduler.endOfTurn(() => done(localRefusal('NO_QUORUM', message, false)))
+    queue?.close(reason)
   }
 }

@@ -4,15 +4,20 @@ import { nodeId, shardId } from '../../base/ids.ts'
 import type { wire } from '../wire/protobuf.ts'
 import type { ForwardAnswer, ForwardRequest } from './transport.ts'
 
+/** The largest `timeout_ms` that the wire can carry. */
+const TIMEOUT_MS_MAX = 2 ** 32 - 1
+
+/** @param timeoutMs the time that is left when the request is sent */
 export function encodeForwardRequest(
   id: number,
   request: ForwardRequest,
+  timeoutMs = request.timeoutMs,
 ): wire.ForwardRequest.$Properties {
   return {
     id,
     shard: request.shard,
     rangeEpoch: request.rangeEpoch,
-    timeoutMs: Math.max(1, Math.ceil(request.timeoutMs)),
+    timeoutMs: Math.min(TIMEOUT_MS_MAX, Math.max(1, Math.ceil(timeoutMs))),
     command: request.command ?? null,
     read: request.read ?? null,
     log: request.log,

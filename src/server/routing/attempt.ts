@@ -126,6 +126,10 @@ export class Attempt implements CommandCall, ReadCall, WaitingRequest {
     return this.maybeLogged || this.request.resent
   }
 
+  private get isCommand(): boolean {
+    return this.request.command !== undefined
+  }
+
   private get sort(): Sort {
     const { command, step } = this.request
     return command === undefined ? 'read' : step ? 'step' : 'write'
@@ -145,7 +149,7 @@ export class Attempt implements CommandCall, ReadCall, WaitingRequest {
     this.rangeEpoch = shards.rangeEpochAt(slot)
     if ((this.isLedHere(shard) || this.isHeldHere(shard)) && !this.refusers.includes(self)) {
       this.asked = self
-      if (this.request.command !== undefined) local.submit(shard, this)
+      if (this.isCommand) local.submit(shard, this)
       else local.read(shard, this)
       if (!this.finished) this.register()
       return
@@ -258,7 +262,7 @@ export class Attempt implements CommandCall, ReadCall, WaitingRequest {
     if (asked === undefined || (this.relayedTo ?? asked) === leader) return
     // The command may be in the log of the node that was asked: from here on what is recorded is
     // the answer.
-    if (this.request.command !== undefined) this.maybeLogged = true
+    if (this.isCommand) this.maybeLogged = true
     this.asked = undefined
     this.lastRefusal = `node ${asked} led the shard and did not answer`
     this.again()
@@ -266,7 +270,7 @@ export class Attempt implements CommandCall, ReadCall, WaitingRequest {
 
   peerLost(node: NodeId): void {
     if (this.finished || this.asked !== node) return
-    if (this.request.command !== undefined) this.maybeLogged = true
+    if (this.isCommand) this.maybeLogged = true
     this.asked = undefined
     this.lastRefusal = `node ${node} did not answer`
     this.goElsewhere(node)
@@ -276,10 +280,9 @@ export class Attempt implements CommandCall, ReadCall, WaitingRequest {
   expired(): void {
     this.registered = false
     if (this.finished) return
-    const write = this.request.command !== undefined
     const underWay = this.asked !== undefined
     const why = underWay ? `node ${this.asked} has not answered` : this.lastRefusal
-    const fate = (this.log || underWay) && write
+    const fate = (this.log || underWay) && this.isCommand
     const code = fate ? 'OUTCOME_UNKNOWN' : underWay ? 'DEADLINE' : 'NO_QUORUM'
     const consequence = fate
       ? 'it may still happen: ask for the outcome of its id'
@@ -318,7 +321,10 @@ export class Attempt implements CommandCall, ReadCall, WaitingRequest {
         break
       case 'error': {
         const code = errorCodeOfWire(answer.code)
-        this.refusedBy(node, { ...answer, kind: 'refused', code, term: answer.leaderTerm })
+        // A relay of an earlier release reports DEADLINE for a command that it may still send.
+        const maybeLogged = answer.maybeLogged || (relayed && code === 'DEADLINE' && this.isCommand)
+        const term = answer.leaderTerm
+        this.refusedBy(node, { ...answer, kind: 'refused', code, term, maybeLogged })
         break
       }
     }

@@ -585,6 +585,17 @@ describe('the shard router', () => {
       assert.equal(sent.code, 'ok')
     })
 
+    it('treats DEADLINE from a relay as an unknown outcome, as an older relay may still send', async () => {
+      placeOn(1, 2)
+      router.leaderFound(SHARD, nodeId(1), 1)
+      unreached.add(nodeId(1))
+      const sent = send({}, 100)
+      assert.equal(last().request.relay, true)
+      refuse('DEADLINE')
+      await time.pass(200)
+      assert.equal(sent.code, 'OUTCOME_UNKNOWN')
+    })
+
     it('accepts recorded answers only for what was sent before by somebody else', async () => {
       placeOn(1)
       const sent = send({ resent: true })
