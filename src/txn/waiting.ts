@@ -217,6 +217,11 @@ export class WaitQueues<Command> {
     return late.sort((a, b) => a.arrival - b.arrival)
   }
 
+  /** Ids of the commands that wait, or are about to be retried. */
+  waitingIds(): ReadonlySet<string> {
+    return new Set([...this.everyone(), ...this.ready].map(({ id }) => id))
+  }
+
   /** Takes a command out of its line, if it stands in one. For a client that went away. */
   cancel(waiter: Waiter<Command>): void {
     if (waiter.standing) this.leave(waiter)

@@ -43,4 +43,25 @@ describe('a batch with several puts of one key', () => {
     assert.deepEqual(codes, ['OUTCOME_UNKNOWN', 'DEADLINE', 'DEADLINE'])
     cluster.assertHealthy()
   })
+
+  it('reports a resent put that it holds back as unknown, since the first copy was applied', async () => {
+    const cluster = await RigCluster.started({ nodes: 3, seed: 12 })
+    const [shard, key] = [...keysOfShards(cluster)][0]!
+    const { node } = cluster.leader(shard)
+    const client = cluster.client(node.id)
+    const headers = [client.header(), client.header()]
+    const send = (resent: boolean) => {
+      const put = { key: Buffer.from(key), value: { string: 'value' } }
+      const puts = headers.map((header) => ({ ...put, header: { ...header, resent } }))
+      return cluster.settled(client.ask({ batchPut: { puts }, timeoutMs: 500 }))
+    }
+    await send(false)
+    cluster.network.isolate(node.id)
+    const errors = (await send(true)).batchPut!.results!.map(({ error }) => error)
+    assert.deepEqual(
+      errors.map((error) => [error?.name, error?.id?.sequence]),
+      headers.map(({ id }) => ['OUTCOME_UNKNOWN', id!.sequence]),
+    )
+    cluster.assertHealthy()
+  })
 })

@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict'
 import { wire } from '../../src/net/wire/protobuf.ts'
 import { createKeyspace, dropKeyspace } from '../../src/server/admin/keyspaces.ts'
+import { proposeAgain } from '../../src/server/admin/propose.ts'
 import type { Verdict } from './rig/rig-network.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
 import type { RigNode } from './rig/rig-node.ts'
@@ -47,5 +48,31 @@ describe('a command to placement whose leader is deposed', () => {
 
   it('goes to the next leader when that does not have it', async () => {
     assert.equal(await dropWhileDeposed('drop'), 'users')
+  })
+})
+
+describe('a command to placement whose response is lost', () => {
+  let cluster: RigCluster
+  let gateway: RigNode
+
+  beforeEach(async () => {
+    cluster = await RigCluster.started({ nodes: 3, seed: 31, settings: { initialShards: 1 } })
+    gateway = cluster.running.find(({ node }) => node.host.placement?.serving !== true)!
+    cluster.network.tap = ({ to, kind }) =>
+      to === gateway.id && kind === 'answer' ? 'drop' : 'pass'
+  })
+
+  it('fails with OUTCOME_UNKNOWN, because it was applied', async () => {
+    const creating = createKeyspace(gateway.node, new wire.CreateKeyspaceRequest({ name: 'users' }))
+    await assert.rejects(cluster.settled(creating), { code: 'OUTCOME_UNKNOWN' })
+    assert.notEqual(gateway.node.cluster.keyspace('users'), undefined)
+  })
+
+  it('fails with OUTCOME_UNKNOWN even if its retries find no leader', async () => {
+    const command = { kind: 'set-node-intent', node: gateway.id, to: 'member' } as const
+    const proposing = proposeAgain(gateway.node, command)
+    await cluster.time.pass(100)
+    for (const { id } of cluster.running) if (id !== gateway.id) cluster.crash(id)
+    await assert.rejects(cluster.settled(proposing, 120_000), { code: 'OUTCOME_UNKNOWN' })
   })
 })

@@ -11,7 +11,8 @@ const RETRY_MS = 200
 /**
  * Repeats the command while placement elects a leader: only for a command that does no harm when it
  * comes twice.
- * @throws RingKvError with which placement refuses it, or NO_QUORUM
+ * @throws RingKvError with which placement refuses it, NO_QUORUM, or OUTCOME_UNKNOWN if any
+ *   attempt may have been logged
  */
 export async function proposeAgain(
   node: Node,
@@ -23,11 +24,13 @@ export async function proposeAgain(
 }
 
 async function answered(node: Node, command: PlacementCommand): Promise<PlacementReply> {
+  let unknownOutcome: RingKvError | undefined
   for (let tries = 1; ; tries++) {
     try {
       return await node.placement.propose(command)
     } catch (error) {
-      if (tries === TRIES_MAX) throw error
+      if (error instanceof RingKvError && error.code === 'OUTCOME_UNKNOWN') unknownOutcome = error
+      if (tries === TRIES_MAX) throw unknownOutcome ?? error
       await node.placement.heard(() => false, RETRY_MS)
     }
   }

@@ -85,7 +85,7 @@ export class GatewayWrites {
         const token = context.tokenOf(operation.keyspace, operation.key)
         lines.add(operation, (done) => {
           if (done instanceof RingKvError) {
-            settle(done)
+            settle(identified.resent ? notSentAgain() : done, identified)
             return
           }
           context.router.send(
@@ -146,6 +146,14 @@ class KeyLines {
 
 const NOT_SENT =
   'this put was not sent: an earlier one of the same key in the batch may still happen, and must not come after it'
+
+/** For a put that was held back now, but whose earlier copy may have been applied. */
+function notSentAgain(): RingKvError {
+  return new RingKvError(
+    'OUTCOME_UNKNOWN',
+    'this put was not sent again, as the outcome of an earlier one of the same key in the batch is unknown; its first copy may have happened',
+  )
+}
 
 /** One single-key write on its way. */
 class Write implements RoutedRequest {

@@ -6,7 +6,7 @@
 import type { Clock, Scheduler } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
 import type { NodeId } from '../../base/ids.ts'
-import type { ClusterReports, Transport } from '../../net/peer/transport.ts'
+import { RefusedByPeer, type ClusterReports, type Transport } from '../../net/peer/transport.ts'
 import {
   decodeReply,
   encodeCommand,
@@ -61,7 +61,8 @@ export class PlacementDoor {
 
   /**
    * Brings a command to the placement leader, and waits for an election if there is none.
-   * @throws RingKvError NO_QUORUM; the command may have been logged all the same
+   * @throws RingKvError NO_QUORUM if no leader took the command; OUTCOME_UNKNOWN if it was sent
+   *   and no response came
    */
   propose(command: PlacementCommand): Promise<PlacementReply> {
     return this.fromLeader(() => this.tryOnce(command))
@@ -109,8 +110,7 @@ export class PlacementDoor {
     const answer = await transport
       .proposePlacement(leader, encodeCommand(command))
       .catch((error: unknown) => {
-        // The leader died, or cannot be reached: it may have logged the command all the same.
-        throw error instanceof RingKvError ? error : noLeader()
+        throw error instanceof RefusedByPeer ? noLeader() : noResponse(leader)
       })
     return answer.notLeader ? undefined : decodeReply(answer.reply)
   }
@@ -152,5 +152,13 @@ function noLeader(): RingKvError {
   return new RingKvError(
     'NO_QUORUM',
     'the placement group has no reachable leader; try again in a moment',
+  )
+}
+
+/** The leader died or is slow: it may have logged the command, or may still receive it. */
+function noResponse(leader: NodeId): RingKvError {
+  return new RingKvError(
+    'OUTCOME_UNKNOWN',
+    `node ${leader}, the placement leader, did not respond. The change may still happen: check before you repeat it`,
   )
 }

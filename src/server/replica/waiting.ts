@@ -85,8 +85,11 @@ export class WaitingCommands {
 
   /** Answers commands whose time is up. */
   tick(nowMs: number): void {
-    for (const { command: call } of this.queues.expire(nowMs)) {
-      const maybeLogged = this.isKnown(call.command)
+    let waitingIds: ReadonlySet<string> | undefined
+    for (const { id, command: call } of this.queues.expire(nowMs)) {
+      // A copy with a later deadline stays in the queue, and can still take effect.
+      const hasWaitingCopy = (waitingIds ??= this.queues.waitingIds()).has(id)
+      const maybeLogged = this.isKnown(call.command) || hasWaitingCopy
       const consequence = maybeLogged
         ? 'it was sent before, and may have happened'
         : 'nothing happened'

@@ -45,6 +45,17 @@ describe('commands that wait for a lock', () => {
     assert.equal(waiting.isEmpty, true)
   })
 
+  it('are reported as possibly logged at their deadline while a copy still waits', () => {
+    const copy = { ...call, deadlineMs: DEADLINE_MS + 1 }
+    waiting.wait(call, obstacle)
+    waiting.wait(copy, obstacle)
+    waiting.tick(DEADLINE_MS)
+    waiting.released(holder)
+    assert.deepEqual(wentOn, [copy])
+    assert(outcomes[0]?.kind === 'refused')
+    assert.equal(outcomes[0].maybeLogged, true)
+  })
+
   for (const isCopy of [false, true]) {
     const truth = isCopy ? 'they may have happened, as a copy has' : 'nothing happened'
     it(`hear at their deadline that ${truth}`, () => {
