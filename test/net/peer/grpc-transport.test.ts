@@ -1,7 +1,13 @@
 import assert from 'node:assert/strict'
 import { createServer, type Server as TcpServer, type Socket } from 'node:net'
 import { crc32c } from '@node-rs/crc32'
-import { credentials, type Server, type ServerWritableStream } from '@grpc/grpc-js'
+import {
+  credentials,
+  Metadata,
+  type Server,
+  type ServerDuplexStream,
+  type ServerWritableStream,
+} from '@grpc/grpc-js'
 import { MalformedBytes } from '../../../src/base/bytes.ts'
 import { systemClock, systemScheduler, type Scheduler } from '../../../src/base/clock.ts'
 import type { Contacts } from '../../../src/base/contacts.ts'
@@ -21,8 +27,8 @@ import { retryAfterMsOf } from '../../../src/net/wire/error-codec.ts'
 import { askToJoin } from '../../../src/net/peer/join-client.ts'
 import { Revocations } from '../../../src/net/grpc/revocations.ts'
 import { GrpcTransport } from '../../../src/net/peer/grpc-transport.ts'
-import type { wire } from '../../../src/net/wire/protobuf.ts'
-import { RAFT_SERVICE } from '../../../src/net/grpc/services.ts'
+import { wire } from '../../../src/net/wire/protobuf.ts'
+import { INTERNAL_SERVICE, RAFT_SERVICE } from '../../../src/net/grpc/services.ts'
 import { SnapshotDamaged } from '../../../src/net/peer/snapshot-stream.ts'
 import type {
   ClusterReports,
@@ -696,6 +702,36 @@ describe('grpc transport', () => {
       const refused = await answer
       assert.ok(refused.kind === 'error' && !refused.maybeLogged)
       assert.equal(two.handlers.requests.length, 0)
+    })
+
+    it('never arrive after they expired unsent behind a peer that does not read', async () => {
+      const one = await start(1)
+      const slow = newServer()
+      let stream: ServerDuplexStream<Buffer, Buffer> | undefined
+      slow.addService(
+        { Forward: INTERNAL_SERVICE.Forward },
+        { Forward: (call: typeof stream) => (stream = call)!.sendMetadata(new Metadata()) },
+      )
+      const send = (fields: Partial<ForwardRequest>): Promise<ForwardAnswer> =>
+        new Promise((resolve) => one.transport.forward(nodeId(2), request(fields), resolve))
+      try {
+        one.transport.setPeer(nodeId(2), await listen(slow))
+        await until(() => streamsUp(one) === 1)
+        // More than the window and the read buffer of the peer hold.
+        for (let i = 0; i < 30; i++) void send({ command: Buffer.alloc(1e6), timeoutMs: 60_000 })
+        const expired = await send({ shard: shardId(2), timeoutMs: 50 })
+        assert.ok(expired.kind === 'error' && !expired.maybeLogged)
+        assert.equal(expired.code, ERROR_TABLE.DEADLINE.wire)
+        void send({ shard: shardId(3), timeoutMs: 60_000 })
+        const shards = new Set<unknown>()
+        stream!.on('data', (frame: Buffer) => {
+          for (const { shard } of wire.ForwardFrame.decode(frame).requests) shards.add(shard)
+        })
+        await until(() => shards.has(3))
+        assert.deepEqual([...shards], [1, 3])
+      } finally {
+        slow.forceShutdown()
+      }
     })
 
     it('are refused at once, but not inside the call, when the peer is not connected', async () => {
