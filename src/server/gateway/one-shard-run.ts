@@ -7,7 +7,7 @@ import type { RoutedRequest, RoutedResult } from '../routing/routed-request.ts'
 import { areTogether } from './parts.ts'
 import { errorOfRefusal, expectReply } from './replies.ts'
 import type { TransactionCall, TransactionWays } from './transaction-call.ts'
-import type { OneShardPlan, Transaction } from './transaction-plan.ts'
+import { isReadOnly, type OneShardPlan, type Transaction } from './transaction-plan.ts'
 
 export class OneShardRun implements RoutedRequest {
   readonly read = undefined
@@ -56,7 +56,7 @@ export class OneShardRun implements RoutedRequest {
 
   /** A split has come between: several shards own the keys now. */
   private scattered(maybeLogged: boolean): void {
-    if (maybeLogged) {
+    if (maybeLogged && !isReadOnly(this.call.request.transaction)) {
       this.call.resolve()
       return
     }

@@ -3,7 +3,8 @@
  * (docs/design/05-transactions.md "Commit"). Pure functions: what they return is what is run.
  *
  * - _one-shard_: one shard owns all keys. One command does it, in one log entry.
- * - _resolve_: it says that it was sent before. What became of that sending is the answer.
+ * - _resolve_: it can write, and says that it was sent before. What became of that sending is the
+ *   answer.
  * - _read-first_: several shards own the keys, and what is read decides or is asked for. Then the
  *   branch is known, and gets a plan of its own.
  * - _several_: several shards prepare and commit it.
@@ -82,6 +83,11 @@ export interface FoundRows {
 
 const NO_ROWS: Rows = new Map<string, ReadRow>()
 
+/** Whether neither branch writes. Such a transaction may be executed any number of times. */
+export function isReadOnly({ then, otherwise }: Pick<Transaction, 'then' | 'otherwise'>): boolean {
+  return !then.some(isWrite) && !otherwise.some(isWrite)
+}
+
 /**
  * @param tokens of everything that the transaction compares, reads or writes in any branch
  * @throws RingKvError KEYSPACE_UNKNOWN
@@ -93,7 +99,7 @@ export function planTransaction(
   resent: boolean,
 ): TransactionPlan {
   if (areTogether(places.shards, tokens)) return { kind: 'one-shard', transaction, tokens }
-  if (resent) return { kind: 'resolve' }
+  if (resent && !isReadOnly(transaction)) return { kind: 'resolve' }
   const { reads, ranges, compares, then } = transaction
   const writes = then.filter(isWrite)
   if (compares.length > 0 || writes.length < then.length) return { kind: 'read-first' }
@@ -124,7 +130,7 @@ export function planBranch(
   const operations = succeeded ? then : otherwise
   const checks = checksOf(compares, operations, found)
   // A branch that could have written leaves a record, also if the one that runs only reads.
-  if (!then.some(isWrite) && !otherwise.some(isWrite)) {
+  if (isReadOnly({ then, otherwise })) {
     const results = resultsOf(operations, [], rows, found.readAt)
     const answer = { succeeded, results, timestamp: found.readAt }
     return { kind: 'confirm', parts: partsOf(places, checks, [], []), answer }
