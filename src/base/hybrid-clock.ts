@@ -43,6 +43,13 @@ export class HybridClock {
     return timestamp(Math.max(this.last, this.clock.wallMicros()))
   }
 
+  /** As `peek`, and every later `now` or `reserve` is above the result. */
+  pin(): Timestamp {
+    const reading = this.peek()
+    this.last = reading
+    return reading
+  }
+
   /**
    * Later readings will be above `reading`. For timestamps from the log, votes and decisions, which
    * are always accepted.

@@ -10,6 +10,11 @@ function wallAt(micros: number) {
 }
 
 describe('HybridClock', () => {
+  it('stays above a pinned reading, and pinning does not advance it', () => {
+    const clock = new HybridClock(wallAt(100))
+    assert.deepEqual([clock.pin(), clock.pin(), clock.now()], [100, 100, 101])
+  })
+
   it('rises strictly, whatever the wall clock and merged readings do', () => {
     const step = fc.record({
       wall: fc.integer({ min: 0, max: 1000 }),

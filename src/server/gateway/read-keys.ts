@@ -12,7 +12,13 @@ import { expectReply } from './replies.ts'
 
 /** Rows in the order of their keys. */
 export type FoundKeys =
-  | { readonly rows: readonly ReadRow[]; readonly readAt: Timestamp }
+  | {
+      readonly rows: readonly ReadRow[]
+      /** The greatest read timestamp of any shard. */
+      readonly readAt: Timestamp
+      /** For each row, the read timestamp of its shard. */
+      readonly rowsReadAt: readonly Timestamp[]
+    }
   | { readonly error: RingKvError }
 
 /**
@@ -34,6 +40,7 @@ class KeysRead {
   readonly deadlineMs: number
   private readonly done: (found: FoundKeys) => void
   private readonly rows: ReadRow[]
+  private readonly rowsReadAt: Timestamp[]
   private readAt = 0
   private bytes = 0
   /** Shards that have not answered. */
@@ -51,12 +58,13 @@ class KeysRead {
     this.deadlineMs = deadlineMs
     this.done = done
     this.rows = new Array<ReadRow>(read.keys.length)
+    this.rowsReadAt = new Array<Timestamp>(read.keys.length)
   }
 
   start(): void {
     const { keyspace, keys, at } = this.read
     if (keys.length === 0) {
-      this.done({ rows: [], readAt: at })
+      this.done({ rows: [], readAt: at, rowsReadAt: [] })
       return
     }
     let tokens: readonly Token[]
@@ -107,9 +115,13 @@ class KeysRead {
       this.fail(answerTooLarge(this.bytes))
       return
     }
-    positions.forEach((position, i) => (this.rows[position] = rows[i]!))
+    positions.forEach((position, i) => {
+      this.rows[position] = rows[i]!
+      this.rowsReadAt[position] = readAt
+    })
     this.readAt = Math.max(this.readAt, readAt)
-    if (--this.open === 0) this.done({ rows: this.rows, readAt: timestamp(this.readAt) })
+    if (--this.open > 0) return
+    this.done({ rows: this.rows, readAt: timestamp(this.readAt), rowsReadAt: this.rowsReadAt })
   }
 
   private fail(error: RingKvError): void {

@@ -13,7 +13,7 @@ import {
 import type { Requester } from '../../net/session/request-handler.ts'
 import type { GatewayContext } from './context.ts'
 import { isStrict, readTime } from './read-time.ts'
-import { readKeys } from './read-keys.ts'
+import { readSnapshot } from './read-snapshot.ts'
 import { expectReply } from './replies.ts'
 import { ScanRun } from './scan-run.ts'
 import type { RoutedRequest, RoutedResult } from '../routing/routed-request.ts'
@@ -43,7 +43,7 @@ export class GatewayReads {
       const tokens = asked.keys.map((key) => context.tokenOf(asked.keyspace, key))
       read = anyReplicaAt(asked, readTime(context, body, tokens))
     }
-    readKeys(context, read, context.deadlineOf(request), (found) => {
+    readSnapshot(context, read, context.deadlineOf(request), (found) => {
       if ('error' in found) context.respondError(from, request.id, found.error)
       else {
         const { rows, readAt } = found

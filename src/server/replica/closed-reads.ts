@@ -16,6 +16,7 @@ export class ClosedReads implements ReadPlace {
   readonly replica: LedReplica
   readonly isLeader = false
   readonly isSilent = false
+  readonly firstUnappliedStamp = Infinity
   mayAnswer = true
   private waiting: ShardRead[] = []
 

@@ -71,6 +71,8 @@ export interface ReadPlace {
   readonly mayAnswer: boolean
   /** A split is on its way: the child may have changed already what is read here. */
   readonly isSilent: boolean
+  /** Timestamp of the oldest write that is proposed here and not applied; `Infinity` = none. */
+  readonly firstUnappliedStamp: number
   /** Keeps the read until it may go on. */
   wait(read: ShardRead, reason: Reason): void
 }
@@ -216,11 +218,19 @@ export class ShardRead {
     const { machine, environment } = this.place.replica
     const rules = this.rulesOf(read)
     if (rules === undefined) return
-    const now = environment.clock.peek()
+    const now = environment.clock.pin()
     const result = machine.getNewest(read, rules, now, this.fetched)
     if (result.kind !== 'rows') this.lacks(result)
     else if (expiredBeyond(result.rows, machine.ceiling, now)) this.place.wait(this, 'ceiling')
-    else this.vouch({ kind: 'rows', rows: result.rows, readAt: now })
+    else this.vouchForNewest(result.rows, now)
+  }
+
+  /** The rows lack the writes in flight, so they are a snapshot only below the first of those. */
+  private vouchForNewest(rows: readonly ReadRow[], now: Timestamp): void {
+    const { firstUnappliedStamp, replica } = this.place
+    const readAt = Math.min(now, firstUnappliedStamp - 1) as Timestamp
+    if (expiredBeyond(rows, readAt, now)) this.stepWhenApplied(replica.node.lastIndex)
+    else this.vouch({ kind: 'rows', rows, readAt })
   }
 
   private getAt(read: GetRead): void {

@@ -19,11 +19,13 @@ const REASONS = [
   'split',
 ] as const satisfies readonly Reason[]
 
+type LeaderProposals = Pick<Proposals, 'hurry' | 'peek' | 'raiseCeiling' | 'splitUnderWay'>
+
 export class LeaderReads implements ReadPlace {
   readonly replica: LedReplica
   readonly isLeader = true
   private readonly leader: { readonly serving: boolean }
-  private readonly proposals: Pick<Proposals, 'hurry' | 'raiseCeiling' | 'splitUnderWay'>
+  private readonly proposals: LeaderProposals
   /** The reads by what they wait for. The list for `index` is in the order of indexes. */
   private readonly waits: Record<Reason, ShardRead[]> = {
     round: [],
@@ -40,7 +42,7 @@ export class LeaderReads implements ReadPlace {
   constructor(
     replica: LedReplica,
     leader: { readonly serving: boolean },
-    proposals: Pick<Proposals, 'hurry' | 'raiseCeiling' | 'splitUnderWay'>,
+    proposals: LeaderProposals,
   ) {
     this.replica = replica
     this.leader = leader
@@ -53,6 +55,16 @@ export class LeaderReads implements ReadPlace {
 
   get isSilent(): boolean {
     return this.proposals.splitUnderWay
+  }
+
+  get firstUnappliedStamp(): number {
+    const { machine, node } = this.replica
+    // Entries that change the membership have no batch.
+    for (let index = machine.appliedIndex + 1; index <= node.lastIndex; index++) {
+      const batch = this.proposals.peek(index, node.term)
+      if (batch !== undefined) return batch.stamp
+    }
+    return Infinity
   }
 
   /** No read waits for anything but the engine. */

@@ -1,0 +1,65 @@
+/**
+ * Reads keys of any shards as one snapshot, and finds the timestamp of that snapshot.
+ *
+ * A read without a time gets the newest rows from each leader. A row is valid from its last change
+ * up to the read timestamp of its shard. Usually all these intervals overlap, and one round is
+ * enough. Otherwise the shards that were read before the latest change are read again at the time of
+ * that change. This can only make their rows newer, so each key stays linearizable.
+ */
+import type { RingKvError } from '../../base/errors.ts'
+import { timestamp, type Timestamp } from '../../base/ids.ts'
+import { ANSWER_BYTES_MAX, answerTooLarge } from '../../net/wire/answer-size.ts'
+import type { PointRead } from '../../net/wire/read-codec.ts'
+import type { ReadRow } from '../../shard/messages/request.ts'
+import { rowsBytes } from '../calls/row-bytes.ts'
+import type { GatewayContext } from './context.ts'
+import { readKeys } from './read-keys.ts'
+
+/** Rows in the order of their keys, all as of `readAt`. */
+export type Snapshot =
+  | { readonly rows: readonly ReadRow[]; readonly readAt: Timestamp }
+  | { readonly error: RingKvError }
+
+export function readSnapshot(
+  context: GatewayContext,
+  read: PointRead,
+  deadlineMs: number,
+  done: (snapshot: Snapshot) => void,
+): void {
+  readKeys(context, read, deadlineMs, (found) => {
+    if ('error' in found || read.at !== 0) {
+      done(found)
+      return
+    }
+    const { rows, rowsReadAt } = found
+    const changedAt = timestamp(rows.reduce((at, row) => Math.max(at, lastChangeOf(row)), 0))
+    const validUpTo = rowsReadAt.reduce((at, readAt) => (readAt < at ? readAt : at), found.readAt)
+    if (changedAt <= validUpTo) {
+      done({ rows, readAt: validUpTo })
+      return
+    }
+    const outdated = [...rows.keys()].filter((position) => rowsReadAt[position]! < changedAt)
+    const keys = outdated.map((position) => read.keys[position]!)
+    readKeys(context, { ...read, keys, at: changedAt }, deadlineMs, (again) => {
+      done('error' in again ? again : withRows(rows, outdated, again.rows, changedAt))
+    })
+  })
+}
+
+/** When the row was written, or when it expired. */
+function lastChangeOf(row: ReadRow): number {
+  return row.value === undefined ? Math.max(row.timestamp, row.expiry) : row.timestamp
+}
+
+/** Replaces the rows at `positions`. */
+function withRows(
+  first: readonly ReadRow[],
+  positions: readonly number[],
+  replacements: readonly ReadRow[],
+  readAt: Timestamp,
+): Snapshot {
+  const rows = [...first]
+  positions.forEach((position, i) => (rows[position] = replacements[i]!))
+  const bytes = rowsBytes(rows)
+  return bytes > ANSWER_BYTES_MAX ? { error: answerTooLarge(bytes) } : { rows, readAt }
+}
