@@ -6,13 +6,14 @@ import type { NodeId } from '../../src/base/ids.ts'
 import type { SeededRandom } from '../../src/base/random.ts'
 import type { DiskOperation } from '../../src/storage/memory/memory-files.ts'
 import {
+  FORWARD_WINDOW_BYTES,
   linkBetween,
   type Packet,
   type RigNetwork,
   type Treatment,
 } from '../cluster/rig/rig-network.ts'
 import type { RigNode } from '../cluster/rig/rig-node.ts'
-import { exponential } from './faults.ts'
+import { choose, exponential } from './faults.ts'
 
 /** Something that is so for a while. Rates are probabilities per packet. */
 export interface NetworkCondition {
@@ -39,6 +40,8 @@ export class NetworkWeather {
     this.network = network
     this.baseMs = 0.05 + 0.4 * random.float()
     this.jitterMs = random.float() < 0.2 ? 5 : 0.3
+    // The workloads' requests are small, so only a small window ever fills.
+    network.forwardWindowBytes = choose(random, [1, 256, FORWARD_WINDOW_BYTES])
     network.latencyMs = (packet) => this.latencyMs(packet)
     network.behaviour = (packet) => this.treatment(packet)
   }

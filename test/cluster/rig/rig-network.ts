@@ -2,12 +2,14 @@
  * A network between nodes in one process, behind the interface that gRPC implements in production
  * (net/peer/transport.ts). Every packet can be watched, held, dropped or delayed by `tap`; links
  * can be cut and nodes go down. Packets of one link keep their order and arrive after `latencyMs`,
- * as on a stream, unless `behaviour` says otherwise.
+ * as on a stream, unless `behaviour` says otherwise. A cut link delays forwarded requests and their
+ * responses until it is mended, as TCP does (rig-forward.ts); it loses all other packets.
  */
 import assert from 'node:assert/strict'
 import type { Contacts } from '../../../src/base/contacts.ts'
-import { ERROR_TABLE, RingKvError } from '../../../src/base/errors.ts'
-import { nodeId, type NodeId, type ShardId, type Timestamp } from '../../../src/base/ids.ts'
+import { RingKvError } from '../../../src/base/errors.ts'
+import type { NodeId, ShardId, Timestamp } from '../../../src/base/ids.ts'
+import { localRefusal } from '../../../src/net/peer/forward-codec.ts'
 import type {
   ForwardAnswer,
   ForwardRequest,
@@ -20,6 +22,7 @@ import type {
   SnapshotSource,
   Transport,
 } from '../../../src/net/peer/transport.ts'
+import { RigForwardConnection } from './rig-forward.ts'
 import type { NodeTime, RigTime } from './rig-time.ts'
 
 type PacketKind =
@@ -84,6 +87,8 @@ const CALL_TIMEOUT_MS = 5_000
 const NODES_MAX = 2 ** 16
 /** When a stream that lost a piece is given up. */
 const BREAK_MS = 1_000
+/** What the gRPC transport hands to a peer that does not read: its HTTP/2 window and frames. */
+export const FORWARD_WINDOW_BYTES = 5 << 20
 
 export class RigNetwork {
   /** Decides about each packet as it is sent. */
@@ -96,12 +101,16 @@ export class RigNetwork {
   arriving: (packet: Packet) => void = () => undefined
   /** How long others believe in the streams to a node that went down, milliseconds. */
   noticeMs: (node: NodeId) => number = () => 1
+  /** Bytes of forwarded requests that may be unread on one connection. */
+  forwardWindowBytes = FORWARD_WINDOW_BYTES
   private readonly time: RigTime
   private readonly endpoints = new Map<NodeId, Endpoint>()
   private readonly cutLinks = new Set<number>()
   /** When the last packet of a link arrives. */
   private readonly linkClearMs = new Map<number, number>()
   private held: Sending[] = []
+  /** Packets that are retransmitted when their link is mended, oldest first. */
+  private stalled: Sending[] = []
   private readonly breaks = new Set<{
     readonly nodes: readonly NodeId[]
     readonly run: () => void
@@ -166,10 +175,12 @@ export class RigNetwork {
 
   mend(from: NodeId, to: NodeId): void {
     this.cutLinks.delete(linkBetween(from, to))
+    this.retransmit()
   }
 
   heal(): void {
     this.cutLinks.clear()
+    this.retransmit()
   }
 
   /** Packets that `tap` holds, oldest first. */
@@ -234,12 +245,17 @@ export class RigNetwork {
     return all.filter(([, { handlers }]) => handlers === undefined).map(([id]) => id)
   }
 
+  /** The running process of the node; undefined if it is down. */
+  processOf(node: NodeId): NodeTime | undefined {
+    return this.endpoints.get(node)?.time
+  }
+
   isUp(node: NodeId): boolean {
     return this.endpoints.has(node)
   }
 
   reaches(from: NodeId, to: NodeId): boolean {
-    return this.finds(from, to) && !this.cutLinks.has(linkBetween(from, to))
+    return this.finds(from, to) && !this.isCut({ from, to })
   }
 
   /** Whether `to` is up and one of the two knows where the other is: it then says where it is. */
@@ -258,6 +274,16 @@ export class RigNetwork {
     const entry = { nodes, run }
     this.breaks.add(entry)
     return () => this.breaks.delete(entry)
+  }
+
+  private isCut({ from, to }: Pick<Packet, 'from' | 'to'>): boolean {
+    return this.cutLinks.has(linkBetween(from, to))
+  }
+
+  private retransmit(): void {
+    const { stalled } = this
+    this.stalled = stalled.filter((packet) => this.isCut(packet))
+    for (const packet of stalled) if (!this.isCut(packet)) this.travel(packet)
   }
 
   private travel(packet: Sending): void {
@@ -285,7 +311,11 @@ export class RigNetwork {
   }
 
   private arrive(packet: Sending): void {
-    const { from, to } = packet
+    const { from, to, kind } = packet
+    if ((kind === 'forward' || kind === 'forward-answer') && this.isCut(packet)) {
+      this.stalled.push(packet)
+      return
+    }
     const endpoint = this.endpoints.get(to)
     if (endpoint === undefined || !this.reaches(from, to)) {
       packet.lost()
@@ -311,6 +341,8 @@ class RigTransport implements Transport {
   private readonly clockReading: () => Timestamp
   readonly peers = new Map<NodeId, Set<string>>()
   private outbox = new Map<NodeId, RaftFrame>()
+  /** By the process at the other end. */
+  private readonly connections = new Map<NodeTime, RigForwardConnection>()
 
   constructor(network: RigNetwork, self: NodeId, time: NodeTime, clockReading: () => Timestamp) {
     this.network = network
@@ -332,29 +364,16 @@ class RigTransport implements Transport {
   }
 
   forward(to: NodeId, request: ForwardRequest, done: (answer: ForwardAnswer) => void): void {
-    let open = true
-    const settle = (answer: ForwardAnswer): void => {
-      if (!open) return
-      open = false
-      timer.cancel()
-      forgetBreak()
-      done(answer)
-    }
-    const fail = (maybeLogged: boolean): void => settle(unreachable(to, maybeLogged))
-    const forgetBreak = this.network.onBreak([to], () => this.time.after(0, () => fail(true)))
-    const timer = this.time.after(request.timeoutMs, () => fail(true))
-    // Behind a cut wire it waits, as on a stream that nobody has missed yet.
-    if (!this.network.finds(this.self, to)) {
-      this.time.after(0, () => fail(false))
+    const process = this.network.processOf(to)
+    // A cut link is no reason to refuse: the connection looks healthy from here.
+    if (process === undefined || !this.network.finds(this.self, to)) {
+      this.time.after(0, () =>
+        done(localRefusal('NO_QUORUM', `node ${to} is not connected`, false)),
+      )
       return
     }
-    this.send(to, 'forward', {
-      request,
-      arrived: (at) =>
-        handlersOf(at).forward(this.self, request, (answer) => {
-          this.answer(at, to, 'forward-answer', () => settle(answer))
-        }),
-    })
+    const connection = this.connections.get(process) ?? this.connect(to, process)
+    connection.forward(request, done)
   }
 
   async fetchSnapshot(from: NodeId, request: SnapshotRequest): Promise<SnapshotSource> {
@@ -443,6 +462,31 @@ class RigTransport implements Transport {
 
   close(): void {
     // Streams break when the network hears that the node is down.
+  }
+
+  private connect(to: NodeId, process: NodeTime): RigForwardConnection {
+    const connection = new RigForwardConnection(to, this.time, {
+      windowBytes: () => this.network.forwardWindowBytes,
+      send: (request, consumed, responded) =>
+        this.send(to, 'forward', {
+          request,
+          lost: consumed,
+          arrived: (at) => {
+            // A connection does not outlive the process that accepted it.
+            if (at.time !== process) return
+            consumed()
+            handlersOf(at).forward(this.self, request, (answer) => {
+              this.answer(at, to, 'forward-answer', () => responded(answer))
+            })
+          },
+        }),
+    })
+    this.connections.set(process, connection)
+    this.network.onBreak([to], () => {
+      this.connections.delete(process)
+      this.time.after(0, () => connection.close())
+    })
+    return connection
   }
 
   private frameTo(to: NodeId): RaftFrame {
@@ -576,16 +620,4 @@ function handlersOf({ handlers }: Endpoint): NodeHandlers {
 /** One number for a link in one direction. */
 export function linkBetween(from: NodeId, to: NodeId): number {
   return from * NODES_MAX + to
-}
-
-function unreachable(to: NodeId, maybeLogged: boolean): ForwardAnswer {
-  return {
-    kind: 'error',
-    code: ERROR_TABLE.NO_QUORUM.wire,
-    message: `node ${to} cannot be reached`,
-    leader: nodeId(0),
-    leaderTerm: 0,
-    maybeLogged,
-    retryAfterMs: 0,
-  }
 }

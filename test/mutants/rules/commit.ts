@@ -5,6 +5,7 @@ const PARTICIPANT = 'test/txn/participant-rules.test.ts'
 const COORDINATOR = 'test/txn/coordinator.test.ts'
 const RECOVERY = 'test/txn/recovery.test.ts'
 const EXPLORER = 'test/txn/commit-explorer.test.ts'
+const READ_TIMESTAMPS = 'test/cluster/read-timestamps.test.ts'
 const TWICE = 'test/cluster/sent-twice.test.ts'
 
 export const COMMIT: MutantGroup = {
@@ -187,7 +188,7 @@ export const COMMIT: MutantGroup = {
       name: 'resent-is-prepared',
       rule: 'what says that it was sent before is resolved, and not prepared',
       where: 'src/server/gateway/transaction-plan.ts',
-      find: "  if (resent) return { kind: 'resolve' }\n",
+      find: "  if (resent && !isReadOnly(transaction)) return { kind: 'resolve' }\n",
       put: '',
       caughtBy: { tests: ['test/cluster/resent-transactions.test.ts'] },
     },
@@ -219,7 +220,7 @@ export const COMMIT: MutantGroup = {
       name: 'reading-branch-leaves-no-record',
       rule: 'a one-shot transaction that can write leaves a record, even if the branch that it comes to only reads',
       where: 'src/server/gateway/transaction-plan.ts',
-      find: 'if (!then.some(isWrite) && !otherwise.some(isWrite)) {',
+      find: 'if (isReadOnly({ then, otherwise })) {',
       put: 'if (!operations.some(isWrite)) {',
       caughtBy: { tests: [TWICE] },
     },
@@ -326,6 +327,41 @@ export const COMMIT: MutantGroup = {
       find: 'const point = timestamp(Math.min(command.point, least - 1))',
       put: 'const point = timestamp(command.point)',
       caughtBy: { tests: ['test/shard/machine.test.ts', 'test/shard/model.test.ts'] },
+    },
+    {
+      name: 'expired-forward-stays-queued',
+      rule: 'a forwarded request that fails while it is unsent is never sent',
+      where: 'src/net/peer/forward-queue.ts',
+      find: '    if (withdrawn.length > 0) this.unsent = this.unsent.filter((open) => !isDue(open))\n',
+      put: '',
+      caughtBy: {
+        sim: { workloads: ['unary'], faults: ['pause', 'isolate', 'one-way'] },
+        tests: ['test/net/peer/forward-queue.test.ts'],
+      },
+    },
+    {
+      name: 'sent-forward-did-not-happen',
+      rule: 'a forwarded command that was sent and got no response has an unknown outcome',
+      where: 'src/net/peer/forward-queue.ts',
+      find: 'localRefusal(code, message, request.command !== undefined)',
+      put: 'localRefusal(code, message, request.command === null)',
+      caughtBy: { sim: { workloads: ['unary'], faults: ['pause', 'isolate', 'one-way'] } },
+    },
+    {
+      name: 'batch-get-at-latest-shard',
+      rule: 'the rows of a batch read are a snapshot at its read timestamp',
+      where: 'src/server/gateway/read-snapshot.ts',
+      find: "if ('error' in found || read.at !== 0) {",
+      put: "if ('error' in found || read.at >= 0) {",
+      caughtBy: { tests: [READ_TIMESTAMPS] },
+    },
+    {
+      name: 'read-timestamp-above-unapplied-write',
+      rule: 'the timestamp of a strict read is below every write that is in flight',
+      where: 'src/server/replica/reads.ts',
+      find: '      if (batch !== undefined) return batch.stamp\n',
+      put: '      if (batch !== undefined) break\n',
+      caughtBy: { tests: [READ_TIMESTAMPS] },
     },
   ],
 }

@@ -15,6 +15,7 @@ import { Past } from './past.ts'
 import { Rooms } from './rooms.ts'
 import { Stale } from './stale.ts'
 import { Twice } from './twice.ts'
+import { Unary } from './unary.ts'
 import { Watch } from './watch.ts'
 import type { Workload } from './workload.ts'
 
@@ -35,6 +36,7 @@ export const WORKLOADS = {
   aging: (world) => new Aging(world),
   watch: (world) => new Watch(world),
   twice: (world) => new Twice(world),
+  unary: (world) => new Unary(world),
 } as const satisfies Record<string, (world: World) => Workload>
 
 export type WorkloadName = keyof typeof WORKLOADS
