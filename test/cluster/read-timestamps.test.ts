@@ -57,7 +57,7 @@ describe('the timestamp of a strict read', () => {
   const pause = (ms: number): Promise<void> =>
     new Promise((resolve) => cluster.time.after(ms, resolve))
 
-  /** Reads again and again while every key has a writer, and compares each result with its snapshot. */
+  /** Reads repeatedly during writes to every key, and compares each result with its snapshot. */
   async function check(read: Read, write: (client: RigClient, key: Buffer) => Promise<unknown>) {
     let isWriting = true
     const writers = keys.map(async (key, i) => {

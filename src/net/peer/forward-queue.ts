@@ -3,8 +3,8 @@
  * peer, from the end of the stream, or from its deadline.
  *
  * A request stays here, unencoded, until the stream has capacity for it. So a request that fails
- * while it is unsent is withdrawn and can never take effect. A command that was handed to the stream
- * may be logged at any later time, and its failure says so with `maybeLogged`
+ * while it is unsent is withdrawn and can never take effect. A command that was handed to the
+ * stream may be logged at any later time, and its failure says so with `maybeLogged`
  * (docs/design/05-transactions.md "When an answer is final").
  */
 import { BusyMap } from '../../base/busy-map.ts'

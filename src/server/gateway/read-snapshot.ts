@@ -3,8 +3,8 @@
  *
  * A read without a time gets the newest rows from each leader. A row is valid from its last change
  * up to the read timestamp of its shard. Usually all these intervals overlap, and one round is
- * enough. Otherwise the shards that were read before the latest change are read again at the time of
- * that change. This can only make their rows newer, so each key stays linearizable.
+ * enough. Otherwise the shards that were read before the latest change are read again at the time
+ * of that change. This can only make their rows newer, so each key stays linearizable.
  */
 import type { RingKvError } from '../../base/errors.ts'
 import { timestamp, type Timestamp } from '../../base/ids.ts'
