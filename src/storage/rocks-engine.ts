@@ -23,6 +23,7 @@ import { withDescriptorRetry } from './descriptor-retry.ts'
 import type { Engine, EngineSnapshot, Row, ScanRange } from './engine.ts'
 import { BLOB_MIN_BYTES, rowBytes } from './engine.ts'
 import { nodeFileSystem } from './node-files.ts'
+import { repairWriteAheadFiles } from './rocks-wal-repair.ts'
 import type { WriteBatch } from './write-batch.ts'
 
 const MIB = 1024 * 1024
@@ -57,6 +58,29 @@ interface RocksEngineOptions {
  * process (or this one) holds it, `FatalError('engine-failed')` on any other failure.
  */
 export async function openRocksEngine(options: RocksEngineOptions): Promise<Engine> {
+  const { path } = options
+  try {
+    await repairWriteAheadFiles(path, () => assertUnlocked(path))
+    return new RocksEngine(await openDatabase(options))
+  } catch (error) {
+    throw openError(path, error)
+  }
+}
+
+/**
+ * Node.js cannot test a file lock. So this opens the database without its default column family:
+ * RocksDB takes the lock, and then fails before it replays anything.
+ */
+async function assertUnlocked(path: string): Promise<void> {
+  const columnFamily = new RocksDB.ColumnFamily('lock probe')
+  try {
+    await new RocksDB(path, { columnFamily, createIfMissing: false }).ready()
+  } catch (error) {
+    if (!/default column family/i.test(messageOf(error))) throw error
+  }
+}
+
+async function openDatabase(options: RocksEngineOptions): Promise<RocksDB> {
   const { pinningTier } = RocksDB.constants
   const database = new RocksDB(options.path, {
     createIfMissing: options.createIfMissing,
@@ -75,12 +99,8 @@ export async function openRocksEngine(options: RocksEngineOptions): Promise<Engi
     partitionPinningTier: pinningTier.NONE,
     unpartitionedPinningTier: pinningTier.FLUSHED_AND_SIMILAR,
   })
-  try {
-    await database.ready()
-  } catch (error) {
-    throw openError(options.path, error)
-  }
-  return new RocksEngine(database)
+  await database.ready()
+  return database
 }
 
 function openError(path: string, error: unknown): FatalError {

@@ -39,7 +39,13 @@ declare module 'rocksdb-native' {
     readonly bottommostLevelCompaction?: number
   }
 
+  interface ColumnFamily {
+    readonly name: string
+  }
+
   interface Options {
+    /** In the place of the default column family. */
+    readonly columnFamily?: ColumnFamily
     readonly createIfMissing?: boolean
     readonly maxBackgroundJobs?: number
     readonly maxOpenFiles?: number
@@ -74,6 +80,7 @@ declare module 'rocksdb-native' {
       options?: { includeMemtables?: boolean },
     ): Promise<number>
     getProperty(name: string): Promise<string | undefined>
+    static readonly ColumnFamily: new (name: string) => ColumnFamily
     static readonly constants: {
       readonly garbageCollectionPolicy: { readonly FORCE: number }
       readonly bottommostLevelCompaction: { readonly FORCE: number }

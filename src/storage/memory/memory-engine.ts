@@ -3,14 +3,16 @@
  * crash as RocksDB without fsync does.
  *
  * A `MemoryStore` stands for the disk, which outlives processes. `open` stands for a process that
- * opens the database, and `crash` for the death of that process. Of the batches written since the
- * last completed `flush` a prefix survives, whose length is drawn from the caller's generator.
- * Calls in flight at a crash never settle, as in a process that has died.
+ * opens the database, and `crash` for a power failure. That loses a run of the batches written since
+ * the last completed `flush` and keeps those behind it, as when an older write-ahead file loses its
+ * tail. Recovery has to stop at the gap. Calls in flight at a crash never settle, as in a process
+ * that has died.
  */
 import { assert } from '../../base/assert.ts'
 import type { Scheduler } from '../../base/clock.ts'
 import { FatalError, RingKvError } from '../../base/errors.ts'
 import type { Random } from '../../base/random.ts'
+import { BatchSequence } from '../batch-sequence.ts'
 import type { Engine, EngineReader, EngineSnapshot, Row, ScanRange } from '../engine.ts'
 import { SortedRows } from './sorted-rows.ts'
 import type { WriteBatch } from '../write-batch.ts'
@@ -53,8 +55,14 @@ export class MemoryStore {
   crash(random: Random): void {
     this.current?.kill()
     this.current = undefined
-    const survivors = this.unflushed.slice(0, random.integer(0, this.unflushed.length))
-    for (const batch of survivors) batch.applyTo(this.durable)
+    const { length } = this.unflushed
+    const gapStart = random.integer(0, length)
+    const gapEnd = Math.ceil((gapStart + length) / 2)
+    const sequence = new BatchSequence(this.flushedCount)
+    for (const [at, batch] of this.unflushed.entries()) {
+      const isOnDisk = at < gapStart || at >= gapEnd
+      if (isOnDisk && sequence.accept(this.flushedCount + at + 1, 1)) batch.applyTo(this.durable)
+    }
     this.flushedCount += this.unflushed.length
     this.unflushed = []
   }

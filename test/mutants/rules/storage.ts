@@ -96,6 +96,22 @@ export const STORAGE: MutantGroup = {
       caughtBy: { sim: { faults: ['crash', 'crash-all'] } },
     },
     {
+      name: 'engine-replayed-past-a-gap',
+      rule: 'after a power failure the engine replays no batch that follows a lost one',
+      where: 'src/storage/batch-sequence.ts',
+      find: '    if (first > this.next) return false\n',
+      put: '',
+      caughtBy: { sim: { faults: ['crash', 'crash-all'] } },
+    },
+    {
+      name: 'write-ahead-files-not-repaired',
+      rule: 'the write-ahead files of RocksDB are cut at their first gap before it opens them',
+      where: 'src/storage/rocks-engine.ts',
+      find: '    await repairWriteAheadFiles(path, () => assertUnlocked(path))\n',
+      put: '',
+      caughtBy: { tests: ['test/storage/rocks-wal-repair.test.ts'] },
+    },
+    {
       name: 'snapshot-rows-not-flushed',
       rule: 'snapshot install: rows are flushed before the mark is written',
       where: 'src/server/snapshot/receiver.ts',

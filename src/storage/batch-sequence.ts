@@ -1,0 +1,21 @@
+/**
+ * Decides which batches of the engine's write-ahead log may be replayed after a crash. That log is
+ * never synced, so a power failure can lose any part of it and keep a later one. Every operation has
+ * a sequence number, and replay must stop at the first number that is missing.
+ */
+export class BatchSequence {
+  /** Sequence number of the first operation that is neither flushed nor accepted. */
+  private next: number
+
+  /** @param lastFlushed sequence number of the last operation that a flush made durable */
+  constructor(lastFlushed: number) {
+    this.next = lastFlushed + 1
+  }
+
+  /** Accepts the batch of `count` operations from `first` on, unless a gap precedes it. */
+  accept(first: number, count: number): boolean {
+    if (first > this.next) return false
+    this.next = Math.max(this.next, first + count)
+    return true
+  }
+}

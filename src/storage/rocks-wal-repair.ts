@@ -1,0 +1,136 @@
+/**
+ * Cuts RocksDB's write-ahead files at their first gap, before RocksDB replays them.
+ *
+ * The binding can neither sync these files nor turn them off. RocksDB's recovery stops at a damaged
+ * record, but it skips zeroed blocks, and continues with the next file when one is short or missing.
+ * It would then hold a shard's applied index without the rows of earlier entries.
+ */
+import { open } from 'node:fs/promises'
+import { join } from 'node:path'
+import { ByteReader } from '../base/bytes.ts'
+import { BatchSequence } from './batch-sequence.ts'
+import { errorCodeOf, readSmallFile, type File } from './file-system.ts'
+import { nodeFileSystem } from './node-files.ts'
+import { scanRecords } from './rocks-log-format.ts'
+
+/** A batch begins with its first sequence number (u64) and its number of operations (u32). */
+const BATCH_HEADER_BYTES = 12
+/** Tags of the fields that RocksDB writes at the start of a manifest record, if it has them. */
+const TAG = {
+  comparator: 1,
+  logNumber: 2,
+  nextFileNumber: 3,
+  lastSequence: 4,
+  previousLogNumber: 9,
+  minLogNumberToKeep: 10,
+  maxColumnFamily: 203,
+  databaseId: 8193,
+} as const
+const LEADING_TAGS: ReadonlySet<number> = new Set(Object.values(TAG))
+
+/** What the manifest says about the last flush. */
+interface Flushed {
+  /** Write-ahead files with a smaller number are obsolete. */
+  logNumber: number
+  lastSequence: number
+}
+
+interface Cut {
+  readonly path: string
+  /** The size that the file must get. */
+  readonly bytes: number
+}
+
+/**
+ * Leaves a gapless prefix of the unflushed batches. The Raft log repeats the others.
+ * @param assertUnlocked throws if a process has the database open: its files must not be touched
+ */
+export async function repairWriteAheadFiles(
+  directory: string,
+  assertUnlocked: () => Promise<void>,
+): Promise<void> {
+  // The scan runs without the lock, so it is repeated in case the files changed during it.
+  for (;;) {
+    const cuts = await findCuts(directory)
+    if (cuts.length === 0) return
+    await assertUnlocked()
+    for (const cut of cuts) await truncateDurably(cut)
+  }
+}
+
+async function findCuts(directory: string): Promise<Cut[]> {
+  const flushed = await readFlushed(directory)
+  // The database is new, or RocksDB will report what is wrong with it.
+  if (flushed === undefined) return []
+  const names = (await nodeFileSystem.list(directory))
+    .filter((name) => /^\d+\.log$/.test(name) && Number.parseInt(name) >= flushed.logNumber)
+    .sort((a, b) => Number.parseInt(a) - Number.parseInt(b))
+  const sequence = new BatchSequence(flushed.lastSequence)
+  const follows = (head: Buffer): boolean =>
+    head.length >= BATCH_HEADER_BYTES &&
+    sequence.accept(Number(head.readBigUInt64LE(0)), head.readUInt32LE(8))
+  const cuts: Cut[] = []
+  for (const name of names) {
+    await withFile(join(directory, name), async (file) => {
+      const bytes = await scanRecords(file, follows)
+      if (bytes < (await file.size())) cuts.push({ path: file.path, bytes })
+    })
+  }
+  return cuts
+}
+
+async function readFlushed(directory: string): Promise<Flushed | undefined> {
+  const current = await readSmallFile(nodeFileSystem, join(directory, 'CURRENT'))
+  const manifest = /^MANIFEST-\d+/.exec(current?.toString('latin1') ?? '')?.[0]
+  if (manifest === undefined) return undefined
+  return withFile(join(directory, manifest), async (file) => {
+    const flushed: Flushed = { logNumber: 0, lastSequence: 0 }
+    const bytes = await scanRecords(file, (head) => {
+      readManifestRecord(head, flushed)
+      return true
+    })
+    return bytes === 0 ? undefined : flushed
+  })
+}
+
+/** A field is a tag (varint) and either a varint or a string with its length. */
+function readManifestRecord(head: Buffer, into: Flushed): void {
+  const reader = new ByteReader(head)
+  while (reader.remaining > 0) {
+    const tag = reader.varint()
+    if (!LEADING_TAGS.has(tag)) return
+    if (tag === TAG.comparator || tag === TAG.databaseId) {
+      reader.bytes()
+      continue
+    }
+    const value = reader.varint()
+    if (tag === TAG.logNumber) into.logNumber = Math.max(into.logNumber, value)
+    if (tag === TAG.lastSequence) into.lastSequence = Math.max(into.lastSequence, value)
+  }
+}
+
+/** Undefined if the file does not exist. */
+async function withFile<Result>(
+  path: string,
+  use: (file: File) => Promise<Result>,
+): Promise<Result | undefined> {
+  const file = await nodeFileSystem.open(path).catch((error: unknown) => {
+    if (errorCodeOf(error) !== 'ENOENT') throw error
+  })
+  if (file === undefined) return undefined
+  try {
+    return await use(file)
+  } finally {
+    await file.close()
+  }
+}
+
+async function truncateDurably({ path, bytes }: Cut): Promise<void> {
+  const file = await open(path, 'r+')
+  try {
+    await file.truncate(bytes)
+    await file.sync()
+  } finally {
+    await file.close()
+  }
+}
