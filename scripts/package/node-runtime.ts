@@ -7,7 +7,9 @@ import {
   mkdirSync,
   mkdtempSync,
   readdirSync,
+  readFileSync,
   rmSync,
+  writeFileSync,
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
@@ -33,6 +35,11 @@ const BUILDS = [
   'openssl=3.6.5=h781a0a9_0',
   'zstd=1.5.7=hb78ec9c_7',
 ]
+
+/** The installation prefix that conda-forge compiles in, and that its installer would replace. */
+const BUILD_PREFIX = /\/home\/conda\/[\w./-]+?_placehold\w*/g
+/** Only root can create this directory, and every user may look for it. It need not exist. */
+const OPENSSL_PREFIX = '/usr/lib/ringkv'
 
 /** Whether this machine can fetch it. */
 export function canAddNode(): boolean {
@@ -68,9 +75,22 @@ export function addNode(target: string): void {
     mkdirSync(join(target, 'lib'))
     for (const library of librariesOf(join(whole, 'bin', 'node')))
       copyFileSync(join(whole, 'lib', library), join(target, 'lib', library))
+    relocateOpenSsl(join(target, 'lib', 'libcrypto.so.3'))
   } finally {
     rmSync(directory, { recursive: true })
   }
+}
+
+/**
+ * OpenSSL looks for its configuration and modules below the build prefix. Node.js does not start
+ * where that path cannot be read, as under `ProtectHome=yes`, and the owner of `/home/conda` could
+ * have it load any library. The new prefix is padded with slashes, so that no offset changes.
+ */
+function relocateOpenSsl(library: string): void {
+  const built = readFileSync(library, 'latin1')
+  const relocated = built.replace(BUILD_PREFIX, ({ length }) => OPENSSL_PREFIX.padEnd(length, '/'))
+  if (relocated === built) throw new Error(`${library} does not contain the expected build prefix`)
+  writeFileSync(library, relocated, 'latin1')
 }
 
 /** Unpacks all builds below `directory`. Installing them would write the path into them. */

@@ -1,7 +1,15 @@
 /** The package for hosts: what is unpacked from it runs where nothing else is installed. */
 import assert from 'node:assert/strict'
-import { execFileSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { execFileSync, spawnSync } from 'node:child_process'
+import {
+  chmodSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { FATAL_EXIT_CODES } from '../../src/base/errors.ts'
@@ -61,6 +69,38 @@ describe('package', () => {
   it('says what runs: its own Node.js, and the formats', async () => {
     const { stdout } = await run('kvd', '--version')
     assert.match(stdout, new RegExp(`^ringkv ${VERSION}\nnode 26\\.[^]*^log \\d+$`, 'm'))
+  })
+
+  it('has no library that looks for files where it was built', () => {
+    const libraries = join(installed, 'node', 'lib')
+    const withPrefix = readdirSync(libraries).filter((name) =>
+      readFileSync(join(libraries, name)).includes('_placehold_placehold'),
+    )
+    // There it is only text in `process.config`, for compilers of add-ons.
+    assert.match(withPrefix.join(), /^libnode\.so\.\d+$/)
+  })
+
+  it('starts every program, by any launcher, as a user who cannot read /home', function () {
+    if (spawnSync('unshare', ['--mount', 'true']).status !== 0) this.skip()
+    chmodSync(directory, 0o755)
+    const hideHome = 'mount -t tmpfs -o mode=000 tmpfs /home && exec "$@"'
+    const nobody = ['setpriv', '--reuid=65534', '--regid=65534', '--clear-groups']
+    for (const program of ['kvd', 'kvctl', 'kvbench', 'ringkv-deploy']) {
+      for (const launch of [
+        [`bin/${program}`],
+        ['deploy/host/run.sh', program],
+        ['node/bin/node', `dist/cli/${program}.js`],
+      ]) {
+        const command = ['--mount', 'sh', '-c', hideHome, 'sh', ...nobody, ...launch, '--help']
+        const { status, stdout, stderr } = spawnSync('unshare', command, {
+          cwd: installed,
+          env: { PATH: '/usr/bin:/bin' },
+          encoding: 'utf8',
+        })
+        assert.equal(status, 0, `${launch.join(' ')}: ${stderr}`)
+        assert.match(stdout, new RegExp(program))
+      }
+    }
   })
 
   it('starts a cluster', async () => {
