@@ -47,7 +47,7 @@ const FILES_SPARE = 1000
 const BYTES_PER_FILE = 4 * MIB
 /** Bytes of tables in a slice, and of blob files in a pass of few tables: some seconds of work. */
 const STEP_BYTES = 256 * MIB
-/** A pass takes at most this share of the disk's room. A compaction without room ends the node. */
+/** A pass takes at most this share of the disk's room. A compaction without room stalls writes. */
 const ROOM_SHARE = 1 / 3
 /** Slices are cut by so many first bytes of keys. */
 const CUT_BYTES = 16

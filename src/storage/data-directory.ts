@@ -25,6 +25,7 @@ import {
   errorCodeOf,
   fileErrorText,
   type FileSystem,
+  isDiskFull,
   joinPath,
   readSmallFile,
   replaceSmallFile,
@@ -111,7 +112,7 @@ export interface DataDirectory {
   keepContacts(contacts: Contacts): Promise<void>
   /**
    * Keeps the version of the cluster, durably, unless a newer one is kept: from then on only
-   * software that speaks it opens the directory.
+   * software that speaks it opens the directory. A call that failed may be repeated.
    */
   keepVersion(version: KeptVersion): Promise<void>
   /** Closes the log, then the engine and with it the lock. */
@@ -147,6 +148,8 @@ export async function openDataDirectory(options: DataDirectoryOptions): Promise<
         writeStored(fileSystem, path, { directoryId, bootCounter, membership, clusterVersion }),
       )
     let keeping = Promise.resolve()
+    let keptVersion = clusterVersion.number
+    let isClosed = false
     await write()
     let contacts =
       stored === undefined ? NO_CONTACTS : await usable(path, () => readContacts(fileSystem, path))
@@ -171,13 +174,20 @@ export async function openDataDirectory(options: DataDirectoryOptions): Promise<
         return usable(path, () => writeContacts(fileSystem, path, found))
       },
       keepVersion(version) {
-        if (version.number <= clusterVersion.number) return keeping
-        clusterVersion = version
+        if (isClosed) return keeping
+        if (version.number > clusterVersion.number) clusterVersion = version
         // One write at a time; the last one has the newest version.
-        keeping = keeping.then(write)
-        return keeping
+        const kept = keeping.then(async () => {
+          const { number } = clusterVersion
+          if (number === keptVersion) return
+          await write()
+          keptVersion = number
+        })
+        keeping = kept.catch(() => undefined)
+        return kept
       },
       async close() {
+        isClosed = true
         await keeping
         await raftLog.close()
         await engine.close()
@@ -336,7 +346,9 @@ async function usable<Result>(path: string, run: () => Promise<Result>): Promise
     const advice =
       code === 'EACCES' || code === 'EROFS' || code === 'EPERM'
         ? 'make it writable for the user that runs kvd'
-        : 'check the path and the disk'
+        : isDiskFull(error)
+          ? 'free space on its disk'
+          : 'check the path and the disk'
     throw unusable(
       `data directory ${path} cannot be used: ${fileErrorText(error)}; ${advice}`,
       error,

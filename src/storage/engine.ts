@@ -12,7 +12,8 @@
  *   `flush` that resolved.
  * - All calls may overlap. Two overlapping writes are applied in either order, so a caller that
  *   needs an order must wait for one write before it makes the next.
- * - A failure of the environment rejects with `FatalError('engine-failed')`, and so does every call
+ * - On a full disk `write` and `flush` wait until there is space, and `compact` gives up. Reads go on.
+ * - Any other failure of the environment rejects with `FatalError('engine-failed')`, and so does every call
  *   after it; a call after `close` rejects with `RingKvError('SHUTTING_DOWN')`.
  */
 import type { WriteBatch } from './write-batch.ts'
@@ -118,7 +119,10 @@ export function reachedEnd(range: ScanRange, page: readonly Row[]): boolean {
 }
 
 /** All rows of a range, page by page, each page bounded by `range.limit` and `range.maxBytes`. */
-export async function* scanPages(reader: EngineReader, range: ScanRange): AsyncGenerator<Row[]> {
+export async function* scanPages(
+  reader: Pick<EngineReader, 'iterate'>,
+  range: ScanRange,
+): AsyncGenerator<Row[]> {
   let rest = range
   for (;;) {
     const page = await reader.iterate(rest)

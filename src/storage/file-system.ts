@@ -20,8 +20,8 @@ export interface OpenOptions {
 export interface File {
   readonly path: string
   /**
-   * Writes all of `bytes` at `position`, or rejects: a short write is a failure. The bytes must not
-   * change until the call settles. A file may have only one write in flight.
+   * Writes all of `bytes` at `position`, or rejects; then a part of them may have been written. The
+   * bytes must not change until the call settles. A file may have only one write in flight.
    */
   write(bytes: Uint8Array, position: number): Promise<void>
   /**
@@ -33,7 +33,7 @@ export interface File {
   size(): Promise<number>
   /**
    * Adds `bytes` zeros at the end, so that the disk really allocates their space. Not durable
-   * before `sync`.
+   * before `sync`. After a failure a part of them may have been added.
    */
   addZeros(bytes: number): Promise<void>
   sync(): Promise<void>
@@ -61,6 +61,30 @@ export interface FileSystem {
 export function errorCodeOf(error: unknown): string {
   const code: unknown = error instanceof Error && 'code' in error ? error.code : undefined
   return typeof code === 'string' ? code : ''
+}
+
+/** Whether the failure, or one of its causes, is a lack of space on the disk. */
+export function isDiskFull(error: unknown): boolean {
+  return errorCodeOf(error) === 'ENOSPC' || (error instanceof Error && isDiskFull(error.cause))
+}
+
+/** Pause before a write that found the disk full is repeated, in milliseconds. */
+export const FULL_DISK_RETRY_MS = 1000
+
+/**
+ * Repeats `writeSome`, which acts like write(2), until all bytes are written. On a nearly full disk
+ * a write takes what fits and returns that count; only the next one fails with `ENOSPC`.
+ */
+export function writeFully(
+  writeSome: (bytes: Uint8Array, position: number) => Promise<number>,
+  bytes: Uint8Array,
+  position: number,
+): Promise<void> {
+  return writeSome(bytes, position).then((count) => {
+    if (count === bytes.length) return undefined
+    if (count === 0) throw new Error(`a write of ${bytes.length} bytes made no progress`)
+    return writeFully(writeSome, bytes.subarray(count), position + count)
+  })
 }
 
 /** A file operation's failure as text. */

@@ -6,7 +6,13 @@
 import { close, constants, fstat, fsync, open, read, write } from 'node:fs'
 import { access, mkdir, readdir, rename, statfs, unlink } from 'node:fs/promises'
 import { promisify } from 'node:util'
-import { errorCodeOf, type File, type FileSystem, type OpenOptions } from './file-system.ts'
+import {
+  errorCodeOf,
+  type File,
+  type FileSystem,
+  type OpenOptions,
+  writeFully,
+} from './file-system.ts'
 
 const openDescriptor = promisify(open) as (
   path: string,
@@ -33,13 +39,7 @@ class NodeFile implements File {
   }
 
   write(bytes: Uint8Array, position: number): Promise<void> {
-    return new Promise((resolve, reject) => {
-      write(this.descriptor, bytes, 0, bytes.length, position, (error, written) => {
-        if (error !== null) reject(error)
-        else if (written === bytes.length) resolve()
-        else reject(new Error(`short write: ${written} of ${bytes.length} bytes to ${this.path}`))
-      })
-    })
+    return writeFully(this.writeOnce, bytes, position)
   }
 
   async read(into: Uint8Array, position: number): Promise<number> {
@@ -72,6 +72,14 @@ class NodeFile implements File {
     this.closed = true
     await closeDescriptor(this.descriptor)
   }
+
+  private readonly writeOnce = (bytes: Uint8Array, position: number): Promise<number> =>
+    new Promise((resolve, reject) => {
+      write(this.descriptor, bytes, 0, bytes.length, position, (error, count) => {
+        if (error === null) resolve(count)
+        else reject(error)
+      })
+    })
 
   private readOnce(into: Uint8Array, offset: number, position: number): Promise<number> {
     return new Promise((resolve, reject) => {

@@ -12,17 +12,17 @@
  * Memory is bounded: block cache 32 MiB (RocksDB's default; the binding cannot set it), index and
  * filter blocks inside it, and two write buffers.
  */
-import { readdir, stat } from 'node:fs/promises'
-import { join } from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import RocksDB, { type CompactOptions } from 'rocksdb-native'
+import RocksDB from 'rocksdb-native'
 import { systemScheduler } from '../base/clock.ts'
-import { FatalError, RingKvError } from '../base/errors.ts'
-import { freeBlobSpace, type BlobDatabase, type BlobFile } from './blob-space.ts'
+import { FatalError } from '../base/errors.ts'
+import { freeBlobSpace } from './blob-space.ts'
 import { withDescriptorRetry } from './descriptor-retry.ts'
 import type { Engine, EngineSnapshot, Row, ScanRange } from './engine.ts'
 import { BLOB_MIN_BYTES, rowBytes } from './engine.ts'
-import { nodeFileSystem } from './node-files.ts'
+import { isDiskFull } from './file-system.ts'
+import { CallGate, messageOf } from './rocks-call-gate.ts'
+import { blobsOf, compactRange } from './rocks-compaction.ts'
 import { repairWriteAheadFiles } from './rocks-wal-repair.ts'
 import type { WriteBatch } from './write-batch.ts'
 
@@ -32,6 +32,8 @@ const WRITE_BUFFER_BYTES = 16 * MIB
 const WRITE_BUFFERS_MAX = 2
 const BACKGROUND_JOBS_MAX = 2
 const OPEN_FILES_MAX = 512
+/** No row has this key, because every key begins with its table. */
+const UNUSED_KEY = Buffer.alloc(0)
 /**
  * Rows that a scan reads per trip to the thread pool. With more, large values would take memory
  * only to be dropped because of `maxBytes`.
@@ -117,53 +119,6 @@ function openError(path: string, error: unknown): FatalError {
   return new FatalError('engine-failed', `cannot open RocksDB at ${path}: ${text}`, {
     cause: error,
   })
-}
-
-function messageOf(error: unknown): string {
-  if (!(error instanceof Error)) return String(error)
-  const cause = error.cause instanceof Error ? `: ${error.cause.message}` : ''
-  return error.message + cause
-}
-
-/**
- * Counts the calls in flight of the engine and its snapshots, and refuses calls after a failure or
- * `close`.
- */
-class CallGate {
-  private inFlight = 0
-  private closing = false
-  private failure: FatalError | undefined
-  private onIdle: (() => void) | undefined
-
-  async run<Result>(name: string, call: () => Promise<Result>): Promise<Result> {
-    this.check()
-    this.inFlight++
-    try {
-      return await call()
-    } catch (error) {
-      this.failure ??= new FatalError('engine-failed', `RocksDB ${name}: ${messageOf(error)}`, {
-        cause: error,
-      })
-      throw this.failure
-    } finally {
-      this.inFlight--
-      if (this.inFlight === 0) this.onIdle?.()
-    }
-  }
-
-  check(): void {
-    if (this.failure !== undefined) throw this.failure
-    if (this.closing) throw new RingKvError('SHUTTING_DOWN', 'the storage engine is closed')
-  }
-
-  /** Refuses new calls; resolves when none is in flight. */
-  async shut(): Promise<void> {
-    this.closing = true
-    if (this.inFlight === 0) return
-    await new Promise<void>((resolve) => {
-      this.onIdle = resolve
-    })
-  }
 }
 
 /**
@@ -267,55 +222,6 @@ function collectRows(database: RocksDB, range: ScanRange): Promise<Row[]> {
   })
 }
 
-/**
- * The binding's public method takes a `Buffer` in the place of the end for its options, and
- * compacts up to the last key. test/storage/rocks-engine.test.ts fails when `_state` changes.
- */
-function compactRange(
-  database: RocksDB,
-  gte: Buffer,
-  lt: Buffer,
-  options: CompactOptions,
-): Promise<void> {
-  return database._state.compactRange(database, gte, lt, options)
-}
-
-function blobsOf(database: RocksDB, gate: CallGate): BlobDatabase {
-  const { garbageCollectionPolicy, bottommostLevelCompaction } = RocksDB.constants
-  const figure = async (name: string): Promise<number> =>
-    Number(await gate.run('property', () => database.getProperty(`rocksdb.${name}`)))
-  return {
-    sizes: async () => ({
-      tables: await figure('live-sst-files-size'),
-      blobs: await figure('live-blob-file-size'),
-      dead: await figure('live-blob-file-garbage-size'),
-      blobFiles: await figure('num-blob-files'),
-    }),
-    files: () => blobFilesIn(database.path),
-    freeBytes: () => nodeFileSystem.freeBytes(database.path),
-    tableBytes: (gte, lt) => gate.run('approximate size', () => database.approximateSize(gte, lt)),
-    moveValues: (gte, lt, share) =>
-      gate.run('compact', () =>
-        compactRange(database, gte, lt, {
-          blobGarbageCollectionPolicy: garbageCollectionPolicy.FORCE,
-          blobGarbageCollectionAgeCutoff: share,
-          bottommostLevelCompaction: bottommostLevelCompaction.FORCE,
-        }),
-      ),
-  }
-}
-
-async function blobFilesIn(path: string): Promise<BlobFile[]> {
-  const files: BlobFile[] = []
-  for (const name of await readdir(path)) {
-    if (!name.endsWith('.blob')) continue
-    // RocksDB may have deleted it since.
-    const found = await stat(join(path, name)).catch(() => undefined)
-    if (found !== undefined) files.push({ number: Number.parseInt(name), bytes: found.size })
-  }
-  return files.sort((a, b) => a.number - b.number)
-}
-
 class RocksEngine extends RocksReader implements Engine {
   private freeing: Promise<void> | undefined
   private closed: Promise<void> | undefined
@@ -325,7 +231,7 @@ class RocksEngine extends RocksReader implements Engine {
   }
 
   write(batch: WriteBatch): Promise<void> {
-    return this.gate.run('write', async () => {
+    return this.gate.runWithSpace('write', async () => {
       if (batch.size === 0) return
       // The binding needs as long to take the rows as the caller has just needed to make them.
       if (batch.size > ROWS_AT_ONCE) await nextTurn()
@@ -345,7 +251,14 @@ class RocksEngine extends RocksReader implements Engine {
   }
 
   async flush(): Promise<void> {
-    await this.gate.run('flush', () => this.database.flush())
+    let isRetry = false
+    await this.gate.runWithSpace('flush', async () => {
+      // A rejected flush occupies a background job for a second, and RocksDB resumes only when it
+      // has none. A write tests whether it has resumed, and starts no job.
+      if (isRetry) await this.database.delete(UNUSED_KEY)
+      isRetry = true
+      await this.database.flush()
+    })
     void this.freeSpace()
   }
 
@@ -357,7 +270,13 @@ class RocksEngine extends RocksReader implements Engine {
   }
 
   async compact(gte: Buffer, lt: Buffer): Promise<void> {
-    await this.gate.run('compact', () => compactRange(this.database, gte, lt, {}))
+    try {
+      await this.gate.run('compact', () => compactRange(this.database, gte, lt, {}))
+    } catch (error) {
+      // Not repeated: each attempt would fill the disk again and stall all writes.
+      if (isDiskFull(error)) return
+      throw error
+    }
     // What is under way has not seen what died just now.
     await this.freeing
     await this.freeSpace()

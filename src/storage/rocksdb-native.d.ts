@@ -72,6 +72,7 @@ declare module 'rocksdb-native' {
     read(options?: BatchOptions): ReadBatch
     write(options?: BatchOptions): NativeWriteBatch
     iterator(options: IteratorOptions): NativeIterator
+    delete(key: Buffer): Promise<void>
     snapshot(): RocksDB
     flush(): Promise<void>
     approximateSize(

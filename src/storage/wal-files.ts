@@ -12,7 +12,13 @@
 import { assert } from '../base/assert.ts'
 import type { Scheduler } from '../base/clock.ts'
 import type { Random } from '../base/random.ts'
-import { errorCodeOf, type File, type FileSystem, joinPath } from './file-system.ts'
+import {
+  type File,
+  type FileSystem,
+  FULL_DISK_RETRY_MS,
+  isDiskFull,
+  joinPath,
+} from './file-system.ts'
 import { logCorrupt, logFormatUnsupported } from './log-errors.ts'
 import {
   decodeFileHeader,
@@ -27,8 +33,6 @@ const WAL_SUFFIX = '.wal'
 const IDLE_SUFFIX = '.idle'
 const DRAFT_SUFFIX = '.tmp'
 const GENERATION_DIGITS = 10
-/** How long to wait before another try on a full disk. */
-const FULL_DISK_RETRY_MS = 1000
 /**
  * A new file is filled in parts, with a pause after each. The log goes on meanwhile, and its small
  * writes would else wait until the disk has taken all of the zeros.
@@ -197,10 +201,19 @@ export class WalFiles {
       } catch (error) {
         // It is safe to wait: appends wait too, and the store refuses writes long before the disk
         // is full (docs/design/03-storage.md "Disk full").
-        if (errorCodeOf(error) !== 'ENOSPC' || this.closing) throw error
-        await this.sleep(FULL_DISK_RETRY_MS)
+        if (!isDiskFull(error) || this.closing) throw error
+        await this.untilSpaceFor(bytes)
       }
     }
+  }
+
+  /** An attempt that cannot succeed would only take the last free bytes from other writers. */
+  private async untilSpaceFor(bytes: number): Promise<void> {
+    const { fileSystem, directory, fileBytes } = this.options
+    do {
+      await this.sleep(FULL_DISK_RETRY_MS)
+      if (this.closing || (this.idle !== undefined && bytes === fileBytes)) return
+    } while ((await fileSystem.freeBytes(directory)) < bytes)
   }
 
   private async tryMake(generation: number, bytes: number): Promise<WalFile> {
@@ -210,9 +223,16 @@ export class WalFiles {
     if (source === undefined) source = await this.allocate(generation, bytes)
     else this.idle = undefined
     const file = await fileSystem.open(source, { dataSync: true })
-    await file.write(encodeFileHeader(generation, this.salt), 0)
-    await fileSystem.rename(source, path)
-    await fileSystem.syncDirectory(directory)
+    try {
+      await file.write(encodeFileHeader(generation, this.salt), 0)
+      await fileSystem.rename(source, path)
+      await fileSystem.syncDirectory(directory)
+    } catch (error) {
+      // These need space, too, on a copy-on-write file system. The next attempt starts afresh.
+      await file.close()
+      if (await fileSystem.exists(source)) await fileSystem.unlink(source)
+      throw error
+    }
     return { generation, path, file, bytes, seed: frameSeed(generation, this.salt) }
   }
 

@@ -56,6 +56,27 @@ async function putEverywhere(cluster: RigCluster, by: number, value: string): Pr
   }
 }
 
+describe('a node whose disk is full when the cluster version rises', () => {
+  it('stays up, and records the version when there is space', async () => {
+    const cluster = new RigCluster({ nodes: 3 })
+    cluster.node(2).release = FIRST
+    for (const id of [1, 2, 3]) await cluster.start(id)
+    await cluster.ready()
+    await cluster.install(2, RELEASE)
+    await cluster.time.pass(5_000)
+    const full = cluster.node(1)
+    const recorded = (): string => full.media.contentOf(`${full.config.data}/node.json`).toString()
+    full.leaveFree(10)
+    await finalize(cluster, 3)
+    await reaches(cluster, PRESENT)
+    await cluster.time.pass(3_000)
+    assert.doesNotMatch(recorded(), /clusterVersion/)
+    full.capacityBytes = Infinity
+    await cluster.time.until(() => recorded().includes('clusterVersion'), 'the version on disk')
+    cluster.assertHealthy()
+  })
+})
+
 describe('a new cluster', () => {
   it('begins with the newest version that all founders speak', async () => {
     const cluster = await RigCluster.started({ nodes: 3 })

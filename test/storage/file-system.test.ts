@@ -213,6 +213,7 @@ describe('simulated disk', () => {
     await file.write(Buffer.alloc(900), 0)
     assert.equal(await files.freeBytes('/'), 100)
     await assert.rejects(file.write(Buffer.alloc(200), 900), coded('ENOSPC'))
+    assert.equal(await file.size(), 1000, 'the part that fits is written')
     await file.write(Buffer.alloc(200), 100)
     await assert.rejects(file.addZeros(5000), coded('ENOSPC'))
   })

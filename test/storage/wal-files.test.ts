@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { SeededRandom } from '../../src/base/random.ts'
-import { MemoryDisk } from '../../src/storage/memory/memory-files.ts'
+import { MemoryDisk, type DiskOperation } from '../../src/storage/memory/memory-files.ts'
 import { WalFiles } from '../../src/storage/wal-files.ts'
 import { FakeTime } from '../client/fake-time.ts'
 
@@ -10,13 +10,18 @@ const FILE_BYTES = 3 * MIB
 describe('files of the log', () => {
   let time: FakeTime
   let capacityBytes: number
+  let fault: (operation: DiskOperation) => string | undefined
   let disk: MemoryDisk
   let files: WalFiles
 
   beforeEach(async () => {
     time = new FakeTime()
     capacityBytes = 10 * FILE_BYTES
-    disk = new MemoryDisk({ capacityBytes: () => capacityBytes })
+    fault = () => undefined
+    disk = new MemoryDisk({
+      capacityBytes: () => capacityBytes,
+      fault: (operation) => fault(operation),
+    })
     const fileSystem = disk.mount()
     await fileSystem.makeDirectory('/log')
     files = new WalFiles({
@@ -46,6 +51,28 @@ describe('files of the log', () => {
     await time.pass(1_000)
     assert.equal(await (await next).file.size(), FILE_BYTES)
   })
+
+  it('are not filled again while the free space is too small for one', async () => {
+    capacityBytes = 2 * MIB
+    void files.takeNext(1)
+    await time.pass(500)
+    const operations = new Set<DiskOperation>()
+    fault = (operation) => void operations.add(operation)
+    await time.pass(5_000)
+    assert.deepEqual([...operations], ['metadata'])
+  })
+
+  for (const failing of ['write', 'rename', 'sync-directory']) {
+    it(`have their normal size after ENOSPC in the step "${failing}"`, async () => {
+      fault = (operation) => (operation === failing ? 'ENOSPC' : undefined)
+      const next = files.takeNext(1)
+      await time.pass(500)
+      fault = () => undefined
+      await time.pass(1_000)
+      assert.equal(await (await next).file.size(), FILE_BYTES)
+      assert.deepEqual(await names(), ['0000000001.wal'])
+    })
+  }
 
   it('that are being filled do not keep the log from closing', async () => {
     files.prepare(1)

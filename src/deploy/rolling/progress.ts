@@ -9,7 +9,7 @@ import {
   readFileSync,
   renameSync,
   rmSync,
-  writeSync,
+  writeFileSync,
 } from 'node:fs'
 import { z } from 'zod'
 
@@ -73,7 +73,7 @@ export class ProgressFile {
     const part = `${this.path}.part`
     const file = openSync(part, 'w', 0o640)
     try {
-      writeSync(file, `${JSON.stringify(progress, undefined, 2)}\n`)
+      writeFileSync(file, `${JSON.stringify(progress, undefined, 2)}\n`)
       fsyncSync(file)
     } finally {
       closeSync(file)

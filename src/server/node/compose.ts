@@ -379,6 +379,7 @@ export class NodeParts extends Given {
       const { version, clusterVersion } = this.cluster.view
       return version === 0 ? undefined : clusterVersion
     },
+    scheduler: this.environment.scheduler,
     keep: this.environment.keepVersion,
     fatal: this.environment.fatal,
   })

@@ -11,7 +11,13 @@
 import { assert } from '../../base/assert.ts'
 import type { Scheduler } from '../../base/clock.ts'
 import type { Random } from '../../base/random.ts'
-import { directoryOf, type File, type FileSystem, type OpenOptions } from '../file-system.ts'
+import {
+  directoryOf,
+  type File,
+  type FileSystem,
+  type OpenOptions,
+  writeFully,
+} from '../file-system.ts'
 import { Inode } from './memory-inode.ts'
 
 export type DiskOperation =
@@ -29,7 +35,10 @@ export interface DiskHooks {
    * `crash`.
    */
   readonly fault?: ((operation: DiskOperation, path: string) => string | undefined) | undefined
-  /** Size of the disk in bytes; growing files beyond it fails with `ENOSPC`. Unbounded without. */
+  /**
+   * Size of the disk in bytes; unbounded if undefined. As on a real disk, a write beyond it is short,
+   * and the next one fails with `ENOSPC`.
+   */
   readonly capacityBytes?: (() => number) | undefined
 }
 
@@ -173,10 +182,10 @@ export class MemoryDisk {
     return Math.max(0, capacity - used)
   }
 
-  reserve(inode: Inode, size: number, path: string): void {
-    if (size > inode.size && size - inode.size > this.freeBytes()) {
-      throw new DiskError('ENOSPC', 'write', path)
-    }
+  /** How many of `bytes` bytes from `position` on the disk has space for. */
+  fitting(inode: Inode, position: number, bytes: number): number {
+    if (position + bytes <= inode.size) return bytes
+    return Math.max(0, Math.min(bytes, inode.size - position + this.freeBytes()))
   }
 
   private change(change: NameChange): void {
@@ -284,6 +293,10 @@ class MemoryFile implements File {
   }
 
   write(bytes: Uint8Array, position: number): Promise<void> {
+    return writeFully((part, at) => this.writeOnce(part, at), bytes, position)
+  }
+
+  private writeOnce(bytes: Uint8Array, position: number): Promise<number> {
     assert(this.open, `write to the closed file ${this.path}`)
     assert(
       !this.fileSystem.isAlive() || this.inode.inFlight === undefined,
@@ -292,9 +305,11 @@ class MemoryFile implements File {
     if (this.dataSync && this.fileSystem.isAlive()) this.inode.inFlight = { bytes, position }
     return this.fileSystem.run('write', this.path, () => {
       this.inode.inFlight = undefined
-      this.disk.reserve(this.inode, position + bytes.length, this.path)
-      if (this.dataSync) this.inode.writeThrough(bytes, position)
-      else this.inode.write(bytes, position)
+      const part = bytes.subarray(0, this.disk.fitting(this.inode, position, bytes.length))
+      if (part.length === 0 && bytes.length > 0) throw new DiskError('ENOSPC', 'write', this.path)
+      if (this.dataSync) this.inode.writeThrough(part, position)
+      else this.inode.write(part, position)
+      return part.length
     })
   }
 
@@ -309,8 +324,9 @@ class MemoryFile implements File {
 
   addZeros(bytes: number): Promise<void> {
     return this.fileSystem.run('fill', this.path, () => {
-      this.disk.reserve(this.inode, this.inode.size + bytes, this.path)
-      this.inode.size += bytes
+      const count = this.disk.fitting(this.inode, this.inode.size, bytes)
+      this.inode.size += count
+      if (count < bytes) throw new DiskError('ENOSPC', 'write', this.path)
     })
   }
 

@@ -1,0 +1,66 @@
+/** What the RocksDB engine does with calls that fail, find the disk full, or come too late. */
+import { setTimeout as sleep } from 'node:timers/promises'
+import { FatalError, RingKvError } from '../base/errors.ts'
+import { FULL_DISK_RETRY_MS, isDiskFull } from './file-system.ts'
+
+export function messageOf(error: unknown): string {
+  if (!(error instanceof Error)) return String(error)
+  const cause = error.cause instanceof Error ? `: ${error.cause.message}` : ''
+  return error.message + cause
+}
+
+/**
+ * Counts the calls in flight of the engine and its snapshots, and refuses calls after a failure or
+ * `close`.
+ */
+export class CallGate {
+  private inFlight = 0
+  private closing = false
+  private failure: FatalError | undefined
+  private onIdle: (() => void) | undefined
+
+  async run<Result>(name: string, call: () => Promise<Result>): Promise<Result> {
+    this.check()
+    this.inFlight++
+    try {
+      return await call()
+    } catch (error) {
+      // RocksDB rejects writes while the disk is full, and resumes by itself. Reads go on.
+      if (isDiskFull(error)) throw error
+      this.failure ??= new FatalError('engine-failed', `RocksDB ${name}: ${messageOf(error)}`, {
+        cause: error,
+      })
+      throw this.failure
+    } finally {
+      this.inFlight--
+      if (this.inFlight === 0) this.onIdle?.()
+    }
+  }
+
+  /** As `run`, but repeats the call while the disk is full, until the engine closes. */
+  async runWithSpace(name: string, call: () => Promise<void>): Promise<void> {
+    for (;;) {
+      try {
+        await this.run(name, call)
+        return
+      } catch (error) {
+        if (!isDiskFull(error)) throw error
+        await sleep(FULL_DISK_RETRY_MS)
+      }
+    }
+  }
+
+  check(): void {
+    if (this.failure !== undefined) throw this.failure
+    if (this.closing) throw new RingKvError('SHUTTING_DOWN', 'the storage engine is closed')
+  }
+
+  /** Refuses new calls; resolves when none is in flight. */
+  async shut(): Promise<void> {
+    this.closing = true
+    if (this.inFlight === 0) return
+    await new Promise<void>((resolve) => {
+      this.onIdle = resolve
+    })
+  }
+}
