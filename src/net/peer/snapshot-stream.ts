@@ -6,6 +6,7 @@
  */
 import type { ClientReadableStream, ServerWritableStream, ServiceError } from '@grpc/grpc-js'
 import { crc32c } from '@node-rs/crc32'
+import { withCleanup } from '../../base/iterators.ts'
 import type { Scheduler, Timer } from '../../base/clock.ts'
 import { replicaId, shardId } from '../../base/ids.ts'
 import type { wire } from '../wire/protobuf.ts'
@@ -57,7 +58,10 @@ export async function sendSnapshot(
   call: SnapshotServerCall,
   source: SnapshotSource,
 ): Promise<void> {
-  if (!(await write(call, { header: encodeHeader(source.header) }))) return
+  if (!(await write(call, { header: encodeHeader(source.header) }))) {
+    await source.chunks[Symbol.asyncIterator]().return?.()
+    return
+  }
   let checksum = 0
   for await (const chunk of source.chunks) {
     for (let start = 0; start < chunk.length; start += PIECE_BYTES) {
@@ -98,49 +102,47 @@ export async function receiveSnapshot(
 ): Promise<SnapshotSource> {
   const messages = call[Symbol.asyncIterator]() as AsyncIterator<wire.SnapshotChunk>
   const watchdog = new Watchdog(call, scheduler)
+  const cancel = (): void => {
+    watchdog.rest()
+    call.cancel()
+  }
   try {
     const first = await messages.next()
     const header = first.done === true ? undefined : first.value.header
     if (header === null || header === undefined) throw new SnapshotDamaged('no header came')
-    return { header: decodeHeader(header), chunks: verified(call, messages, watchdog) }
+    const chunks = withCleanup(verified(messages, watchdog), cancel)
+    return { header: decodeHeader(header), chunks }
   } catch (error) {
-    watchdog.rest()
-    call.cancel()
+    cancel()
     throw errorOfStatus(error as Partial<ServiceError>) ?? error
   }
 }
 
 async function* verified(
-  call: ClientReadableStream<wire.SnapshotChunk>,
   messages: AsyncIterator<wire.SnapshotChunk>,
   watchdog: Watchdog,
 ): AsyncGenerator<Uint8Array> {
   let checksum = 0
   let pieces: Uint8Array[] = []
   let bytes = 0
-  try {
-    for (;;) {
-      watchdog.expect()
-      const next = await messages.next()
-      watchdog.rest()
-      if (next.done === true) throw new SnapshotDamaged('the snapshot ended before its last chunk')
-      const { rows, last, more, checksum: expected } = next.value
-      if (rows.length > 0) checksum = crc32c(rows, checksum)
-      if (checksum !== expected) {
-        throw new SnapshotDamaged(`checksum ${checksum} where the sender had ${expected}`)
-      }
-      if (last) return
-      bytes += rows.length
-      if (bytes > CHUNK_BYTES_MAX) throw new SnapshotDamaged('a chunk without an end')
-      pieces.push(rows)
-      if (more) continue
-      yield pieces.length === 1 ? rows : Buffer.concat(pieces)
-      pieces = []
-      bytes = 0
-    }
-  } finally {
+  for (;;) {
+    watchdog.expect()
+    const next = await messages.next()
     watchdog.rest()
-    call.cancel()
+    if (next.done === true) throw new SnapshotDamaged('the snapshot ended before its last chunk')
+    const { rows, last, more, checksum: expected } = next.value
+    if (rows.length > 0) checksum = crc32c(rows, checksum)
+    if (checksum !== expected) {
+      throw new SnapshotDamaged(`checksum ${checksum} where the sender had ${expected}`)
+    }
+    if (last) return
+    bytes += rows.length
+    if (bytes > CHUNK_BYTES_MAX) throw new SnapshotDamaged('a chunk without an end')
+    pieces.push(rows)
+    if (more) continue
+    yield pieces.length === 1 ? rows : Buffer.concat(pieces)
+    pieces = []
+    bytes = 0
   }
 }
 

@@ -65,6 +65,7 @@ export class ReplicaHost extends Replicas {
       scheduler: options.scheduler,
       random: options.random.fork(),
       transport: options.transport,
+      isUnresponsive: (node) => driver.misses(node),
       newSegment: () => this.births.newSegment(),
       step: (shard, message) => driver.step(shard, message),
       log: options.log,
@@ -201,8 +202,7 @@ export class ReplicaHost extends Replicas {
 
   /** A leader offers a snapshot to a replica here. */
   snapshotOffered(from: NodeId, replica: Replica, message: Message): void {
-    if (replica instanceof KvReplica) this.receiver.offered(from, replica, message)
-    else this.receiver.offeredInline(replica, message)
+    this.receiver.offered(from, replica, message)
   }
 
   snapshotSegment(shard: ShardId, snapshot: Snapshot): Segment {

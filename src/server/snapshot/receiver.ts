@@ -8,10 +8,13 @@
  *
  * After a crash, a mark that is newer than `meta` repeats the last step. Rows without a mark are
  * garbage; the next start deletes them.
+ *
+ * A shard receives one snapshot at a time. A transfer is abandoned as soon as it cannot succeed any
+ * more (incoming.ts), and the offer of a new leader then takes its place.
  */
 import { assert } from '../../base/assert.ts'
 import { MalformedBytes } from '../../base/bytes.ts'
-import type { Clock, Scheduler } from '../../base/clock.ts'
+import type { Clock } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
 import {
   PLACEMENT_SHARD,
@@ -32,6 +35,7 @@ import type { ShardLog } from '../../storage/shard-log.ts'
 import { WriteBatch } from '../../storage/write-batch.ts'
 import { decodePlacementRow } from '../control/placement-row.ts'
 import type { Replica } from '../multiraft/raft-group.ts'
+import { CHECK_MS, IncomingSnapshot, type IncomingOptions, type Offer } from './incoming.ts'
 import { discardSegment } from './segment-garbage.ts'
 
 /** Placement keeps no rows under a segment. */
@@ -39,9 +43,7 @@ const NO_SEGMENT = segment(0)
 
 /** How long the rows of a broken transfer are kept: the next one may go on from there. */
 const PARTIAL_MAX_MS = 60_000
-/**
- * A snapshot that the core did not accept within this time was superseded: its rows are deleted.
- */
+/** A staged snapshot that the core has neither accepted nor rejected blocks its shard this long. */
 const STAGED_MAX_MS = 30_000
 /** How long a replica asks a busy sender. After that the leader makes another offer. */
 const TURN_WAIT_MAX_MS = 60_000
@@ -49,7 +51,6 @@ const TURN_WAIT_MAX_MS = 60_000
 interface Staged {
   readonly segment: Segment
   readonly index: number
-  readonly sinceMs: number
   /** Whether the core has accepted it: then its installation is under way. */
   accepted: boolean
 }
@@ -63,10 +64,9 @@ interface Partial {
   readonly chunks: number
 }
 
-export interface SnapshotReceiverOptions {
+export interface SnapshotReceiverOptions extends IncomingOptions {
   readonly engine: Engine
   readonly clock: Clock
-  readonly scheduler: Scheduler
   readonly random: Random
   readonly transport: Pick<Transport, 'fetchSnapshot'>
   readonly newSegment: () => Segment
@@ -77,7 +77,7 @@ export interface SnapshotReceiverOptions {
 
 export class SnapshotReceiver {
   private readonly options: SnapshotReceiverOptions
-  private readonly receiving = new Set<ShardId>()
+  private readonly incoming = new Map<ShardId, IncomingSnapshot>()
   private readonly staged = new Map<ShardId, Staged>()
   private readonly partials = new Map<ShardId, Partial>()
 
@@ -85,39 +85,19 @@ export class SnapshotReceiver {
     this.options = options
   }
 
-  /**
-   * A leader offers a snapshot. A shard receives one at a time; offers that come meanwhile are
-   * ignored.
-   */
+  /** A leader offers a snapshot. While another one is coming in, the newest offer waits for it. */
   offered(from: NodeId, replica: Replica, message: Message): void {
+    // The core would ignore it.
+    if (message.term < replica.node.term) return
     const { shard } = replica
-    if (this.isBusy(shard)) return
-    this.receiving.add(shard)
-    this.discardStaged(shard)
-      .then(() => this.receiveInTurn(from, replica, message))
-      .catch((error: unknown) => {
-        const reason = error instanceof Error ? error.message : String(error)
-        this.options.log('a snapshot did not arrive', { shard, from, reason })
-      })
-      .finally(() => this.receiving.delete(shard))
-  }
-
-  /** Placement's state is small: it comes inside the message, and is staged like a `meta` row. */
-  offeredInline({ shard }: Replica, message: Message): void {
-    const { engine, step, log } = this.options
-    const { snapshot } = message
-    if (snapshot === undefined || this.isBusy(shard)) return
-    this.receiving.add(shard)
-    engine
-      .write(new WriteBatch().put(stagedMetaKey(shard), Buffer.from(snapshot.data)))
-      .then(() => engine.flush())
-      .then(() => {
-        this.stage(shard, NO_SEGMENT, snapshot.index)
-        log('a snapshot arrived', { shard, index: snapshot.index, bytes: snapshot.data.length })
-        step(shard, message)
-      })
-      .catch((error: unknown) => log('a snapshot could not be staged', { shard, error }))
-      .finally(() => this.receiving.delete(shard))
+    const offer: Offer = { from, replica, message }
+    if (this.isBusy(shard)) {
+      this.incoming.get(shard)?.queue(offer)
+      return
+    }
+    const incoming = new IncomingSnapshot(offer, this.options)
+    this.incoming.set(shard, incoming)
+    void this.run(incoming)
   }
 
   /**
@@ -178,30 +158,77 @@ export class SnapshotReceiver {
    * installation.
    */
   isBusy(shard: ShardId): boolean {
-    const staged = this.staged.get(shard)
-    if (this.receiving.has(shard) || staged?.accepted === true) return true
-    return staged !== undefined && this.options.clock.monotonicMs() - staged.sinceMs < STAGED_MAX_MS
+    return this.incoming.has(shard) || this.staged.get(shard)?.accepted === true
   }
 
-  private stage(shard: ShardId, fresh: Segment, index: number): void {
-    const sinceMs = this.options.clock.monotonicMs()
-    this.staged.set(shard, { segment: fresh, index, sinceMs, accepted: false })
+  private async run(incoming: IncomingSnapshot): Promise<void> {
+    const { from, replica, message } = incoming.offer
+    const { shard } = replica
+    let snapshot: Snapshot | undefined
+    try {
+      await this.discardStaged(shard)
+      snapshot =
+        shard === PLACEMENT_SHARD ? await this.stageInline(incoming) : await this.fetch(incoming)
+      this.options.step(shard, { ...message, snapshot })
+      await this.untilDecided(incoming, snapshot)
+    } catch (error) {
+      const reason = error instanceof Error ? error.message : String(error)
+      this.options.log('a snapshot did not arrive', { shard, from, reason })
+    }
+    this.incoming.delete(shard)
+    const next = incoming.nextOffer(snapshot)
+    if (next !== undefined) this.offered(next.from, next.replica, next.message)
+  }
+
+  /** Waits until the staged snapshot is installed, or deletes its rows when it never will be. */
+  private async untilDecided(incoming: IncomingSnapshot, snapshot: Snapshot): Promise<void> {
+    const { clock, scheduler } = this.options
+    const { shard, node } = incoming.offer.replica
+    const staged = this.staged.get(shard)!
+    const giveUpMs = clock.monotonicMs() + STAGED_MAX_MS
+    while (clock.monotonicMs() < giveUpMs) {
+      // If the core has just restored it, `segmentOf` is called at the end of this turn.
+      const isLastChance = incoming.cannotRestore(snapshot)
+      await new Promise<void>((resolve) => scheduler.afterTurn(resolve))
+      if (isLastChance && !staged.accepted) return this.discardStaged(shard)
+      if (staged.accepted && node.applied >= snapshot.index) return
+      await this.sleep(CHECK_MS)
+    }
+  }
+
+  private sleep(delayMs: number): Promise<void> {
+    return new Promise((resolve) => void this.options.scheduler.after(delayMs, resolve))
+  }
+
+  /** Placement's state is small: it comes inside the message, and is staged like a `meta` row. */
+  private async stageInline({ offer }: IncomingSnapshot): Promise<Snapshot> {
+    const { engine, log } = this.options
+    const { shard } = offer.replica
+    const { snapshot } = offer.message
+    if (snapshot === undefined) throw new MalformedBytes('the offer has no snapshot')
+    await engine.write(new WriteBatch().put(stagedMetaKey(shard), Buffer.from(snapshot.data)))
+    await engine.flush()
+    this.staged.set(shard, { segment: NO_SEGMENT, index: snapshot.index, accepted: false })
+    log('a snapshot arrived', { shard, index: snapshot.index, bytes: snapshot.data.length })
+    return snapshot
   }
 
   private async discardStaged(shard: ShardId): Promise<void> {
     const staged = this.staged.get(shard)
     if (staged === undefined) return
     this.staged.delete(shard)
-    await discardSegment(this.options.engine, staged.segment)
+    if (staged.segment !== NO_SEGMENT) await discardSegment(this.options.engine, staged.segment)
   }
 
   /** Returns how many bytes came. */
-  private async writeRows(from: NodeId, shard: ShardId, source: SnapshotSource, fresh: Segment) {
+  private async writeRows(incoming: IncomingSnapshot, source: SnapshotSource, fresh: Segment) {
+    const { from, replica } = incoming.offer
+    const { shard } = replica
     const { index, firstChunk } = source.header
     let chunks = firstChunk
     let bytes = 0
     try {
-      for await (const chunk of source.chunks) {
+      for await (const chunk of incoming.read(source.chunks)) {
         const batch = new WriteBatch()
         for (const { key, value } of decodeChunk(Buffer.from(chunk), fresh)) batch.put(key, value)
         await this.options.engine.write(batch)
@@ -250,39 +277,46 @@ export class SnapshotReceiver {
    * Repeats the request while the sender is busy with others. The sender says when to ask again,
    * and its offer stands as long as this replica asks.
    */
-  private async receiveInTurn(from: NodeId, replica: Replica, message: Message): Promise<void> {
-    const { clock, scheduler, random } = this.options
+  private async fetch(incoming: IncomingSnapshot): Promise<Snapshot> {
+    const { clock, random } = this.options
     const giveUpMs = clock.monotonicMs() + TURN_WAIT_MAX_MS
     for (;;) {
       try {
-        await this.receive(from, replica, message)
-        return
+        return await this.receive(incoming)
       } catch (error) {
         const hintMs = error instanceof RingKvError ? retryAfterMsOf(error) : 0
         if (hintMs === 0 || clock.monotonicMs() + hintMs > giveUpMs) throw error
         const pauseMs = hintMs * (0.75 + 0.5 * random.float())
-        await new Promise<void>((resolve) => void scheduler.after(pauseMs, resolve))
+        await incoming.unlessAbandoned(this.sleep(pauseMs))
       }
     }
   }
 
-  private async receive(from: NodeId, replica: Replica, message: Message): Promise<void> {
-    const { engine, transport, step, log } = this.options
+  private async receive(incoming: IncomingSnapshot): Promise<Snapshot> {
+    const { engine, transport, log } = this.options
+    const { from, replica } = incoming.offer
     const { shard } = replica
     const partial = this.partials.get(shard)
     const goesOn = partial?.from === from
-    const source = await transport.fetchSnapshot(from, {
+    const opening = transport.fetchSnapshot(from, {
       shard,
       replica: replica.replica,
       resume: goesOn ? { index: partial.index, chunks: partial.chunks } : undefined,
     })
-    const { index, term, confState, meta, firstChunk } = source.header
-    const fresh = await this.segmentFor(shard, source)
-    const bytes = await this.writeRows(from, shard, source, fresh)
-    await engine.write(new WriteBatch().put(stagedMetaKey(shard), metaUnder(meta, fresh)))
-    await engine.flush()
-    this.stage(shard, fresh, index)
-    log('a snapshot arrived', { shard, from, index, bytes, firstChunk })
-    step(shard, { ...message, snapshot: { index, term, confState, data: new Uint8Array() } })
+    try {
+      const source = await incoming.unlessAbandoned(opening)
+      const { index, term, confState, meta, firstChunk } = source.header
+      const fresh = await this.segmentFor(shard, source)
+      const bytes = await this.writeRows(incoming, source, fresh)
+      await engine.write(new WriteBatch().put(stagedMetaKey(shard), metaUnder(meta, fresh)))
+      await engine.flush()
+      this.staged.set(shard, { segment: fresh, index, accepted: false })
+      log('a snapshot arrived', { shard, from, index, bytes, firstChunk })
+      return { index, term, confState, data: new Uint8Array() }
+    } catch (error) {
+      // Closing the stream frees the sender's slot. The sender may be dead, so nothing waits for it.
+      opening.then(({ chunks }) => chunks[Symbol.asyncIterator]().return?.()).catch(() => undefined)
+      throw error
+    }
   }
 }

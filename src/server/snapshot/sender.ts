@@ -5,7 +5,8 @@
  * ended.
  *
  * A follower that never asks, or stops taking, is given up after a while and gets another offer.
- * Its stream may end before it asks for the first row, and then no error reports that.
+ * Its stream may end before it asks for the first row, and then no error reports that. An offer
+ * ends with the term in which it was made, because the follower would ignore its snapshot.
  *
  * When a stream breaks, the state that the follower was getting is kept for a while. If the log
  * still reaches back to it, the next offer continues the transfer.
@@ -41,6 +42,8 @@ const RETRY_AFTER_MS = 500
 interface Offer {
   readonly shard: ShardId
   readonly to: ReplicaId
+  /** The term in which this node led the shard when it made the offer. */
+  readonly term: number | undefined
   /** When the offer was made, or its transfer last progressed. */
   sinceMs: number
   fetching: boolean
@@ -105,14 +108,15 @@ export class SnapshotSender {
   offered(shard: ShardId, to: ReplicaId): void {
     const sinceMs = this.options.clock.monotonicMs()
     const state = { fetching: false, begun: false, transfer: undefined, over: false }
-    this.offers.set(offerKey(shard, to), { shard, to, sinceMs, ...state })
+    const term = this.options.driver.replica(shard)?.node.term
+    this.offers.set(offerKey(shard, to), { shard, to, term, sinceMs, ...state })
   }
 
   /** A follower asks for the snapshot that was offered to it. */
   async send({ shard, replica: to, resume }: SnapshotRequest): Promise<SnapshotSource> {
     const { clock } = this.options
     const offer = this.offers.get(offerKey(shard, to))
-    if (offer === undefined || offer.fetching) {
+    if (offer === undefined || offer.fetching || this.isDeposed(offer)) {
       throw new RingKvError(
         'NOT_LEADER',
         `no snapshot of shard ${shard} is offered to replica ${to}`,
@@ -123,6 +127,7 @@ export class SnapshotSender {
       const message = `shard ${shard} was split off just now and still copies lists`
       throw new RingKvError('OVERLOADED', message, { retryAfterMs: RETRY_AFTER_MS })
     }
+    this.endDeposed()
     if (this.sending.size >= this.options.concurrentMax) {
       const message = `${this.sending.size} snapshots are being sent already`
       throw new RingKvError('OVERLOADED', message, { retryAfterMs: RETRY_AFTER_MS })
@@ -132,6 +137,10 @@ export class SnapshotSender {
     try {
       const known = this.takeKept(offer, resume)
       const transfer = known ?? (await this.freeze(shard))
+      if (offer.over) {
+        await transfer.close()
+        throw new RingKvError('NOT_LEADER', `the offer of a snapshot of shard ${shard} has ended`)
+      }
       offer.transfer = transfer
       return transfer.from(
         known === undefined ? 0 : resume!.chunks,
@@ -157,11 +166,22 @@ export class SnapshotSender {
     for (const offer of this.offers.values()) {
       if (!offer.fetching && now - offer.sinceMs > PATIENCE_MS) this.report(offer, false)
     }
+    this.endDeposed()
     for (const offer of this.sending) {
       const patienceMs = offer.begun ? STALL_MS : PATIENCE_MS
       if (this.isLost(offer) || now - offer.sinceMs > patienceMs) void this.ended(offer, false)
     }
     for (const [key, { sinceMs }] of this.kept) if (now - sinceMs > KEPT_MS) this.drop(key)
+  }
+
+  private endDeposed(): void {
+    for (const offer of this.sending) if (this.isDeposed(offer)) void this.ended(offer, false)
+  }
+
+  /** Whether this node has lost the leadership under which it made the offer. */
+  private isDeposed({ shard, term }: Offer): boolean {
+    const node = this.options.driver.replica(shard)?.node
+    return node === undefined || !node.isLeader || node.term !== term
   }
 
   /** Whether the follower's node is silent. When it comes back, it may continue the transfer. */
@@ -216,7 +236,7 @@ export class SnapshotSender {
     this.report(offer, complete)
     const { transfer } = offer
     if (transfer === undefined) return
-    if (complete) {
+    if (complete || this.isDeposed(offer)) {
       await transfer.close()
       return
     }

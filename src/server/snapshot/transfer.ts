@@ -4,12 +4,14 @@
  * kept.
  */
 import { assert } from '../../base/assert.ts'
+import { RingKvError } from '../../base/errors.ts'
 import type { ShardId } from '../../base/ids.ts'
+import { withCleanup } from '../../base/iterators.ts'
 import type { SnapshotHeader, SnapshotSource } from '../../net/peer/transport.ts'
 import { metaKey, type KeyBounds } from '../../shard/rows/keys.ts'
 import { decodeMeta } from '../../shard/state/meta-row.ts'
 import { encodeChunk, replicaRanges } from '../../shard/snapshot.ts'
-import { scanPages, type EngineSnapshot } from '../../storage/engine.ts'
+import { scanPages, type EngineSnapshot, type Row, type ScanRange } from '../../storage/engine.ts'
 
 const CHUNK_ROWS = 512
 const CHUNK_BYTES = 1 << 20
@@ -27,6 +29,7 @@ export class SnapshotTransfer {
   private readonly header: Omit<SnapshotHeader, 'firstChunk'>
   private readonly ranges: readonly KeyBounds[]
   private readonly starts: Place[]
+  private isClosed = false
 
   /** Takes the engine snapshot over, and closes it with `close`. */
   static async of(snapshot: EngineSnapshot, shard: ShardId): Promise<SnapshotTransfer> {
@@ -60,37 +63,37 @@ export class SnapshotTransfer {
     ended: (complete: boolean) => Promise<void>,
   ): SnapshotSource {
     const header = { ...this.header, firstChunk: first }
-    return { header, chunks: this.chunks(first, pace, ended) }
+    return { header, chunks: withCleanup(this.chunks(first, pace), ended) }
   }
 
   close(): Promise<void> {
+    this.isClosed = true
     return this.snapshot.close()
+  }
+
+  /** A follower may ask for more after it was given up. That must not count as an engine failure. */
+  iterate(range: ScanRange): Promise<Row[]> {
+    if (!this.isClosed) return this.snapshot.iterate(range)
+    return Promise.reject(new RingKvError('NOT_LEADER', 'the snapshot transfer was given up'))
   }
 
   private async *chunks(
     first: number,
     pace: (bytes: number) => Promise<void>,
-    ended: (complete: boolean) => Promise<void>,
   ): AsyncGenerator<Uint8Array> {
-    let complete = false
     let count = first
     const start = this.starts[first]!
-    try {
-      for (let range = start.range; range < this.ranges.length; range++) {
-        const { gte, lt } = this.ranges[range]!
-        const bounds = { gte: range === start.range ? start.gte : gte, lt }
-        const limits = { limit: CHUNK_ROWS, maxBytes: CHUNK_BYTES }
-        for await (const rows of scanPages(this.snapshot, { ...bounds, ...limits })) {
-          const { key } = rows[rows.length - 1]!
-          this.starts[++count] = { range, gte: Buffer.concat([key, Buffer.alloc(1)]) }
-          const chunk = encodeChunk(rows)
-          await pace(chunk.length)
-          yield chunk
-        }
+    for (let range = start.range; range < this.ranges.length; range++) {
+      const { gte, lt } = this.ranges[range]!
+      const bounds = { gte: range === start.range ? start.gte : gte, lt }
+      const limits = { limit: CHUNK_ROWS, maxBytes: CHUNK_BYTES }
+      for await (const rows of scanPages(this, { ...bounds, ...limits })) {
+        const { key } = rows[rows.length - 1]!
+        this.starts[++count] = { range, gte: Buffer.concat([key, Buffer.alloc(1)]) }
+        const chunk = encodeChunk(rows)
+        await pace(chunk.length)
+        yield chunk
       }
-      complete = true
-    } finally {
-      await ended(complete)
     }
   }
 }

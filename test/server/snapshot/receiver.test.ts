@@ -45,6 +45,7 @@ async function stateAfterStart({ state, staged, mark }: Left): Promise<number | 
     scheduler: time,
     random: new SeededRandom(1),
     transport: { fetchSnapshot: () => assert.fail('nothing is fetched at a start') },
+    isUnresponsive: () => false,
     newSegment: () => segment(1),
     step: () => assert.fail('the core is not there yet'),
     log: () => undefined,

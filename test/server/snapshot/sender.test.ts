@@ -22,7 +22,11 @@ async function offering() {
   const time = new RigTime()
   const clock = new NodeTime(time)
   const reports: boolean[] = []
-  const node = { reportSnapshot: (_: unknown, complete: boolean) => reports.push(complete) }
+  const node = {
+    isLeader: true,
+    term: 1,
+    reportSnapshot: (_: unknown, complete: boolean) => reports.push(complete),
+  }
   const driver = {
     pump: { caughtUp: () => Promise.resolve() },
     replica: () => ({ node }),
@@ -45,7 +49,7 @@ async function offering() {
       sender.tick()
     }
   }
-  return { sender, reports, passSeconds }
+  return { sender, node, reports, passSeconds }
 }
 
 const request = { shard: SHARD, replica: FOLLOWER, resume: undefined }
@@ -58,6 +62,36 @@ describe('a snapshot that was offered', () => {
     assert.deepEqual(reports, [])
     await passSeconds(3)
     assert.deepEqual(reports, [false])
+  })
+
+  it('frees its slot when the stream is closed before the first chunk', async () => {
+    const { sender, reports } = await offering()
+    const { chunks } = await sender.send(request)
+    await chunks[Symbol.asyncIterator]().return?.()
+    assert.deepEqual(reports, [false])
+  })
+
+  it('frees its slot and ends its stream when the term is over', async () => {
+    const { sender, node } = await offering()
+    const { chunks } = await sender.send(request)
+    node.term++
+    sender.offered(SHARD, FOLLOWER)
+    await sender.send(request)
+    await assert.rejects(chunks[Symbol.asyncIterator]().next(), { code: 'NOT_LEADER' })
+  })
+
+  it('is not sent by a node that no longer leads', async () => {
+    const { sender, node } = await offering()
+    node.isLeader = false
+    await assert.rejects(sender.send(request), { code: 'NOT_LEADER' })
+  })
+
+  it('does not read a closed engine snapshot for a follower that resumes after a long pause', async () => {
+    const { sender, passSeconds } = await offering()
+    const iterator = (await sender.send(request)).chunks[Symbol.asyncIterator]()
+    await iterator.next()
+    await passSeconds(100)
+    await assert.rejects(iterator.next(), { code: 'NOT_LEADER' })
   })
 
   it('has a minute for each chunk once the follower takes them', async () => {

@@ -1,0 +1,97 @@
+/**
+ * One snapshot on its way into a replica: whether it can still succeed, and which offer follows it.
+ *
+ * The Raft core ignores a snapshot from an earlier term, and a dead sender may never close its
+ * stream. So every wait for the sender ends as soon as the term has moved on or the sender is
+ * unresponsive. Otherwise the replica would be closed to the new leader until a timeout.
+ */
+import type { Scheduler, Timer } from '../../base/clock.ts'
+import type { NodeId } from '../../base/ids.ts'
+import type { Message, Snapshot } from '../../raft/index.ts'
+import type { Replica } from '../multiraft/raft-group.ts'
+
+/** Interval between checks whether an incoming snapshot is still of use, in milliseconds. */
+export const CHECK_MS = 100
+
+export interface Offer {
+  readonly from: NodeId
+  readonly replica: Replica
+  /** The leader's `MsgSnap`. */
+  readonly message: Message
+}
+
+export interface IncomingOptions {
+  readonly scheduler: Scheduler
+  /** Whether the failure detector has had no sign of this node for several election timeouts. */
+  readonly isUnresponsive: (node: NodeId) => boolean
+}
+
+export class IncomingSnapshot {
+  readonly offer: Offer
+  private readonly options: IncomingOptions
+  /** The newest offer that has come since. */
+  private queued: Offer | undefined
+  private appliedWhenQueued = 0
+
+  constructor(offer: Offer, options: IncomingOptions) {
+    this.offer = offer
+    this.options = options
+  }
+
+  /** A leader repeats an offer only after ten seconds, so it must not be dropped. */
+  queue(offer: Offer): void {
+    if (offer.message.term < (this.queued ?? this.offer).message.term) return
+    this.queued = offer
+    this.appliedWhenQueued = offer.replica.node.applied
+  }
+
+  /**
+   * The offer to take after this one. The response to a snapshot that arrived also settles the
+   * offers that its leader made before it was installed.
+   */
+  nextOffer(arrived: Snapshot | undefined): Offer | undefined {
+    const isSettled = arrived !== undefined && this.appliedWhenQueued < arrived.index
+    return isSettled && !this.isSuperseded ? undefined : this.queued
+  }
+
+  /** Whether the core will not restore this snapshot from now on, even if it still holds it back. */
+  cannotRestore({ index }: Snapshot): boolean {
+    const { replica, message } = this.offer
+    return replica.node.term > message.term || replica.node.commit >= index
+  }
+
+  /** Settles like `work`, or rejects as soon as the transfer cannot succeed. */
+  unlessAbandoned<Result>(work: Promise<Result>): Promise<Result> {
+    return new Promise((resolve, reject) => {
+      let timer: Timer | undefined
+      const check = (): void => {
+        const reason = this.reasonToAbandon()
+        if (reason === undefined) timer = this.options.scheduler.after(CHECK_MS, check)
+        else reject(new Error(reason))
+      }
+      check()
+      work.finally(() => timer?.cancel()).then(resolve, reject)
+    })
+  }
+
+  /** The chunks of the stream, until it is abandoned. The caller closes the stream. */
+  async *read(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+    const iterator = chunks[Symbol.asyncIterator]()
+    for (;;) {
+      const next = await this.unlessAbandoned(iterator.next())
+      if (next.done === true) return
+      yield next.value
+    }
+  }
+
+  private get isSuperseded(): boolean {
+    return this.queued !== undefined && this.queued.message.term > this.offer.message.term
+  }
+
+  private reasonToAbandon(): string | undefined {
+    const { from, replica, message } = this.offer
+    if (this.isSuperseded || replica.node.term > message.term) return 'the leader has changed'
+    if (replica.node.isRetired) return 'the shard is being replaced'
+    return this.options.isUnresponsive(from) ? 'the sender is unresponsive' : undefined
+  }
+}
