@@ -68,6 +68,8 @@ describe('a replica that is receiving a snapshot', () => {
     const rig = await lagging(1)
     await stallTransfer(rig)
     await handOver(rig)
+    // The old leader is still responsive, so only the term can end its transfer.
+    await rig.cluster.assertEqualReplicas(rig.shard, PROMPT_MS)
     await assertWritable(rig)
   })
 
