@@ -12,9 +12,10 @@
  *   `flush` that resolved.
  * - All calls may overlap. Two overlapping writes are applied in either order, so a caller that
  *   needs an order must wait for one write before it makes the next.
- * - On a full disk `write` and `flush` wait until there is space, and `compact` gives up. Reads go on.
- * - Any other failure of the environment rejects with `FatalError('engine-failed')`, and so does every call
- *   after it; a call after `close` rejects with `RingKvError('SHUTTING_DOWN')`.
+ * - On a full disk `write` and `flush` wait until there is space, and `compact` gives up.
+ *   Reads go on.
+ * - Any other failure of the environment rejects with `FatalError('engine-failed')`, and so does
+ *   every call after it; a call after `close` rejects with `RingKvError('SHUTTING_DOWN')`.
  */
 import type { WriteBatch } from './write-batch.ts'
 

@@ -2,7 +2,7 @@
  * Cuts RocksDB's write-ahead files at their first gap, before RocksDB replays them.
  *
  * The binding can neither sync these files nor turn them off. RocksDB's recovery stops at a damaged
- * record, but it skips zeroed blocks, and continues with the next file when one is short or missing.
+ * record, but it skips zeroed blocks, and goes on to the next file when one is short or missing.
  * It would then hold a shard's applied index without the rows of earlier entries.
  */
 import { open } from 'node:fs/promises'

@@ -54,7 +54,7 @@ export class IncomingSnapshot {
     return isSettled && !this.isSuperseded ? undefined : this.queued
   }
 
-  /** Whether the core will not restore this snapshot from now on, even if it still holds it back. */
+  /** Whether the core will not restore this snapshot from now on, even if it still holds it. */
   cannotRestore({ index }: Snapshot): boolean {
     const { replica, message } = this.offer
     return replica.node.term > message.term || replica.node.commit >= index

@@ -314,7 +314,7 @@ export class SnapshotReceiver {
       log('a snapshot arrived', { shard, from, index, bytes, firstChunk })
       return { index, term, confState, data: new Uint8Array() }
     } catch (error) {
-      // Closing the stream frees the sender's slot. The sender may be dead, so nothing waits for it.
+      // Closing the stream frees the sender's slot. It may be dead, so nothing waits for it.
       opening.then(({ chunks }) => chunks[Symbol.asyncIterator]().return?.()).catch(() => undefined)
       throw error
     }

@@ -71,7 +71,7 @@ export class SnapshotTransfer {
     return this.snapshot.close()
   }
 
-  /** A follower may ask for more after it was given up. That must not count as an engine failure. */
+  /** A follower may ask for more after it was given up. That is not an engine failure. */
   iterate(range: ScanRange): Promise<Row[]> {
     if (!this.isClosed) return this.snapshot.iterate(range)
     return Promise.reject(new RingKvError('NOT_LEADER', 'the snapshot transfer was given up'))

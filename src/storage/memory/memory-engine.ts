@@ -3,7 +3,7 @@
  * crash as RocksDB without fsync does.
  *
  * A `MemoryStore` stands for the disk, which outlives processes. `open` stands for a process that
- * opens the database, and `crash` for a power failure. That loses a run of the batches written since
+ * opens the database, and `crash` for a power failure. That loses some of the batches written since
  * the last completed `flush` and keeps those behind it, as when an older write-ahead file loses its
  * tail. Recovery has to stop at the gap. Calls in flight at a crash never settle, as in a process
  * that has died.

@@ -36,8 +36,8 @@ export interface DiskHooks {
    */
   readonly fault?: ((operation: DiskOperation, path: string) => string | undefined) | undefined
   /**
-   * Size of the disk in bytes; unbounded if undefined. As on a real disk, a write beyond it is short,
-   * and the next one fails with `ENOSPC`.
+   * Size of the disk in bytes; unbounded if undefined. As on a real disk, a write beyond it is
+   * short, and the next one fails with `ENOSPC`.
    */
   readonly capacityBytes?: (() => number) | undefined
 }

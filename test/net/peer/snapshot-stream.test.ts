@@ -40,7 +40,8 @@ describe('a snapshot stream', () => {
       yield await Promise.resolve(Buffer.of(1))
     }
     const chunks = withCleanup(rows(), (isComplete) => void ends.push(isComplete))
-    await sendSnapshot({ cancelled: true } as SnapshotServerCall, { header, chunks })
+    const call = Object.assign(new PassThrough(), { cancelled: true })
+    await sendSnapshot(call as unknown as SnapshotServerCall, { header, chunks })
     assert.deepEqual(ends, [false])
   })
 })
