@@ -9,7 +9,7 @@ import { RingKv, RingKvError, type RingKvClient } from '../../src/client/index.t
 import { Child, killAll } from '../e2e/harness/child.ts'
 import { eventually } from '../e2e/harness/eventually.ts'
 import { freePorts } from '../e2e/harness/ports.ts'
-import { kvdProgram } from '../e2e/harness/program.ts'
+import { kvctlProgram, kvdProgram } from '../e2e/harness/program.ts'
 
 const MIB = 2 ** 20
 const DISK_MIB = 160
@@ -19,6 +19,7 @@ const WRITERS = 16
 describe('a node whose disk fills up', function () {
   this.timeout(180_000)
   let directory = ''
+  let address = ''
   let node: Child
   let kv: RingKvClient
   /** Every write that was acknowledged. */
@@ -31,7 +32,7 @@ describe('a node whose disk fills up', function () {
   async function start(flags: readonly string[]): Promise<void> {
     directory = mkdtempSync(join(tmpdir(), 'ringkv-full-disk-'))
     const [port, http] = await freePorts(2)
-    const address = `127.0.0.1:${port!}`
+    address = `127.0.0.1:${port!}`
     const mount = `mount -t tmpfs -o size=${DISK_MIB}m tmpfs "$0" && exec "$@"`
     const settings = [
       ...['--data', join(directory, 'data'), '--insecure', '--listen', address],
@@ -100,6 +101,17 @@ describe('a node whose disk fills up', function () {
     writeFileSync(ballast(), Buffer.alloc((DISK_MIB - 40) * MIB))
     await writeUntilDiskFull()
     await assertRecovers()
+  })
+
+  it('is read by a kvctl that fails when its output does not fit on the disk', async () => {
+    await start(['--log-file-size', '4MiB'])
+    const [key] = written.keys()
+    const intoSmallDisk = 'mount -t tmpfs -o size=4k tmpfs "$0" && exec "$@" >"$0/output"'
+    const kvctl = new Child(kvctlProgram(), ['get', key!, '--endpoints', address], {
+      through: ['unshare', '--mount', 'sh', '-c', intoSmallDisk, directory],
+    })
+    assert.equal((await kvctl.exit()).code, 1, kvctl.stderr)
+    assert.match(kvctl.stderr, /the output cannot be written: ENOSPC/)
   })
 
   it('survives RocksDB running out of space because another program takes the last byte', async () => {

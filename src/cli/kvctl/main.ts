@@ -6,6 +6,7 @@ import { EXIT_FAILED, EXIT_OK } from './exit.ts'
 import { endWith } from './failure.ts'
 import { kvctlHints } from './hints.ts'
 import { buildProgram } from './program.ts'
+import { standardOutput } from './standard-output.ts'
 import { checkArguments } from './strict-text.ts'
 
 export async function main(): Promise<void> {
@@ -21,7 +22,7 @@ export async function main(): Promise<void> {
       variables: process.env,
       isTerminal: process.stdout.isTTY,
       isColored: process.stdout.isTTY && process.env['NO_COLOR'] === undefined,
-      write: (content) => process.stdout.write(content),
+      write: standardOutput(),
       ask,
     },
     VERSION,
