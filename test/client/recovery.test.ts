@@ -111,7 +111,7 @@ describe('client: recovery over gRPC', () => {
     const admin = closing(new AdminClient([node.address], { tls, timeoutMs }))
     await admin.status()
     const expired = readCredentials(tls, Date.now()).serial
-    node.accepts = ({ serial }) => serial !== expired
+    node.accepts = ({ certificateId }) => certificateId?.serial !== expired
     await assert.rejects(kv.put('k', 'v'), { code: 'UNAUTHENTICATED' })
     await room.store().renew(['client-ada.crt'], DAY_MS)
     const watched = kv.watch({ progress: true }).next()

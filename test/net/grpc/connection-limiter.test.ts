@@ -46,7 +46,7 @@ describe('the connection limiter with TLS', () => {
   it('gives a peer slot to the certificate of a node, and not to that of a user', async () => {
     const config = configSchema.parse({ data: 'unused', insecure: true })
     const { guard, limiter, serverOptions } = guestsOf(
-      config,
+      { ...config, nodeId: 1, clusterId: 'test' },
       ignore,
       { secure: true, revocations: new Revocations(systemScheduler) },
       {
