@@ -11,6 +11,7 @@ import type { ErrorCode } from '../base/errors.ts'
 import { FatalError } from '../base/errors.ts'
 import { MalformedBytes } from '../base/bytes.ts'
 import { RELEASE, type VersionRange } from '../base/release.ts'
+import { upgradeCommand } from './format-1.ts'
 import { isKnownTo } from './gates.ts'
 import type { AccessChange } from './access.ts'
 import type { Hold } from './holds.ts'
@@ -265,9 +266,10 @@ export function encodeCommand(command: PlacementCommand): Buffer {
  * @throws MalformedBytes on bytes that no `encodeCommand` wrote
  */
 export function decodeCommand(bytes: Uint8Array, newest = RELEASE.speaks.newest): PlacementCommand {
-  const { version, command } = parseRecord(bytes, 'placement command')
-  requireVersion('placement command', version, COMMAND_VERSION)
-  if (!isRecord(command)) throw new MalformedBytes('placement command without contents')
+  const { version, command: stored } = parseRecord(bytes, 'placement command')
+  if (version !== 1) requireVersion('placement command', version, COMMAND_VERSION)
+  if (!isRecord(stored)) throw new MalformedBytes('placement command without contents')
+  const command = version === 1 ? upgradeCommand(stored) : stored
   const { kind } = command
   if (typeof kind !== 'string' || !isKnownTo(newest, kind)) {
     throw new FatalError(

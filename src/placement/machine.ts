@@ -37,6 +37,7 @@ import { parseRecord, requireVersion } from './command.ts'
 import { snapshotProblem } from './delta-check.ts'
 import type { Maintenance } from './decide/observations.ts'
 import { beginEra, counterJump } from './era.ts'
+import { upgradeSnapshot } from './format-1.ts'
 import type { Operator } from './operator.ts'
 import type {
   ClusterRecord,
@@ -297,6 +298,15 @@ export class PlacementMachine {
         return unreachable(command)
     }
   }
+}
+
+/**
+ * The bytes of `toSnapshot` for a snapshot that RingKV 0.1.0 wrote.
+ * @throws MalformedBytes
+ */
+export function snapshotFromFormat1(bytes: Uint8Array, voters: readonly NodeId[]): Buffer {
+  const upgraded = upgradeSnapshot(parseRecord(bytes, 'placement snapshot'), voters)
+  return Buffer.from(JSON.stringify({ ...upgraded, version: SNAPSHOT_VERSION }), 'utf8')
 }
 
 /** Lists in order of id, so that deltas are the same wherever they are made. */

@@ -36,6 +36,13 @@ import type { RaftLog } from './raft-log.ts'
 export const DIRECTORY_FORMAT = 3
 /** Has no version of the cluster: that of a cluster which has the first one. */
 const FORMAT_WITHOUT_VERSION = 2
+/** Written by RingKV 0.1.0, which took the initial members from the configuration at each start. */
+const FORMAT_WITHOUT_MEMBERS = 1
+const FORMATS: readonly unknown[] = [
+  FORMAT_WITHOUT_MEMBERS,
+  FORMAT_WITHOUT_VERSION,
+  DIRECTORY_FORMAT,
+]
 const IDENTITY_FILE = 'node.json'
 const LOCK_FILE = 'LOCK'
 const RAFT_DIRECTORY = 'raft'
@@ -77,6 +84,8 @@ export interface DataDirectoryOptions {
   readonly path: string
   /** What the configuration says of the directory's node. */
   readonly expected: { readonly [Field in keyof NodeIdentity]: NodeIdentity[Field] | undefined }
+  /** The initial members in the configuration, if any: a directory of format 1 lacks them. */
+  readonly founding?: Founding | undefined
   /** What this software speaks. */
   readonly release: Release
   /** Makes the random id of a new directory. */
@@ -129,7 +138,7 @@ export async function openDataDirectory(options: DataDirectoryOptions): Promise<
   const { fileSystem, path } = options
   const stored = await usable(path, async () => {
     await fileSystem.makeDirectory(path)
-    return readStored(fileSystem, path)
+    return readStored(options)
   })
   checkIdentity(path, stored?.membership, options.expected)
   checkVersion(path, stored?.clusterVersion, options.release)
@@ -238,13 +247,14 @@ async function makeParts(fileSystem: FileSystem, path: string): Promise<void> {
   await fileSystem.syncDirectory(directoryOf(path))
 }
 
-async function readStored(fileSystem: FileSystem, path: string): Promise<Stored | undefined> {
+async function readStored(options: DataDirectoryOptions): Promise<Stored | undefined> {
+  const { fileSystem, path } = options
   const file = joinPath(path, IDENTITY_FILE)
   const content = await usable(path, () => readSmallFile(fileSystem, file))
-  return content && parseStored(file, content.toString('utf8'))
+  return content && parseStored(file, content.toString('utf8'), options.founding)
 }
 
-function parseStored(file: string, text: string): Stored {
+function parseStored(file: string, text: string, configured: Founding | undefined): Stored {
   let fields: Record<string, unknown> | null = null
   try {
     fields = JSON.parse(text) as Record<string, unknown> | null
@@ -252,8 +262,8 @@ function parseStored(file: string, text: string): Stored {
     // It is as bad as `null`, which is JSON too.
   }
   if (fields === null) throw unusable(`${file} has no JSON object: ${RESTORE_OR_REBUILD}`)
-  const { formatVersion, clusterId, nodeId: id, directoryId, bootCounter, founding } = fields
-  if (formatVersion !== DIRECTORY_FORMAT && formatVersion !== FORMAT_WITHOUT_VERSION) {
+  const { formatVersion, clusterId, nodeId: id, directoryId, bootCounter } = fields
+  if (!FORMATS.includes(formatVersion)) {
     const { software } = fields
     const writer = typeof software === 'string' ? `RingKV ${software}, which` : 'the version that'
     throw new FatalError(
@@ -269,9 +279,15 @@ function parseStored(file: string, text: string): Stored {
       `${file} lacks clusterId, nodeId, directoryId or bootCounter: ${RESTORE_OR_REBUILD}`,
     )
   }
-  const membership = isNamed
-    ? { clusterId, nodeId: nodeId(id), founding: founding as Founding | undefined }
-    : undefined
+  const lacksMembers = formatVersion === FORMAT_WITHOUT_MEMBERS
+  if (lacksMembers && configured === undefined) {
+    throw new FatalError(
+      'bad-configuration',
+      `${file} was written by RingKV 0.1.0: start this node once with the --members and --node-id that it had there`,
+    )
+  }
+  const founding = lacksMembers ? configured : (fields['founding'] as Founding | undefined)
+  const membership = isNamed ? { clusterId, nodeId: nodeId(id), founding } : undefined
   const clusterVersion = (fields['clusterVersion'] as KeptVersion | undefined) ?? FIRST_VERSION
   return { directoryId, bootCounter, membership, clusterVersion }
 }

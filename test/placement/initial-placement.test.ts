@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict'
+import { createHash } from 'node:crypto'
 import fc from 'fast-check'
+import { nodeId } from '../../src/base/ids.ts'
 import { FailureDomains } from '../../src/placement/failure-domains.ts'
 import { initialPlacement } from '../../src/placement/initial-placement.ts'
 import {
@@ -14,6 +16,28 @@ import {
 } from './samples.ts'
 
 describe('initial placement', () => {
+  it('gives the layouts of 0.1.0, because it runs again when a placement log is replayed', () => {
+    const digest = createHash('sha256')
+    for (const count of [1, 2, 3, 4, 5, 7, 12]) {
+      const equal = Array.from({ length: count }, (_, index) => {
+        return { id: nodeId(index + 1), capacity: 1, labels: {} }
+      })
+      const mixed = equal.map(({ id }, index) => {
+        const labels = { zone: `z${index % 3}`, host: `h${index >> 1}` }
+        return { id, capacity: 1 + (index % 3), labels }
+      })
+      for (const shards of [1, 2, 8, 32, 100]) {
+        for (const replicas of [1, 3, 5]) {
+          for (const nodes of [equal, mixed]) {
+            digest.update(JSON.stringify(initialPlacement(equalStarts(shards), nodes, replicas)))
+          }
+        }
+      }
+    }
+    const recorded = '16ed6d12a596b25a5d6f98adab94afe68b4212bb4b9f28e2a988db44f0c66b27'
+    assert.equal(digest.digest('hex'), recorded)
+  })
+
   for (const [count, shards, replicas, zones] of EVEN_CLUSTERS) {
     it(`spreads ${shards} × ${replicas} over ${count} nodes in ${zones} zones evenly`, () => {
       const nodes = nodesOf(count, zones)

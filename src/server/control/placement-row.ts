@@ -1,6 +1,8 @@
 /** The one engine row that a placement replica keeps: its whole state as of one applied index. */
 import { ByteReader, ByteWriter, MalformedBytes } from '../../base/bytes.ts'
-import { PLACEMENT_SHARD } from '../../base/ids.ts'
+import { nodeId, PLACEMENT_SHARD } from '../../base/ids.ts'
+import { snapshotFromFormat1 } from '../../placement/machine.ts'
+import { readList } from '../../shard/rows/field-codecs.ts'
 import { metaKey } from '../../shard/rows/keys.ts'
 
 export interface PlacementRow {
@@ -13,6 +15,8 @@ export interface PlacementRow {
 export const PLACEMENT_ROW_KEY = metaKey(PLACEMENT_SHARD)
 
 const FORMAT = 2
+/** Written by RingKV 0.1.0: the group's voters precede the snapshot. */
+const FORMAT_WITH_VOTERS = 1
 
 export function encodePlacementRow(row: PlacementRow): Buffer {
   const writer = new ByteWriter(row.snapshot.length + 64)
@@ -24,10 +28,15 @@ export function encodePlacementRow(row: PlacementRow): Buffer {
 export function decodePlacementRow(bytes: Uint8Array): PlacementRow {
   const reader = new ByteReader(bytes)
   const format = reader.u8()
-  if (format !== FORMAT) throw new MalformedBytes(`placement row of format ${format}`)
+  if (format !== FORMAT && format !== FORMAT_WITH_VOTERS) {
+    throw new MalformedBytes(`placement row of format ${format}`)
+  }
   const appliedIndex = reader.varint()
   const appliedTerm = reader.varint()
-  const snapshot = reader.bytes()
+  const voters =
+    format === FORMAT_WITH_VOTERS ? readList(reader, (from) => nodeId(from.varint())) : undefined
+  const stored = reader.bytes()
   reader.expectEnd()
+  const snapshot = voters === undefined ? stored : snapshotFromFormat1(stored, voters)
   return { appliedIndex, appliedTerm, snapshot }
 }

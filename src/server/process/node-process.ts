@@ -168,6 +168,7 @@ export function openDirectory(
   { engineFiles, logMax }: OpenFilesPlan = planOpenFiles(openFilesLimit(), config),
   fileSystem: FileSystem = nodeFileSystem,
 ): Promise<DataDirectory> {
+  const { members, replicas, initialShards } = config
   return openDataDirectory({
     fileSystem,
     path: config.data,
@@ -175,6 +176,7 @@ export function openDirectory(
       clusterId: config.clusterId,
       nodeId: config.nodeId === undefined ? undefined : nodeId(config.nodeId),
     },
+    founding: members.length === 0 ? undefined : { members, replicas, initialShards },
     release: RELEASE,
     newDirectoryId: () => randomHex(16),
     processId: process.pid,

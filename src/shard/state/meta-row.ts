@@ -9,6 +9,7 @@ import {
   replicaId,
   segment,
   shardId,
+  timestamp,
   type KeyspaceId,
   type ReplicaId,
   type Segment,
@@ -80,6 +81,8 @@ export interface MetaRow {
 export const META_FORMAT = 6
 /** Of a replica that has no rule for them yet: the software of before can read it. */
 const FORMAT_WITHOUT_LARGE = 5
+/** Written by RingKV 0.1.0, which neither changed memberships nor replaced lost shards. */
+const FORMAT_WITH_FIXED_MEMBERS = 3
 
 const metaWriter = new ByteWriter(1024)
 
@@ -113,12 +116,13 @@ export function encodeMeta(meta: MetaRow): Buffer {
 export function decodeMeta(bytes: Uint8Array): MetaRow {
   const reader = new ByteReader(bytes)
   const format = reader.u8()
-  if (format !== META_FORMAT && format !== FORMAT_WITHOUT_LARGE) {
+  const hasFixedMembers = format === FORMAT_WITH_FIXED_MEMBERS
+  if (format !== META_FORMAT && format !== FORMAT_WITHOUT_LARGE && !hasFixedMembers) {
     throw new MalformedBytes(`meta format ${format}`)
   }
   const row = {
     segment: segment(reader.varint()),
-    descriptor: readDescriptor(reader),
+    descriptor: readDescriptor(reader, hasFixedMembers),
     confState: readConfState(reader),
     appliedIndex: reader.varint(),
     appliedTerm: reader.varint(),
@@ -126,8 +130,8 @@ export function decodeMeta(bytes: Uint8Array): MetaRow {
     clockFloor: readTimestamp(reader),
     ceiling: readTimestamp(reader),
     closed: { timestamp: readTimestamp(reader), index: reader.varint() },
-    beganAnewAt: readTimestamp(reader),
-    replaces: shardId(reader.varint()),
+    beganAnewAt: hasFixedMembers ? timestamp(0) : readTimestamp(reader),
+    replaces: shardId(hasFixedMembers ? 0 : reader.varint()),
     gcPoints: new Map(
       readList(reader, (from) => [readKeyspace(from), readTimestamp(from)] as const),
     ),
@@ -158,14 +162,14 @@ function writeDescriptor(writer: ByteWriter, descriptor: Descriptor): void {
   )
 }
 
-function readDescriptor(reader: ByteReader): Descriptor {
+function readDescriptor(reader: ByteReader, hasFixedMembers: boolean): Descriptor {
   const descriptor = {
     shard: shardId(reader.varint()),
     range: { start: reader.varint(), end: reader.varint() },
     epoch: { config: reader.varint(), range: reader.varint() },
     incarnation: reader.utf8(),
     nextReplica: replicaId(reader.varint()),
-    settled: reader.bool(),
+    settled: hasFixedMembers || reader.bool(),
     replicas: readList(reader, readPlace),
   }
   const problem = descriptorProblem(descriptor)
