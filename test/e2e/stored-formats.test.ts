@@ -1,0 +1,155 @@
+/** Data directories of every released format version, opened by today's kvd. */
+import assert from 'node:assert/strict'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { RELEASE } from '../../src/base/release.ts'
+import { OfflineSession, RingKv, type RingKvClient } from '../../src/client/index.ts'
+import { readContents, type Kvctl } from '../formats/contents.ts'
+import {
+  ENDINGS,
+  nodeFlags,
+  NODES,
+  unpackFixture,
+  type Ending,
+  type Manifest,
+} from '../formats/fixture.ts'
+import { Child, killAll } from './harness/child.ts'
+import { eventually } from './harness/eventually.ts'
+import { freePorts } from './harness/ports.ts'
+import { kvctlProgram, kvdProgram } from './harness/program.ts'
+
+const SHIFTED_CLOCK = new URL('../formats/shifted-clock.mjs', import.meta.url).href
+const MINUTE_MS = 60_000
+
+describe('stored data of earlier releases', () => {
+  let directory: string
+  let addresses: string[]
+  let manifest: Manifest
+  let shiftMs: number
+  let nodes: Child[] = []
+  let kv: RingKvClient | undefined
+
+  beforeEach(async () => {
+    directory = mkdtempSync(join(tmpdir(), 'ringkv-formats-'))
+    addresses = (await freePorts(NODES.length)).map((port) => `127.0.0.1:${port}`)
+  })
+
+  afterEach(async () => {
+    await kv?.close()
+    await killAll(nodes)
+    rmSync(directory, { recursive: true })
+  })
+
+  function unpack(format: number, ending: Ending): void {
+    manifest = unpackFixture(format, ending, directory)
+    shiftMs = manifest.endedAtMs + MINUTE_MS - Date.now()
+  }
+
+  function start(...flags: string[]): void {
+    const environment = { NODE_OPTIONS: `--import=${SHIFTED_CLOCK}`, CLOCK_SHIFT_MS: `${shiftMs}` }
+    nodes = NODES.map((node) => {
+      const own = nodeFlags(node, manifest.clusterId, addresses, directory)
+      return new Child(kvdProgram(), [...own, ...flags], { environment })
+    })
+  }
+
+  const kvctl: Kvctl = async (...args) => {
+    const child = new Child(kvctlProgram(), [...args, '--endpoints', addresses.join(',')])
+    assert.equal((await child.exit()).code, 0, child.stdout + child.stderr)
+    return child.stdout
+  }
+
+  async function connect(): Promise<RingKvClient> {
+    await kv?.close()
+    for (const node of nodes) await node.says('node started')
+    await eventually('the cluster is healthy', async () =>
+      /\bhealthy\b/.test(await kvctl('status')),
+    )
+    return (kv = await RingKv.connect(addresses, { actor: 'tablet', timeoutMs: MINUTE_MS }))
+  }
+
+  /** A later release may add fields. The text of a binary key has changed; its bytes have not. */
+  async function assertContents(client: RingKvClient): Promise<void> {
+    const contents = withoutKeyTexts(manifest.contents)
+    assert.deepEqual(withFieldsOf(contents, await readContents(client, kvctl)), contents)
+  }
+
+  async function assertSavedStateWorks(client: RingKvClient): Promise<void> {
+    const { context, watchToken, offlineSession } = manifest.saved
+    const merged = await client.put('counter', 110n, { context: Buffer.from(context, 'base64') })
+    assert.equal(merged.outcome, 'MERGED')
+    assert.equal(await client.getInt('counter'), 116n)
+    await OfflineSession.import(offlineSession).commit(client)
+    assert.deepEqual(await client.getList('list'), ['candles', 'milk', 2n, 'flour'])
+    const from = Buffer.from(watchToken, 'base64')
+    for await (const event of client.watch({ prefix: 'watched:', from })) {
+      if (event.type === 'put' && event.value === 'after the token') break
+    }
+  }
+
+  for (let format = 1; format <= RELEASE.speaks.newest; format++) {
+    for (const ending of ENDINGS) {
+      it(`opens format ${format} whole after its nodes were ${ending}`, async () => {
+        unpack(format, ending)
+        start()
+        const client = await connect()
+        await assertContents(client)
+        await assertSavedStateWorks(client)
+      })
+    }
+  }
+
+  it('loses nothing of format 1 when the first starts are killed, and can be finalized', async () => {
+    unpack(1, 'killed')
+    const identity = (): string => readFileSync(join(directory, 'node-3', 'node.json'), 'utf8')
+    const original = identity()
+    const interruptions = [
+      () => eventually('node.json is rewritten', () => identity() !== original),
+      () => nodes[2]!.says('node started'),
+      connect,
+    ]
+    for (const interruption of interruptions) {
+      start('--checkpoint-interval', '1s')
+      await interruption()
+      await killAll(nodes)
+    }
+    start()
+    await connect()
+    await kvctl('cluster', 'finalize')
+    for (const node of nodes) node.signal('SIGTERM')
+    await Promise.all(nodes.map((node) => node.exit()))
+    start()
+    await assertContents(await connect())
+  })
+
+  it('leaves format 1 untouched when the initial members are not configured', async () => {
+    unpack(1, 'stopped')
+    const data = join(directory, 'node-1')
+    const before = readFileSync(join(data, 'node.json'), 'utf8')
+    const kvd = new Child(kvdProgram(), ['--data', data, '--listen', addresses[0]!, '--insecure'])
+    assert.notEqual((await kvd.exit()).code, 0)
+    assert.match(kvd.stderr, /written by RingKV 0\.1\.0: .* --members/)
+    assert.equal(readFileSync(join(data, 'node.json'), 'utf8'), before)
+  })
+})
+
+function withoutKeyTexts(contents: unknown): unknown {
+  return JSON.parse(JSON.stringify(contents), (_name, value: unknown) => {
+    if (isObject(value) && 'keyBytes' in value) delete value['key']
+    return value
+  })
+}
+
+/** `actual` without the fields of objects that `model` lacks. Arrays keep their length. */
+function withFieldsOf(model: unknown, actual: unknown): unknown {
+  if (!isObject(model) || !isObject(actual)) return actual
+  if (Array.isArray(actual)) return actual.map((item, index) => withFieldsOf(model[index], item))
+  return Object.fromEntries(
+    Object.keys(model).map((name) => [name, withFieldsOf(model[name], actual[name])]),
+  )
+}
+
+function isObject(value: unknown): value is Record<string, unknown> {
+  return typeof value === 'object' && value !== null
+}

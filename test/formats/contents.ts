@@ -1,0 +1,119 @@
+/**
+ * The data of a format fixture. Both functions use only what RingKV 0.1.0 offered, so that they run
+ * with the SDK and the kvctl of every release.
+ */
+import assert from 'node:assert/strict'
+import type * as Sdk from '../../src/client/index.ts'
+import type { SavedByClient } from './fixture.ts'
+
+/** Runs kvctl and returns its standard output. Rejects when it fails. */
+export type Kvctl = (...args: string[]) => Promise<string>
+
+const DAY_MS = 86_400_000
+const FILLER_KEYS = 200
+/** Above the size from which a value gets a row of its own. */
+const LARGE_BYTES = 100_000
+const KEYSPACES = ['default', 'users', 'late']
+const KEYS_WITH_HISTORY = ['doc', 'counter', 'list', 'deleted', 'large', 'expiring']
+
+/** @param restart stops one node cleanly and starts it again, so that it has a checkpoint */
+export async function writeContents(
+  sdk: typeof Sdk,
+  kv: Sdk.RingKvClient,
+  kvctl: Kvctl,
+  restart: () => Promise<void>,
+): Promise<SavedByClient> {
+  const rules = ['--partition', 'first:2', '--policy', 'text', '--retention', '7d']
+  await kvctl('keyspace', 'create', 'users', ...rules, '--quota', '10MiB')
+  await kvctl('keyspace', 'create', 'dropped')
+  await kv.put('gone', 'with its keyspace', { keyspace: 'dropped' })
+  await kv.put('user:1:name', 'Ada', { keyspace: 'users' })
+  await kv.put('user:1:bio', 'first line\nsecond line\n', { keyspace: 'users' })
+  await kv.batchPut(
+    Array.from({ length: FILLER_KEYS }, (_, index) => ({
+      key: `n:${index}`,
+      value: BigInt(index),
+    })),
+  )
+  await kv.put(Uint8Array.of(0, 255, 1), Uint8Array.of(1, 2, 3))
+  await kv.put('text', 'grüße 🌍')
+  await kv.put('large', 'a'.repeat(LARGE_BYTES))
+  await kv.put('expiring', 'for a month', { ttlMs: 30 * DAY_MS })
+  await kv.put('expired', 'for a moment', { ttlMs: 1000 })
+  await kv.put('deleted', 'for a while')
+  await kv.put('list', ['milk', 2n])
+  await kv.put('counter', 10n)
+  await kv.put('doc', 'one')
+  const [counter, doc] = await kv.getMany(['counter', 'doc'])
+  await kvctl('shard', 'split', '1')
+
+  await restart()
+
+  await kv.put('large', 'b'.repeat(LARGE_BYTES))
+  await kv.delete('deleted')
+  await kv.increment('counter', 5n)
+  assert.equal((await kv.put('counter', 11n, { context: counter!.context })).outcome, 'MERGED')
+  await kv.put('doc', 'two')
+  await assert.rejects(kv.put('doc', 'three', { context: doc!.context }), { code: 'CONFLICT' })
+  await kv.transact((transaction) => {
+    for (let index = 0; index < 8; index++) transaction.put(`account:${index}`, 100n)
+  })
+  const offline = new sdk.OfflineSession({ actor: 'tablet' })
+  await offline.fetch(kv, ['list'])
+  offline.listAppend('list', ['flour'])
+  await kv.listPrepend('list', ['candles'])
+  const watchToken = await tokenAfterFirstEvent(kv)
+  await kv.put('watched:2', 'after the token')
+  await kvctl('keyspace', 'drop', 'dropped', '--yes')
+  await kvctl('keyspace', 'create', 'late')
+  await kvctl('shard', 'split', '2')
+  await kv.put('last', 'write', { keyspace: 'late' })
+  return {
+    context: Buffer.from(counter!.context).toString('base64'),
+    watchToken: Buffer.from(watchToken).toString('base64'),
+    offlineSession: offline.export(),
+  }
+}
+
+async function tokenAfterFirstEvent(kv: Sdk.RingKvClient): Promise<Uint8Array> {
+  const { timestamp } = await kv.put('watched:1', 'before the token')
+  for await (const { token } of kv.watch({ prefix: 'watched:', from: timestamp - 1 })) return token
+  throw new Error('the watch ended without an event')
+}
+
+/** Everything that a user can read, as plain JSON. */
+export async function readContents(kv: Sdk.RingKvClient, kvctl: Kvctl): Promise<unknown> {
+  const rows: Record<string, Sdk.KeyedEntry[]> = {}
+  for (const keyspace of KEYSPACES) {
+    const found: Sdk.KeyedEntry[] = (rows[keyspace] = [])
+    for await (const row of kv.scan({ keyspace })) found.push(row)
+  }
+  const history = await Promise.all(KEYS_WITH_HISTORY.map((key) => kv.history(key)))
+  const conflicts = await Promise.all(['counter', 'doc'].map((key) => kv.conflicts(key)))
+  const contents = {
+    rows,
+    history: history.map(({ versions }) => versions),
+    conflicts: conflicts.map((log) => log.conflicts),
+    keyspaces: await listed(kvctl, 'keyspace', KEYSPACE_FIELDS),
+    shards: await listed(kvctl, 'shard', SHARD_FIELDS),
+  }
+  return JSON.parse(JSON.stringify(contents, toJson))
+}
+
+const KEYSPACE_FIELDS = ['id', 'name', 'partition', 'policy', 'retentionMs', 'quotaBytes']
+const SHARD_FIELDS = ['shard', 'start', 'end', 'replicas']
+
+async function listed(kvctl: Kvctl, noun: string, fields: readonly string[]): Promise<unknown> {
+  const items = JSON.parse(await kvctl(noun, 'list', '-o', 'json')) as Record<string, unknown>[]
+  return items.map((item) => {
+    for (const field of fields) assert.ok(field in item, `${field} in ${JSON.stringify(item)}`)
+    return Object.fromEntries(fields.map((field) => [field, item[field]]))
+  })
+}
+
+/** `this[name]`, because a Buffer has turned itself into an object before a replacer sees it. */
+function toJson(this: Record<string, unknown>, name: string, value: unknown): unknown {
+  const original = this[name]
+  if (original instanceof Uint8Array) return `bytes:${Buffer.from(original).toString('hex')}`
+  return typeof value === 'bigint' ? `int:${value}` : value
+}

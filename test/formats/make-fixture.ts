@@ -1,0 +1,81 @@
+/**
+ * `npm run fixture -- FORMAT COMMIT`: builds that commit, has it write the data of contents.ts to a
+ * three-node cluster, and packs the data directories as the fixture of that format version.
+ */
+import { execFile, execFileSync } from 'node:child_process'
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath, pathToFileURL } from 'node:url'
+import { promisify } from 'node:util'
+import type * as Sdk from '../../src/client/index.ts'
+import { Child } from '../e2e/harness/child.ts'
+import { eventually } from '../e2e/harness/eventually.ts'
+import { readContents, writeContents, type Kvctl } from './contents.ts'
+import { ENDINGS, fixtureFile, nodeFlags, NODES, type Ending, type Manifest } from './fixture.ts'
+
+const OLDER_BUILD = fileURLToPath(new URL('../../scripts/older-build.mjs', import.meta.url))
+/** Stored in the directories. Tests take their ports from another range. */
+const ADDRESSES = NODES.map((node) => `127.0.0.1:${14_900 + node}`)
+
+const [, , format = '', revision] = process.argv
+if (!/^[1-9]\d*$/.test(format) || revision === undefined) {
+  process.stderr.write('usage: npm run fixture -- FORMAT COMMIT\n')
+  process.exit(2)
+}
+
+const work = mkdtempSync(join(tmpdir(), 'ringkv-fixture-'))
+process.on('exit', () => rmSync(work, { recursive: true, force: true }))
+const commit = execFileSync(process.execPath, [OLDER_BUILD, work, revision]).toString().trim()
+const programs = join(work, 'dist', 'older')
+const kvd = join(programs, 'cli', 'kvd.js')
+const sdk = (await import(pathToFileURL(join(programs, 'client', 'index.js')).href)) as typeof Sdk
+
+const kvctl: Kvctl = async (...args) => {
+  const command = [join(programs, 'cli', 'kvctl.js'), ...args, '--endpoints', ADDRESSES.join(',')]
+  return (await promisify(execFile)(process.execPath, command)).stdout
+}
+
+for (const ending of ENDINGS) await makeEnding(ending)
+execFileSync('tar', [
+  ...['-I', 'gzip -9', '-cf', fixtureFile(Number(format)), '--owner=0', '--group=0'],
+  ...['--exclude=LOG*', '-C', work, ...ENDINGS],
+])
+
+async function makeEnding(ending: Ending): Promise<void> {
+  const directory = join(work, ending)
+  const clusterId = `fixture-${format}-${ending}`
+  mkdirSync(directory)
+  // Without checkpoints, a node that is killed has all its state in the log.
+  const start = (node: number): Child =>
+    new Child(kvd, [
+      ...nodeFlags(node, clusterId, ADDRESSES, directory),
+      ...['--checkpoint-interval', '10min'],
+    ])
+  const nodes = NODES.map(start)
+  await healthy()
+  const kv = await sdk.RingKv.connect(ADDRESSES, { actor: 'writer', timeoutMs: 60_000 })
+  const saved = await writeContents(sdk, kv, kvctl, async () => {
+    nodes[2]!.signal('SIGTERM')
+    await nodes[2]!.exit()
+    nodes[2] = start(3)
+    await healthy()
+  })
+  await eventually('a value has expired', async () => (await kv.get('expired')) === undefined)
+  const contents = await readContents(kv, kvctl)
+  await kv.close()
+  for (const node of nodes) node.signal(ending === 'killed' ? 'SIGKILL' : 'SIGTERM')
+  await Promise.all(nodes.map((node) => node.exit()))
+  const version = execFileSync(process.execPath, [kvd, '--version']).toString()
+  const manifest: Manifest = { commit, clusterId, version, endedAtMs: Date.now(), saved, contents }
+  writeFileSync(join(directory, 'manifest.json'), JSON.stringify(manifest))
+}
+
+function healthy(): Promise<unknown> {
+  return eventually('the cluster is healthy', () =>
+    kvctl('status').then(
+      (status) => /\bhealthy\b/.test(status),
+      () => false,
+    ),
+  )
+}
