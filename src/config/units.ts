@@ -3,6 +3,7 @@
  * milliseconds.
  */
 import { z } from 'zod'
+import { durationOf, sizeOf } from '../base/quantities.ts'
 
 const BYTE_UNITS: Readonly<Record<string, number>> = {
   B: 1,
@@ -21,13 +22,13 @@ const TIME_UNITS: Readonly<Record<string, number>> = {
 }
 
 /** A size in bytes: `8MiB`, or a number of bytes. */
-export const bytes = quantity(BYTE_UNITS, 'a size such as 64MiB')
+export const bytes = quantity(sizeOf, 'a size such as 64MiB')
 /** A time in milliseconds: `500ms`, `5min`, or a number of milliseconds. */
-export const duration = quantity(TIME_UNITS, 'a time such as 500ms')
+export const duration = quantity((text) => durationOf(text, 1), 'a time such as 500ms')
 
-function quantity(units: Readonly<Record<string, number>>, expected: string) {
+function quantity(parse: (text: string) => number | undefined, expected: string) {
   return z.union([z.number(), z.string()], `expected ${expected}`).transform((input, context) => {
-    const value = typeof input === 'number' ? input : parse(input, units)
+    const value = typeof input === 'number' ? input : parse(input)
     if (value !== undefined && Number.isFinite(value) && value >= 0) return Math.round(value)
     context.addIssue({
       code: 'custom',
@@ -35,13 +36,6 @@ function quantity(units: Readonly<Record<string, number>>, expected: string) {
     })
     return z.NEVER
   })
-}
-
-function parse(text: string, units: Readonly<Record<string, number>>): number | undefined {
-  const match = /^\s*(\d+(?:\.\d+)?)\s*([A-Za-z]*)\s*$/.exec(text)
-  if (match === null) return undefined
-  const unit = match[2] === '' ? 1 : units[match[2]!]
-  return unit === undefined ? undefined : Number(match[1]) * unit
 }
 
 /** A size as people write it: exact, in the greatest unit that leaves no fraction. */

@@ -23,6 +23,7 @@ interface LifeFlags extends StoreFlags {
   readonly for: string
 }
 
+const DAY_MS = 86_400_000
 const YEAR = '365d'
 const TEN_YEARS = '3650d'
 
@@ -159,7 +160,7 @@ function withStore(command: Command, life: string): Command {
 }
 
 function lifeOf(flags: LifeFlags): number {
-  const forMs = parseDuration(flags.for, 'd')
+  const forMs = parseDuration(flags.for, DAY_MS)
   if (forMs > 0 && forMs <= parseDuration('36500d')) return forMs
   throw usageError(`--for must be above 0 and at most 36500d, not ${flags.for}`)
 }

@@ -1,5 +1,6 @@
 /** Counts, durations and sizes on the command line, as they are given and shown. */
 import { quoted } from '../../base/printable.ts'
+import { durationOf, sizeOf } from '../../base/quantities.ts'
 import { usageError } from './exit.ts'
 
 /**
@@ -12,47 +13,26 @@ export function parseCount(text: string, flag: string, least = 1): number {
   throw usageError(`${flag} must be a whole number from ${least} on, not ${quoted(text)}`)
 }
 
-const UNITS_MS: Readonly<Record<string, number>> = {
-  ms: 1,
-  s: 1000,
-  m: 60_000,
-  h: 3_600_000,
-  d: 86_400_000,
-}
-
-/** Milliseconds of `500ms`, `10s`, `5m`, `2h`, `7d`; a bare number counts in `defaultUnit`. */
-export function parseDuration(text: string, defaultUnit = 's'): number {
-  const match = /^(\d+(?:\.\d+)?)(ms|s|m|h|d)?$/.exec(text)
-  const unit = UNITS_MS[match?.[2] ?? defaultUnit]
-  if (match === null || unit === undefined) {
-    throw usageError(`"${text}" is not a duration; write for example 500ms, 10s, 5m, 2h or 7d`)
-  }
-  return Number(match[1]) * unit
-}
-
-const UNITS_BYTES: Readonly<Record<string, number>> = {
-  B: 1,
-  KiB: 2 ** 10,
-  MiB: 2 ** 20,
-  GiB: 2 ** 30,
-  TiB: 2 ** 40,
+/** Milliseconds of `500ms`, `10s`, `5m`, `2h`, `7d`; a bare number counts `bareMs`. */
+export function parseDuration(text: string, bareMs = 1000): number {
+  const milliseconds = durationOf(text, bareMs)
+  if (milliseconds !== undefined) return milliseconds
+  throw usageError(`${quoted(text)} is not a duration; write for example 500ms, 10s, 5m, 2h or 7d`)
 }
 
 /** Bytes of `500`, `64MiB`, `1.5GiB`. Throws a usage error for anything else. */
 export function parseBytes(text: string): number {
-  const match = /^(\d+(?:\.\d+)?) ?(B|KiB|MiB|GiB|TiB)?$/.exec(text)
-  const unit = UNITS_BYTES[match?.[2] ?? 'B']
-  if (match === null || unit === undefined) {
-    throw usageError(`"${text}" is not a size; write for example 500KiB, 64MiB or 1.5GiB`)
+  const bytes = sizeOf(text)
+  if (bytes === undefined) {
+    throw usageError(`${quoted(text)} is not a size; write for example 500KiB, 64MiB or 1.5GiB`)
   }
-  const bytes = Math.round(Number(match[1]) * unit)
   if (!Number.isSafeInteger(bytes)) throw usageError(`${text} is more than can be counted`)
   return bytes
 }
 
 /** `1.2 MiB` and the like. */
 export function formatBytes(bytes: number): string {
-  const units = Object.keys(UNITS_BYTES)
+  const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB']
   let value = bytes
   let unit = 0
   while (value >= 1024 && unit < units.length - 1) {
