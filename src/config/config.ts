@@ -5,54 +5,22 @@
  * impossible combination.
  */
 import { z } from 'zod'
-import { addressProblem } from '../base/address.ts'
 import { defaultInitialShards } from './initial-shards.ts'
 import { defaultMemory, MEMORY_MIN_BYTES, partsOf } from './memory.ts'
 import { count, derivedCount, derivedSize, setting, size, time, wholeNumber } from './setting.ts'
 import { shownDuration } from './units.ts'
-
-const address = z.string().superRefine(checkAddress)
-
-/** `1=127.0.0.1:7401`: a founding member's node id and address. */
-const member = z
-  .string()
-  .regex(/^\d+=/, { error: 'expected NODE_ID=HOST:PORT', abort: true })
-  .superRefine((text, context) => checkAddress(text.slice(text.indexOf('=') + 1), context))
-  .transform((text) => {
-    const cut = text.indexOf('=')
-    return { node: Number(text.slice(0, cut)), address: text.slice(cut + 1) }
-  })
-
-const commaList = <T extends z.ZodType>(item: T) =>
-  z.preprocess(
-    (input) => (typeof input === 'string' ? input.split(',').filter(Boolean) : input),
-    z.array(item),
-  )
-
-/**
- * A flag without a value is `true` already. A value from the environment is text: there `false`
- * must mean false.
- */
-const yesOrNo = z.preprocess(
-  (input) => (input === 'true' ? true : input === 'false' ? false : input),
-  z.boolean('expected true or false'),
-)
-
-/** The content in place of the name would be a secret in messages and in printed settings. */
-const file = z
-  .string()
-  .min(1, 'must not be empty')
-  .refine((name) => !name.includes('-----BEGIN'), 'expected the name of a file, not its content')
-  .optional()
-
-/** A mapping, or `zone=a,rack=7` as text. */
-const labels = z.preprocess(
-  (input) =>
-    typeof input === 'string'
-      ? Object.fromEntries(input.split(',').map((label) => cutAt(label, '=')))
-      : input,
-  z.record(z.string().min(1, 'a label has no name'), z.string('expected NAME=VALUE,…')),
-)
+import {
+  address,
+  commaList,
+  file,
+  labels,
+  member,
+  NODE_ID_MAX,
+  numeric,
+  oneOf,
+  path,
+  yesOrNo,
+} from './value-schemas.ts'
 
 const KIB = 2 ** 10
 const SNAPSHOT_RATE_MIN = 64 * KIB
@@ -65,7 +33,9 @@ const HOUR = 60 * MINUTE
 /** The settings in the order in which help lists them. Times are milliseconds, sizes bytes. */
 const shape = {
   nodeId: setting(
-    wholeNumber.refine((id) => id >= 1 && id <= 65_535, 'expected 1 to 65535').optional(),
+    wholeNumber
+      .refine((id) => id >= 1 && id <= NODE_ID_MAX, `expected 1 to ${NODE_ID_MAX}`)
+      .optional(),
     {
       description:
         "A founding node's id: one of the members. Other nodes get theirs from the cluster.",
@@ -74,12 +44,17 @@ const shape = {
     },
   ),
   clusterId: setting(
-    z.string().min(1, 'must not be empty').max(64, 'has at most 64 characters').optional(),
+    z
+      .string('expected text: put a number in quotation marks')
+      .min(1, 'must not be empty')
+      .max(64, 'has at most 64 characters')
+      .regex(/^[\x21-\x7e]*$/, 'expected ASCII characters without spaces')
+      .optional(),
     {
       description:
         'Names the cluster; nodes of different clusters refuse each other. Unless said, a new cluster gets a random id.',
       value: 'NAME',
-      bounds: '1 to 64 characters',
+      bounds: '1 to 64 ASCII characters without spaces',
     },
   ),
   members: setting(commaList(member).default([]), {
@@ -114,10 +89,13 @@ const shape = {
     description: 'Where metrics and health are served over HTTP; unless said, nowhere.',
     value: 'HOST:PORT',
   }),
-  data: setting(z.string().min(1, 'must not be empty'), {
-    description: 'The data directory. It belongs to this node alone.',
-    value: 'DIRECTORY',
-  }),
+  data: setting(
+    path.refine((name) => name !== '', 'must not be empty'),
+    {
+      description: 'The data directory. It belongs to this node alone.',
+      value: 'DIRECTORY',
+    },
+  ),
   insecure: setting(yesOrNo.default(false), {
     description:
       'Plaintext without authentication, instead of TLS. Accepted on loopback addresses only.',
@@ -141,28 +119,27 @@ const shape = {
     value: 'NAME=VALUE,…',
   }),
   capacity: setting(
-    z.coerce
-      .number('expected a number')
-      .refine((share) => share > 0 && share <= 1000, 'expected a number above 0, at most 1000')
+    numeric('expected a number')
+      .refine((share) => share >= 0.001 && share <= 1000, 'expected 0.001 to 1000')
       .default(1),
     {
       description: 'Share of replicas that this node should carry, relative to the other nodes.',
       value: 'NUMBER',
-      bounds: 'above 0, at most 1000',
+      bounds: '0.001 to 1000',
       initial: '1',
     },
   ),
-  logLevel: setting(z.enum(['debug', 'info', 'warn', 'error']).default('info'), {
+  logLevel: setting(oneOf(['debug', 'info', 'warn', 'error']).default('info'), {
     description: 'The least important messages that are logged.',
     value: 'LEVEL',
     bounds: 'debug, info, warn or error',
     initial: 'info',
   }),
-  logFile: setting(z.string().default(''), {
+  logFile: setting(path.default(''), {
     description: 'Where to log; unless said, to standard error.',
     value: 'FILE',
   }),
-  auditFile: setting(z.string().default(''), {
+  auditFile: setting(path.default(''), {
     description:
       'Where changes by administrators and refused requests are recorded, as lines of JSON; unless said, nowhere.',
     value: 'FILE',
@@ -245,7 +222,7 @@ const shape = {
     [0, 64 * GIB],
   ),
 
-  reads: setting(z.enum(['lease', 'read-index']).default('lease'), {
+  reads: setting(oneOf(['lease', 'read-index']).default('lease'), {
     description:
       'How leaders make sure that they still lead before they answer a read: by a lease (local, trusts that monotonic clocks drift little), or by read-index (a round of heartbeats for each batch of reads, trusts no clock).',
     value: 'HOW',
@@ -412,16 +389,6 @@ export type Config = z.output<typeof configSchema>
 
 /** The configuration of a node that belongs to a cluster. */
 export type NodeConfig = Config & { readonly nodeId: number; readonly clusterId: string }
-
-function cutAt(text: string, separator: string): [string, string | undefined] {
-  const cut = text.indexOf(separator)
-  return cut < 0 ? [text, undefined] : [text.slice(0, cut), text.slice(cut + 1)]
-}
-
-function checkAddress(text: string, context: z.RefinementCtx): void {
-  const message = addressProblem(text)
-  if (message !== undefined) context.addIssue({ code: 'custom', message })
-}
 
 /** Whether only programs of the same machine reach this address. */
 export function isLoopback(listen: string): boolean {

@@ -4,9 +4,10 @@
  * the environment and `--log-max` among the flags.
  */
 import { readFileSync } from 'node:fs'
-import { isMap, isNode, isScalar, LineCounter, parseDocument, type Document } from 'yaml'
+import { isMap, isNode, isScalar, type Document } from 'yaml'
 import type { z } from 'zod'
 import { FatalError } from '../base/errors.ts'
+import { decodeText } from '../base/text-encoding.ts'
 import { configSchema, type Config } from './config.ts'
 import {
   flagOfKey,
@@ -16,6 +17,7 @@ import {
   VARIABLE_PREFIX,
   variableOfKey,
 } from './names.ts'
+import { parseYaml } from './yaml-text.ts'
 
 /** Settings by schema key, as text or as the file has them. */
 export type Settings = Readonly<Record<string, unknown>>
@@ -62,18 +64,12 @@ export function settingsOfEnvironment(
 export function settingsOfFile(path: string): Source {
   let text: string
   try {
-    text = readFileSync(path, 'utf8')
+    text = decodeText(readFileSync(path))
   } catch (error) {
     throw new FatalError('bad-configuration', `cannot read ${path}: ${(error as Error).message}`)
   }
-  const lines = new LineCounter()
-  // Pretty errors would repeat the text over several lines.
-  const document = parseDocument(text, { lineCounter: lines, prettyErrors: false })
-  const [problem] = document.errors
-  if (problem !== undefined) {
-    const place = placeAt(lines, problem.pos[0])
-    throw new FatalError('bad-configuration', `${path}:${place}: ${problem.message}`)
-  }
+  const { document, problems, placeAt } = parseYaml(text)
+  if (problems.length > 0) throw new FatalError('bad-configuration', `${path}:${problems[0]!}`)
   const settings: unknown = document.toJS() ?? {}
   if (typeof settings !== 'object' || settings === null || Array.isArray(settings)) {
     throw new FatalError('bad-configuration', `${path}: expected a mapping of settings`)
@@ -83,15 +79,9 @@ export function settingsOfFile(path: string): Source {
     nameOf: dotted,
     placeOf: (place) => {
       const offset = offsetOf(document, place)
-      return offset === undefined ? path : `${path}:${placeAt(lines, offset)}`
+      return offset === undefined ? path : `${path}:${placeAt(offset)}`
     },
   }
-}
-
-/** Line and column, both from 1: `3:1`. */
-function placeAt(lines: LineCounter, offset: number): string {
-  const { line, col } = lines.linePos(offset)
-  return `${line}:${col}`
 }
 
 /** Where the innermost part of `path` begins that stands in the file. */

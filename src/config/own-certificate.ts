@@ -5,6 +5,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Source } from './load.ts'
+import { path, yesOrNo } from './value-schemas.ts'
 
 export const OWN_CERTIFICATE_DIRECTORY = 'tls'
 
@@ -24,13 +25,12 @@ export function ownCertificate(data: string) {
 /** What the data directory adds to the other sources; undefined = nothing. */
 export function settingsOfDirectory(sources: readonly Source[]): Source | undefined {
   const given = (key: string) => sources.find(({ settings }) => settings[key] !== undefined)
-  const data = given('data')?.settings['data']
-  const isInsecure = ![undefined, false, 'false'].includes(
-    given('insecure')?.settings['insecure'] as string | boolean | undefined,
-  )
+  const { data } = path.safeParse(given('data')?.settings['data'])
+  const isInsecure =
+    yesOrNo.safeParse(given('insecure')?.settings['insecure'] ?? false).data !== false
   const isSaid = isInsecure || FILES.some((key) => given(key) !== undefined)
-  if (typeof data !== 'string' || isSaid) return undefined
+  if (data === undefined || isSaid) return undefined
   const settings = ownCertificate(data)
   if (!existsSync(settings.tlsCert)) return undefined
-  return { settings, nameOf: (path) => path.join('.'), placeOf: () => join(data, 'tls') }
+  return { settings, nameOf: (keys) => keys.join('.'), placeOf: () => join(data, 'tls') }
 }

@@ -4,6 +4,7 @@
  */
 import { z } from 'zod'
 import { bytes, duration, shownBytes, shownDuration } from './units.ts'
+import { numeric } from './value-schemas.ts'
 
 /** The help of a setting, as people read it. */
 export interface SettingHelp {
@@ -63,9 +64,10 @@ export function derivedCount(description: string, [least, most]: Bounds) {
 }
 
 /** A whole number, as a number or as text. */
-export const wholeNumber = z.coerce
-  .number('expected a whole number')
-  .refine((value) => Number.isSafeInteger(value), 'expected a whole number')
+export const wholeNumber = numeric('expected a whole number').refine(
+  (value) => Number.isSafeInteger(value),
+  'expected a whole number',
+)
 
 function quantity(
   description: string,

@@ -1,6 +1,7 @@
 /** Files with private keys: written for their owner only, and refused when others can read them. */
 import { closeSync, fstatSync, openSync, readFileSync } from 'node:fs'
 import { RingKvError } from '../base/errors.ts'
+import { decodeText } from '../base/text-encoding.ts'
 
 export const PRIVATE_MODE = 0o600
 const OTHERS = 0o077
@@ -26,7 +27,7 @@ export function readPrivate(path: string, what: string): string {
         `${what}, ${path}, belongs to another user (${uid}): it must belong to you or to root`,
       )
     }
-    return readFileSync(file, 'utf8')
+    return decodeText(readFileSync(file))
   } finally {
     closeSync(file)
   }
@@ -36,7 +37,7 @@ export function readPrivate(path: string, what: string): string {
 export function readPublic(path: string, what: string): string {
   const file = openFile(path, what)
   try {
-    return readFileSync(file, 'utf8')
+    return decodeText(readFileSync(file))
   } finally {
     closeSync(file)
   }

@@ -11,7 +11,7 @@ import { orderOf, reasonsAgainst } from '../../deploy/rolling/decide.ts'
 import { installPlan, lastWordsOf, restartStep, unitStateOf } from '../../deploy/rolling/hosts.ts'
 import { beginning, ProgressFile, type Progress } from '../../deploy/rolling/progress.ts'
 import { roll, RollError } from '../../deploy/rolling/roll.ts'
-import { withVersion } from '../../deploy/topology/edit.ts'
+import { fileWithVersion } from '../../deploy/topology/edit.ts'
 import { nodesOf, type Host, type Node } from '../../deploy/topology/topology.ts'
 import { CliError, EXIT_UNWELL } from '../kvctl/exit.ts'
 import { endUpgrade, holdVersion } from './cluster-version.ts'
@@ -173,7 +173,7 @@ async function keepVersion(session: DeploySession, version: string): Promise<boo
     return false
   }
   if (topology.cluster.version === version) return true
-  writeFileSync(`${file}.part`, withVersion(readFileSync(file, 'utf8'), version))
+  writeFileSync(`${file}.part`, fileWithVersion(readFileSync(file), version))
   renameSync(`${file}.part`, file)
   return true
 }

@@ -5,6 +5,7 @@ import type { Command } from 'commander'
 import { systemClock, systemScheduler } from '../../base/clock.ts'
 import { Hints } from '../../base/hints.ts'
 import { quoted } from '../../base/printable.ts'
+import { decodeText } from '../../base/text-encoding.ts'
 import { AdminClient } from '../../client/api/admin.ts'
 import { CertificateFolder } from '../../deploy/certificates/folder.ts'
 import { PlanError } from '../../deploy/plan/deploy-plan.ts'
@@ -280,7 +281,7 @@ export async function withSession(
 function topologyIn(file: string): Topology {
   let text: string
   try {
-    text = readFileSync(file, 'utf8')
+    text = decodeText(readFileSync(file))
   } catch (error) {
     const isMissing = (error as NodeJS.ErrnoException).code === 'ENOENT'
     throw usageError(

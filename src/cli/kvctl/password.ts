@@ -1,13 +1,14 @@
 /** Passwords come from the terminal or standard input: arguments are seen by everybody. */
 import { createInterface } from 'node:readline/promises'
-import { text } from 'node:stream/consumers'
+import { buffer } from 'node:stream/consumers'
 import { Writable } from 'node:stream'
+import { decodeText, REPLACEMENT } from '../../base/text-encoding.ts'
 import { usageError } from './exit.ts'
 
 /** Asks twice at a terminal, where nothing is shown; else takes the first line of the input. */
 export async function readNewPassword(user: string): Promise<string> {
   if (!process.stdin.isTTY) {
-    const [line = ''] = (await text(process.stdin)).split(/\r?\n/)
+    const [line = ''] = await inputLines()
     if (line === '') throw usageError('standard input has no password in its first line')
     return line
   }
@@ -28,9 +29,15 @@ export async function readChangedPassword(
     const old = await askUnseen(`Password of ${user} now: `)
     return { old: given(old), password: await readNewPassword(user) }
   }
-  const [old = '', password = ''] = (await text(process.stdin)).split(/\r?\n/)
+  const [old = '', password = ''] = await inputLines()
   if (old !== '' && password !== '') return { old, password }
   throw usageError('standard input must have the old password in its first line, the new one below')
+}
+
+async function inputLines(): Promise<string[]> {
+  const text = decodeText(await buffer(process.stdin))
+  if (!text.includes(REPLACEMENT)) return text.split(/\r\n?|\n/)
+  throw usageError('standard input is neither UTF-8 nor UTF-16 text: nothing was changed')
 }
 
 function given(password: string): string {

@@ -4,9 +4,9 @@
  */
 import { isUtf8 } from 'node:buffer'
 import { readFileSync } from 'node:fs'
+import { REPLACEMENT } from '../../base/text-encoding.ts'
 import { usageError } from './exit.ts'
 
-const REPLACEMENT = '\ufffd'
 const REPLACEMENT_BYTES = Buffer.from(REPLACEMENT)
 
 /**

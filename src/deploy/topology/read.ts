@@ -1,7 +1,8 @@
 /** Reads a topology file. Each mistake is named with line, column and what would be right. */
 import { closestMatch } from 'leven'
-import { isMap, isNode, isScalar, LineCounter, parseDocument, type Document } from 'yaml'
+import { isMap, isNode, isScalar, type Document } from 'yaml'
 import type { z } from 'zod'
+import { parseYaml } from '../../config/yaml-text.ts'
 import { relationProblems, type Problem } from './relations.ts'
 import { FREE_SETTINGS, topologySchema } from './schema.ts'
 import { topologyOf, type Topology } from './topology.ts'
@@ -19,16 +20,10 @@ export class TopologyError extends Error {
  * @throws TopologyError
  */
 export function readTopology(text: string, file: string): Topology {
-  const lines = new LineCounter()
-  // Pretty errors would repeat the text over several lines.
-  const document = parseDocument(text, { lineCounter: lines, prettyErrors: false })
-  const placed = (offset: number, message: string): string => {
-    const { line, col } = lines.linePos(offset)
-    return `${file}:${line}:${col}: ${message}`
-  }
-  if (document.errors.length > 0) {
-    fail(document.errors.map(({ pos, message }) => placed(pos[0], message)))
-  }
+  const { document, problems: unreadable, placeAt } = parseYaml(text)
+  if (unreadable.length > 0) fail(unreadable.map((problem) => `${file}:${problem}`))
+  const placed = (offset: number, message: string): string =>
+    `${file}:${placeAt(offset)}: ${message}`
   const explained = ({ path, message }: Problem): string => {
     const name = path.map(String).join('.')
     return placed(offsetOf(document, path), name === '' ? message : `${name}: ${message}`)

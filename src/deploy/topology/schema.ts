@@ -5,6 +5,7 @@
  */
 import { z } from 'zod'
 import { configSchema } from '../../config/config.ts'
+import { oneOf } from '../../config/value-schemas.ts'
 
 /** Settings of `kvd` that follow from the rest of the file, so nobody sets them by hand. */
 const DERIVED: ReadonlySet<string> = new Set([
@@ -33,8 +34,8 @@ const directory = text(
 ).refine((path) => !/\/\.\.?(\/|$)/.test(path), 'must not contain "." or ".." as a part')
 
 const capacity = z
-  .number('expected a number above 0, at most 1000')
-  .gt(0, 'expected a number above 0')
+  .number('expected a number from 0.001 to 1000')
+  .min(0.001, 'expected at least 0.001')
   .max(1000, 'expected at most 1000')
 
 /** As systemd's `CPUAffinity`. One core is a number in YAML. */
@@ -109,11 +110,11 @@ const clusterSchema = z.strictObject(
     version,
     replicas: whole(1, 7).default(3),
     shards: whole(1, 65_536).optional(),
-    security: z.enum(['secure', 'insecure'], 'expected secure or insecure').default('secure'),
+    security: oneOf(['secure', 'insecure']).default('secure'),
     ports: z
       .strictObject({ grpc: port.default(7400), http: port.default(7500) })
       .default({ grpc: 7400, http: 7500 }),
-    httpOn: z.enum(['loopback', 'address'], 'expected loopback or address').default('loopback'),
+    httpOn: oneOf(['loopback', 'address']).default('loopback'),
     user: text(/^[a-z_][a-z\d_-]{0,30}$/, 'the name of a system user').default('ringkv'),
   },
   'expected a mapping with name and version',

@@ -1,0 +1,31 @@
+/** Parses the YAML of configuration and topology files, and finds what would be misread. */
+import { LineCounter, parseDocument, visit, type Document } from 'yaml'
+import { REPLACEMENT } from '../base/text-encoding.ts'
+
+export interface YamlText {
+  readonly document: Document.Parsed
+  /** Each begins with its place: `3:1: …`. */
+  readonly problems: readonly string[]
+  /** Line and column of an offset in the document, both from 1: `3:1`. */
+  readonly placeAt: (offset: number) => string
+}
+
+/** @param text from `decodeText`. Bytes of another encoding are harmless in comments only. */
+export function parseYaml(text: string): YamlText {
+  const lines = new LineCounter()
+  // Pretty errors would repeat the text over several lines.
+  const options = { lineCounter: lines, prettyErrors: false }
+  const document = parseDocument(text.replace(/\r\n?/g, '\n'), options)
+  const placeAt = (offset: number): string => {
+    const { line, col } = lines.linePos(offset)
+    return `${line}:${col}`
+  }
+  const problems = document.errors.map(({ pos, message }) => `${placeAt(pos[0])}: ${message}`)
+  visit(document, {
+    Scalar(_key, { value, range }) {
+      if (typeof value !== 'string' || !value.includes(REPLACEMENT)) return
+      problems.push(`${placeAt(range?.[0] ?? 0)}: this is not UTF-8 text; save the file as UTF-8`)
+    },
+  })
+  return { document, problems, placeAt }
+}

@@ -1,0 +1,99 @@
+import assert from 'node:assert/strict'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { homedir, tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { decodeText } from '../../src/base/text-encoding.ts'
+import { resolveConfig, settingsOfFile } from '../../src/config/load.ts'
+import { fileWithVersion } from '../../src/deploy/topology/edit.ts'
+import { readTopology } from '../../src/deploy/topology/read.ts'
+import { profileProblem } from '../../src/placement/nodes.ts'
+import { ENCODINGS } from '../text-variants.ts'
+
+const BASE = 'nodeId: 1\nmembers: [1=127.0.0.1:7401]\ninsecure: true\n'
+const TOPOLOGY = readFileSync(new URL('../../deploy/cluster.example.yaml', import.meta.url), 'utf8')
+
+describe('configuration files as people save them', () => {
+  let directory: string
+  before(() => (directory = mkdtempSync(join(tmpdir(), 'ringkv-config-'))))
+  after(() => rmSync(directory, { recursive: true }))
+
+  function readBytes(bytes: Buffer) {
+    const file = join(directory, 'node.yaml')
+    writeFileSync(file, bytes)
+    return resolveConfig(settingsOfFile(file))
+  }
+  const read = (lines: string) => readBytes(Buffer.from(`${BASE}replicas: 1\n${lines}\n`))
+
+  for (const [name, encode] of Object.entries(ENCODINGS)) {
+    it(`are read the same in ${name}`, () => {
+      const text = `${BASE}replicas: 1\n# Größe\ndata: /srv/dätén\n`
+      assert.deepEqual(readBytes(encode(text)), read('data: /srv/dätén'))
+      const edited = fileWithVersion(encode(TOPOLOGY), '9.9.9')
+      const { hosts, cluster } = readTopology(decodeText(edited), 'cluster.yaml')
+      assert.deepEqual(hosts, readTopology(TOPOLOGY, 'cluster.yaml').hosts)
+      assert.equal(cluster.version, '9.9.9')
+    })
+  }
+
+  it('may have Latin-1 in comments, but not in values', () => {
+    const latin1 = (lines: string) =>
+      readBytes(Buffer.from(`${BASE}replicas: 1\n${lines}`, 'latin1'))
+    assert.equal(latin1('data: /srv # Größe').data, '/srv')
+    assert.throws(() => latin1('data: /srv/dätén'), /node\.yaml:5:7: this is not UTF-8/)
+    const commented = Buffer.from('# Größe\ncluster: {version: 0.1.0}', 'latin1')
+    assert.equal(
+      fileWithVersion(commented, '0.2.0').toString('latin1'),
+      '# Größe\ncluster: {version: 0.2.0}',
+    )
+  })
+
+  it('expand ~ in paths, unless a directory of that name is in use', () => {
+    const { data, logFile } = read('data: ~/ringkv\nlogFile: ~/kvd.log')
+    assert.deepEqual([data, logFile], [join(homedir(), 'ringkv'), join(homedir(), 'kvd.log')])
+    assert.throws(() => read('data: ~ada/ringkv'), /give an absolute path/)
+    const before = process.cwd()
+    mkdirSync(join(directory, '~', 'ringkv'), { recursive: true })
+    process.chdir(directory)
+    try {
+      assert.throws(() => read('data: ~/ringkv'), /ambiguous/)
+    } finally {
+      process.chdir(before)
+    }
+  })
+
+  it('may have spaces in lists and any letter case in words', () => {
+    const config = read('data: d\nlabels: zone = a, rack=7\nlogLevel: WARN\nauditRequired: No')
+    assert.deepEqual(config.labels, { zone: 'a', rack: '7' })
+    assert.deepEqual([config.logLevel, config.auditRequired], ['warn', false])
+    assert.deepEqual(read('data: d\njoin: a:1, b:2').join, ['a:1', 'b:2'])
+  })
+
+  it('are rejected where a value would be misread', () => {
+    for (const replicas of ['true', '""', '[1]', 'null']) {
+      const text = `${BASE}data: d\nreplicas: ${replicas}`
+      assert.throws(() => readBytes(Buffer.from(text)), /replicas: expected a whole number/)
+    }
+    assert.throws(() => read('data: d\ncapacity: true'), /capacity: expected a number/)
+    assert.throws(() => read('data: d\nlabels: {rack: 07}'), /quotation marks/)
+    assert.throws(() => read('data: d\nlabels: zone=a rack=7'), /separate labels with commas/)
+    assert.throws(() => read('data: d\nlabels: zone=a,zone=b'), /appears twice/)
+    assert.throws(() => read('data: d\nclusterId: my cluster'), /without spaces/)
+  })
+
+  it('are accepted exactly when placement registers the node', () => {
+    const many = (count: number) =>
+      Object.fromEntries(Array.from({ length: count }, (_, index) => [`l${index}`, 'x']))
+    const profiles = [
+      ...[0.0009, 0.001, 1000, 1001].map((capacity) => ({ capacity, labels: {} })),
+      ...[0, 1, 256, 257].map((length) => ({ capacity: 1, labels: { rack: 'x'.repeat(length) } })),
+      ...[256, 257].map((length) => ({ capacity: 1, labels: { ['x'.repeat(length)]: 'a' } })),
+      ...[64, 65].map((count) => ({ capacity: 1, labels: many(count) })),
+    ]
+    for (const { capacity, labels } of profiles) {
+      const check = () => read(`data: d\ncapacity: ${capacity}\nlabels: ${JSON.stringify(labels)}`)
+      const addresses = { rpc: 'a:1', http: '' }
+      if (profileProblem({ addresses, version: '', capacity, labels }) === undefined) check()
+      else assert.throws(check, /capacity|labels/)
+    }
+  })
+})
