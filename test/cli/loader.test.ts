@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict'
+import { Readable } from 'node:stream'
 import { RingKvError } from '../../src/base/errors.ts'
 import { timestamp } from '../../src/base/ids.ts'
 import { outcomeUnknown, type UnresolvedOperation } from '../../src/client/wire/errors.ts'
+import { lineRecords } from '../../src/cli/kvctl/load/json-records.ts'
 import { Loader, type LoaderOptions } from '../../src/cli/kvctl/loader.ts'
 import { renderProgress } from '../../src/cli/kvctl/progress.ts'
 
@@ -36,11 +38,8 @@ class Target {
   }
 }
 
-async function* linesOf(lines: readonly string[]): AsyncGenerator<string> {
-  for (const line of lines) {
-    await Promise.resolve()
-    yield line
-  }
+function linesOf(lines: readonly string[]) {
+  return lineRecords(Readable.from([lines.join('\n')]), {})
 }
 
 const rowOf = (key: string, value: string): string => JSON.stringify({ key, value })
@@ -59,6 +58,7 @@ function make(skip = 0, options: Partial<LoaderOptions> = {}) {
   const loader = new Loader(target, skip, {
     inFlight: 3,
     errorsMax: 2,
+    now: () => Date.parse('2030-01-01') * 1000,
     onBadLine: (line) => bad.push(line),
     ...options,
   })
@@ -163,6 +163,12 @@ describe('kvctl load', () => {
     assert.ok(target.puts.length < 6)
   })
 
+  it('does not overwrite a key with a row that has expired', async () => {
+    const { target, loader } = make()
+    await loader.run(linesOf(['{"key":"a","value":1,"expiry":"2029-12-31T23:59:59Z"}']))
+    assert.deepEqual([target.puts.length, loader.counts.expired, loader.doneThrough], [0, 1, 1])
+  })
+
   it('ends after too many wrong lines', async () => {
     const { loader } = make(0, { errorsMax: 1 })
     await assert.rejects(loader.run(linesOf(['x', 'y', 'z'])), /more than 1 lines are wrong/)
@@ -236,12 +242,12 @@ describe('kvctl load', () => {
   it('waits for what is under way when its input breaks', async () => {
     const { target, loader } = make()
     async function* breaking(): AsyncGenerator<string> {
-      yield row('a')
+      yield `${row('a')}\n`
       await Promise.resolve()
       throw new Error('the disk is gone')
     }
     let over = false
-    const run = loader.run(breaking()).finally(() => (over = true))
+    const run = loader.run(lineRecords(breaking(), {})).finally(() => (over = true))
     run.catch(() => undefined)
     await settle()
     assert.equal(over, false)

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { jsonOfKey, parseExactJson } from '../../src/cli/kvctl/exact-json.ts'
 import { CliError } from '../../src/cli/kvctl/exit.ts'
-import { parseLoadLine } from '../../src/cli/kvctl/load-lines.ts'
+import { parseLoadLine } from '../../src/cli/kvctl/load/json-records.ts'
 import { dumpRow } from '../../src/cli/kvctl/scan-command.ts'
 import {
   displayValue,

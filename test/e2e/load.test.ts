@@ -44,6 +44,23 @@ describe('loading real data', () => {
     assert.deepEqual(await scanned('again:'), new Map([...rows].map(([k, v]) => [`again:${k}`, v])))
   })
 
+  it('stores the keyspace and TTL of CSV rows, and nothing in a dry run', async () => {
+    const { current } = cluster
+    await current.kvctl(['keyspace', 'create', 'prices'])
+    const csv = 'Price list\r\n\r\nSKU;Cents;TTL;Keyspace\r\noats;250;1h;prices\r\n'
+    const load = ['load', '--key-column', 'sku', '--value-column', 'cents', '--int']
+    const kv = await current.connect({ keyspace: 'prices' })
+    assert.match(
+      (await current.kvctl([...load, '--dry-run'], csv)).stdout,
+      /oats = 250 {2}in prices/,
+    )
+    assert.equal(await kv.get('oats'), undefined)
+    assert.equal((await current.kvctl(load, csv)).exit.code, 0)
+    const stored = await kv.get('oats')
+    assert.equal(stored?.value, 250n)
+    assert.ok(stored.expiry > stored.timestamp)
+  })
+
   async function scanned(prefix = 'line:'): Promise<Map<string, unknown>> {
     const { exit, stdout, stderr } = await cluster.current.kvctl(['scan', prefix, '-o', 'json'])
     assert.equal(exit.code, 0, stderr)

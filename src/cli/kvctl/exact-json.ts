@@ -11,27 +11,53 @@ import { shown } from '../../base/shown.ts'
 import { usageError } from './exit.ts'
 import { INT_MAX, INT_MIN } from '../../versions/value.ts'
 
-/** Strings and numbers. */
-const TOKENS = /"(?:[^"\\]|\\.)*"|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/g
-/** A string, or an integer that a double holds. */
-const PLAIN = /^(?:"|-?\d{1,15}$)/
+/** The start of a string, a bracket, or a number. */
+const TOKEN = /["[\]{}]|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/g
+/** An integer that a double holds. */
+const SMALL_INTEGER = /^-?\d{1,15}$/
+const DEPTH_MAX = 32
 
 /**
  * Parses JSON text; numbers that `JSON.parse` could round come out as `{ int: digits }`. Throws
- * `SyntaxError`.
+ * `SyntaxError`, also for nesting beyond 32 levels.
  */
 export function parseExactJson(text: string): unknown {
-  return JSON.parse(
-    text.replace(TOKENS, (token) => (PLAIN.test(token) ? token : `{"int":"${token}"}`)),
-  )
+  let exact = ''
+  let copied = 0
+  let depth = 0
+  TOKEN.lastIndex = 0
+  for (let match = TOKEN.exec(text); match !== null; match = TOKEN.exec(text)) {
+    const [token] = match
+    if (token === '"') TOKEN.lastIndex = endOfString(text, TOKEN.lastIndex)
+    else if (token === '[' || token === '{') depth++
+    else if (token === ']' || token === '}') depth--
+    else if (!SMALL_INTEGER.test(token)) {
+      exact += `${text.slice(copied, match.index)}{"int":"${token}"}`
+      copied = TOKEN.lastIndex
+    }
+    if (depth > DEPTH_MAX)
+      throw new SyntaxError(`nested too deeply: the limit is ${DEPTH_MAX} levels`)
+  }
+  return JSON.parse(exact + text.slice(copied))
+}
+
+/** The offset after the closing quote. A regular expression would overflow its stack on long text. */
+function endOfString(text: string, from: number): number {
+  for (let quote = text.indexOf('"', from); quote >= 0; quote = text.indexOf('"', quote + 1)) {
+    let before = quote - 1
+    while (text[before] === '\\') before--
+    if ((quote - before) % 2 === 1) return quote + 1
+  }
+  return text.length
 }
 
 /** Throws a usage error unless the text is an integer in the signed 64-bit range. */
 export function intOfText(text: string): bigint {
-  if (!/^[+-]?\d+$/.test(text)) throw usageError(`${quoted(text)} is not an integer`)
-  const value = BigInt(text.replace('+', ''))
-  if (value < INT_MIN || value > INT_MAX) {
-    throw usageError(`${text} does not fit a signed 64-bit integer`)
+  if (!/^[+-]?\d+$/.test(text)) throw usageError(`${quoted(shown(text))} is not an integer`)
+  // Converting millions of digits would take minutes.
+  const value = /[1-9]\d{19}/.test(text) ? undefined : BigInt(text.replace('+', ''))
+  if (value === undefined || value < INT_MIN || value > INT_MAX) {
+    throw usageError(`${shown(text)} does not fit a signed 64-bit integer`)
   }
   return value
 }

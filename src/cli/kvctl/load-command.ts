@@ -1,16 +1,18 @@
 /**
- * `kvctl load`: puts JSON lines from a file or standard input into the cluster, fast, and goes on
+ * `kvctl load`: puts JSON or CSV rows from a file or standard input into the cluster, fast, and goes on
  * where an earlier load stopped.
  */
-import { createReadStream, statSync } from 'node:fs'
-import { createInterface } from 'node:readline'
+import { accessSync, constants, createReadStream, statSync } from 'node:fs'
 import type { Readable } from 'node:stream'
 import { setTimeout } from 'node:timers/promises'
-import type { Command } from 'commander'
+import { Option, type Command } from 'commander'
 import { systemClock } from '../../base/clock.ts'
 import { ERROR_TABLE } from '../../base/errors.ts'
+import { printable } from '../../base/printable.ts'
 import type { RingKvClient } from '../../client/index.ts'
 import { CliError, EXIT_FAILED, EXIT_INTERRUPTED, exitCodeOf, usageError } from './exit.ts'
+import { dryRunTarget } from './load/dry-run.ts'
+import { INPUT_FORMATS, openInput, type InputOptions, type LoadInput } from './load/input.ts'
 import { LoadCheckpoint, type LoadStanding } from './load-checkpoint.ts'
 import { Loader, resolveOutcome } from './loader.ts'
 import type { Output } from './output.ts'
@@ -18,7 +20,8 @@ import { ProgressLine, renderProgress } from './progress.ts'
 import type { CliSession, RunCommand } from './session.ts'
 import { formatSeconds, parseCount } from './units.ts'
 
-interface LoadFlags {
+interface LoadFlags extends InputOptions {
+  readonly dryRun?: boolean
   readonly inFlight: string
   readonly maxErrors: string
   readonly skip?: string
@@ -32,7 +35,20 @@ const WAIT_MS_MAX = 600_000
 export function addLoadCommand(program: Command, run: RunCommand): void {
   program
     .command('load [file]')
-    .description('put many keys from JSON lines (standard input without a file)')
+    .description('put many keys from JSON, CSV or TSV (standard input without a file)')
+    .addOption(
+      new Option('--format <format>', 'of the input (default: by its content)').choices(
+        INPUT_FORMATS,
+      ),
+    )
+    .option('--key-column <name>', 'the column or JSON field with the key (default: key)')
+    .option('--value-column <name>', 'the one with the value; unknown ones are then left out')
+    .option('--delimiter <character>', 'between CSV columns (default: , ; tab or | by the header)')
+    .option('--no-header', 'the CSV has no header, and two columns: key and value')
+    .option('--int', 'CSV values are 64-bit integers (default: text)')
+    .option('--bytes', 'CSV values are bytes, given as base64')
+    .option('--json', 'CSV values are JSON')
+    .option('--dry-run', 'check the input and show its first rows, without contacting the cluster')
     .option('--in-flight <puts>', 'puts under way at once', '512')
     .option('--max-errors <lines>', 'wrong lines to pass over before stopping', '10')
     .option('--skip <lines>', 'pass over the first lines')
@@ -40,16 +56,26 @@ export function addLoadCommand(program: Command, run: RunCommand): void {
     .addHelpText(
       'after',
       `
-Each line is {"key": …, "value": …}. A key is its text, or {"bytes":"<base64>"}; a value is a
-string, an integer, {"bytes":"<base64>"} or a list of those.
+The input is JSON Lines, a JSON array, CSV or TSV, in UTF-8 or UTF-16. A row has these fields:
+  key        text, or in JSON {"bytes":"<base64>"}
+  value      in JSON a string, an integer, {"bytes":"<base64>"} or a list of those
+  ttl        optional: a duration such as 30m, or a number of seconds
+  expiry     optional: 2030-01-31T12:00:00Z, or Unix seconds, milliseconds or microseconds;
+             a row that has expired is counted and not stored
+  keyspace   optional
+Lines above the CSV header and empty lines are skipped. A row has at most 32 MiB.
 An interrupted load of a file goes on where it stopped when the same command is run again.
 
 Examples:
   kvctl load users.jsonl
+  kvctl load prices.csv --key-column sku --value-column cents --int --dry-run
   kvctl scan user: -o json | kvctl load --endpoints other:7401`,
     )
     .action((file: string | undefined, flags: LoadFlags, self: Command) =>
-      run(self, async (session) => load(session, file === '-' ? undefined : file, flags)),
+      run(self, async (session) => {
+        const { keyspace } = self.optsWithGlobals<{ keyspace?: string }>()
+        await load(session, file === '-' ? undefined : file, { ...flags, keyspace })
+      }),
     )
 }
 
@@ -62,17 +88,22 @@ async function load(
   const inFlight = parseCount(flags.inFlight, '--in-flight')
   const errorsMax = parseCount(flags.maxErrors, '--max-errors', 0)
   const { output } = session
-  const kv = await session.kv()
+  const stream: Readable = file === undefined ? process.stdin : createReadStream(file)
+  const { unit, records } = await openInput(stream.setEncoding('latin1'), flags)
+  const kv = flags.dryRun === true ? undefined : await session.kv()
   const checkpoint =
-    file === undefined ? undefined : new LoadCheckpoint(file, targetOf(session, kv))
+    kv && file !== undefined ? new LoadCheckpoint(file, targetOf(session, kv, flags)) : undefined
   const earlier = checkpoint?.read()
-  if (earlier !== undefined) await settleEarlier(kv, earlier, output)
-  const skip = firstLine(earlier?.line ?? 0, flags, output)
-  const loader = new Loader(kv, skip, {
+  if (kv && earlier) await settleEarlier(kv, earlier, output)
+  const skip = firstLine(earlier?.line ?? 0, unit, flags, output)
+  const loader = new Loader(kv ?? dryRunTarget(output), skip, {
     inFlight,
     errorsMax,
+    now: () => kv?.dispatcher.clusterClock.now() ?? systemClock.wallMicros(),
     onBadLine: (line, error) => {
-      progress.note(`line ${line}: ${error instanceof Error ? error.message : String(error)}`)
+      progress.note(
+        `line ${line}: ${printable(error instanceof Error ? error.message : String(error))}`,
+      )
     },
   })
   const progress = new ProgressLine(process.stderr, (elapsedMs) => {
@@ -82,10 +113,19 @@ async function load(
   const keeper = new ProgressKeeper(loader, checkpoint, session.timeoutMs, (text) =>
     progress.note(text),
   )
-  const input: Readable = file === undefined ? process.stdin : createReadStream(file)
-  const interrupted = await runLoader(loader, keeper, input)
-  progress.end()
-  finish(output, loader, keeper, progress.elapsedMs, interrupted)
+  const position = (): string =>
+    kv === undefined ? 'dry run: nothing was stored' : whereItStands(keeper, loader, unit)
+  try {
+    await runLoader(loader, keeper, stream, records)
+  } catch (error) {
+    keeper.ended()
+    const message = error instanceof Error ? error.message : String(error)
+    throw new CliError(loadExitCode(error), `${message}\n${position()}`)
+  } finally {
+    progress.end()
+  }
+  keeper.drop()
+  report(output, loader, progress.elapsedMs, kv === undefined)
 }
 
 /** Writes the progress of the load beside its file, again and again. */
@@ -141,18 +181,19 @@ class ProgressKeeper {
   }
 }
 
-/** Runs to the end, writing checkpoints. Returns whether the user interrupted it. */
+/** Runs to the end, writing checkpoints. Throws a `CliError` when the user interrupts it. */
 async function runLoader(
   loader: Loader,
   keeper: ProgressKeeper,
-  input: Readable,
-): Promise<boolean> {
-  const ended = { byUser: false, readError: undefined as Error | undefined }
+  stream: Readable,
+  records: LoadInput['records'],
+): Promise<void> {
+  let interruption: CliError | undefined
   const interrupt = (): void => {
-    ended.byUser = true
+    interruption = new CliError(EXIT_INTERRUPTED, 'interrupted')
     loader.stop()
     // A terminal may never send another line.
-    input.destroy()
+    stream.destroy()
   }
   process.once('SIGINT', interrupt)
   process.once('SIGTERM', interrupt)
@@ -160,24 +201,15 @@ async function runLoader(
   keeper.running()
   const timer = setInterval(() => keeper.running(), CHECKPOINT_MS)
   try {
-    // One character a byte, so that no byte is lost before the line is decoded.
-    const lines = createInterface({ input: input.setEncoding('latin1'), crlfDelay: Infinity })
-    // If the stream breaks, its lines end without an error.
-    input.once('error', (error) => {
-      ended.readError = error
-      lines.close()
-    })
-    await loader.run(lines)
-    if (ended.readError !== undefined) throw ended.readError
+    await loader.run(records)
   } catch (error) {
-    keeper.ended()
-    if (!ended.byUser) throw new CliError(loadExitCode(error), hint(error, keeper, loader))
+    throw interruption ?? error
   } finally {
     clearInterval(timer)
     process.removeListener('SIGINT', interrupt)
     process.removeListener('SIGTERM', interrupt)
   }
-  return ended.byUser
+  if (interruption !== undefined) throw interruption
 }
 
 /** Waits until no put of an earlier load can happen any more: it could undo a put of this one. */
@@ -203,8 +235,12 @@ async function settleEarlier(
   }
 }
 
-function targetOf({ endpoints }: CliSession, kv: RingKvClient): string {
-  return `${[...endpoints].sort().join(',')}/${kv.core.defaults.keyspace}`
+/** Rows that were read with other options are other rows, so those options are part of it. */
+function targetOf({ endpoints }: CliSession, kv: RingKvClient, flags: LoadFlags): string {
+  const { keyColumn, valueColumn, delimiter, int, bytes, json } = flags
+  const reading = JSON.stringify({ keyColumn, valueColumn, delimiter, int, bytes, json })
+  const place = `${[...endpoints].sort().join(',')}/${kv.core.defaults.keyspace}`
+  return reading === '{}' ? place : `${place} ${reading}`
 }
 
 function wallMs(): number {
@@ -216,44 +252,37 @@ function loadExitCode(error: unknown): number {
   return typeof code === 'number' ? code : exitCodeOf(error)
 }
 
-function hint(error: unknown, keeper: ProgressKeeper, loader: Loader): string {
-  const message = error instanceof Error ? error.message : String(error)
-  return `${message}\n${whereItStands(keeper, loader)}`
-}
-
 function whereItStands(
   { goesOn }: ProgressKeeper,
   { doneThrough: line, unresolved }: Loader,
+  unit: LoadInput['unit'],
 ): string {
-  if (goesOn) return `stored through line ${line}; run the same command again to go on there`
+  if (goesOn) return `stored through ${unit} ${line}; run the same command again to go on there`
   const doubt =
     unresolved.length === 0
       ? ''
       : '; a put may still happen: wait a minute, or it may undo a later line'
-  return `stored through line ${line}; go on with --skip ${line}${doubt}`
+  return `stored through ${unit} ${line}; go on with --skip ${line}${doubt}`
 }
 
-function finish(
-  output: Output,
-  loader: Loader,
-  keeper: ProgressKeeper,
-  elapsedMs: number,
-  interrupted: boolean,
-): void {
-  const { stored, bad } = loader.counts
-  if (interrupted) {
-    keeper.ended()
-    throw new CliError(EXIT_INTERRUPTED, `interrupted: ${whereItStands(keeper, loader)}`)
-  }
-  keeper.drop()
-  const rate = Math.round((stored * 1000) / Math.max(1, elapsedMs))
+function report(output: Output, { counts }: Loader, elapsedMs: number, isDryRun: boolean): void {
+  const { stored: rows, bad, expired } = counts
+  const rate = Math.round((rows * 1000) / Math.max(1, elapsedMs))
+  const count = (number: number): string => number.toLocaleString('en-US')
   if (output.structured) {
-    output.data({ stored, bad, seconds: elapsedMs / 1000, perSecond: rate })
-  } else {
+    const stored = isDryRun ? { stored: 0, valid: rows, dryRun: true } : { stored: rows }
+    output.data({ ...stored, bad, expired, seconds: elapsedMs / 1000, perSecond: rate })
+  } else if (isDryRun) output.line(`${count(rows)} rows are valid; dry run: nothing was stored`)
+  else {
     const time =
       elapsedMs < 10_000 ? `${(elapsedMs / 1000).toFixed(1)}s` : formatSeconds(elapsedMs / 1000)
-    const rows = stored.toLocaleString('en-US')
-    output.line(`loaded ${rows} rows in ${time} (${rate.toLocaleString('en-US')}/s)`)
+    output.line(`loaded ${count(rows)} rows in ${time} (${count(rate)}/s)`)
+  }
+  if (expired > 0) {
+    const rowsHave = expired === 1 ? 'row has' : 'rows have'
+    process.stderr.write(
+      `warning: ${count(expired)} ${rowsHave} an expiry in the past: not stored\n`,
+    )
   }
   if (bad > 0)
     throw new CliError(
@@ -264,18 +293,26 @@ function finish(
 
 // ---- where to begin -----------------------------------------------------------------------------
 
-function firstLine(stored: number, flags: LoadFlags, output: Output): number {
+function firstLine(
+  stored: number,
+  unit: LoadInput['unit'],
+  flags: LoadFlags,
+  output: Output,
+): number {
   if (flags.skip !== undefined) return parseCount(flags.skip, '--skip', 0)
   if (flags.restart === true) return 0
   if (stored > 0 && !output.structured) {
-    output.line(output.paint('dim', `going on after line ${stored} (--restart begins again)`))
+    output.line(output.paint('dim', `going on after ${unit} ${stored} (--restart begins again)`))
   }
   return stored
 }
 
 function fileSize(file: string): number {
   try {
-    return statSync(file).size
+    const stats = statSync(file)
+    if (stats.isDirectory()) throw new Error('it is a directory')
+    accessSync(file, constants.R_OK)
+    return stats.size
   } catch (error) {
     throw usageError(`cannot read ${file}: ${error instanceof Error ? error.message : ''}`)
   }

@@ -18,8 +18,8 @@ import type { PutOptions } from '../../client/index.ts'
 import { toKey, type KeyInput } from '../../client/wire/keys.ts'
 import type { Value } from '../../client/wire/values.ts'
 import { exitCodeOf } from './exit.ts'
-import { parseLoadLine, type LoadRow } from './load-lines.ts'
-import { textOfBytes } from './strict-text.ts'
+import type { InputRecord } from './load/record.ts'
+import type { LoadRow } from './load/row.ts'
 
 /** What the loader needs of a client. */
 export interface PutTarget {
@@ -30,8 +30,9 @@ export interface PutTarget {
 
 /** A line whose put is under way or waits for its turn. */
 interface Line {
+  /** Counts records, from 1. */
   readonly number: number
-  readonly size: number
+  readonly record: InputRecord
   readonly row: LoadRow
   readonly key: Key
 }
@@ -41,6 +42,8 @@ export interface LoaderOptions {
   readonly inFlight: number
   /** Wrong lines that are passed over before the load ends. */
   readonly errorsMax: number
+  /** Microseconds since 1970. */
+  readonly now: () => number
   readonly onBadLine: (line: number, error: unknown) => void
 }
 
@@ -56,6 +59,8 @@ export interface LoadCounts {
   stored: number
   /** Lines that were wrong. */
   bad: number
+  /** Rows whose expiry has passed. They are not put: that would delete the stored value. */
+  expired: number
   /** Bytes of the lines that are done, line ends included. */
   bytes: number
 }
@@ -64,7 +69,7 @@ export interface LoadCounts {
 const BAD_ROW: ReadonlySet<string> = new Set(['KEY_INVALID', 'VALUE_TOO_LARGE', 'INVALID_ARGUMENT'])
 
 export class Loader {
-  readonly counts: LoadCounts = { stored: 0, bad: 0, bytes: 0 }
+  readonly counts: LoadCounts = { stored: 0, bad: 0, expired: 0, bytes: 0 }
   /** Puts that may still happen although the load has ended. */
   readonly unresolved: UnresolvedOperation[] = []
   private readonly target: PutTarget
@@ -97,20 +102,20 @@ export class Loader {
     this.wake?.()
   }
 
-  /** Throws the error of a put that ended the load. @param lines one character a byte (Latin-1) */
-  async run(lines: AsyncIterable<string>): Promise<void> {
+  /** Throws the error of a put that ended the load. */
+  async run(records: AsyncIterable<InputRecord>): Promise<void> {
     const skip = this.lowLine
     let number = 0
     try {
-      for await (const line of lines) {
+      for await (const record of records) {
         number++
         if (number <= skip) {
-          this.counts.bytes += line.length + 1
+          this.counts.bytes += record.size
           continue
         }
         await this.room()
         if (this.mustEnd) break
-        this.start(number, line)
+        this.start(number, record)
       }
     } catch (error) {
       this.failure ??= error
@@ -123,23 +128,23 @@ export class Loader {
     return this.stopping || this.failure !== undefined
   }
 
-  private start(number: number, text: string): void {
-    const size = text.length + 1
+  private start(number: number, record: InputRecord): void {
     let line: Line
     try {
-      const bytes = Buffer.from(text, 'latin1')
-      const row = parseLoadLine(textOfBytes(bytes, 'it', 'write bytes as {"bytes":"<base64>"}'))
-      if (row === undefined) {
-        this.finish(number, size)
+      const row = record.parse()
+      const isExpired = row !== undefined && row.expiry > 0 && row.expiry <= this.options.now()
+      if (row === undefined || isExpired) {
+        if (isExpired) this.counts.expired++
+        this.finish(number, record.size)
         return
       }
-      line = { number, size, row, key: toKey(row.key) }
+      line = { number, record, row, key: toKey(row.key) }
     } catch (error) {
-      this.badLine(number, size, error)
+      this.badLine(number, record, error)
       return
     }
     this.underWay++
-    this.bytesUnderWay += size
+    this.bytesUnderWay += record.size
     const behind = this.waiting.get(line.key)
     if (behind === undefined) void this.putLines(line)
     else behind.push(line)
@@ -153,24 +158,29 @@ export class Loader {
       // After a failure nothing more is sent: an earlier put of this key may be the one that
       // failed.
       if (this.failure === undefined) await this.putLine(line)
-      this.ended(line.size)
+      this.ended(line.record.size)
     }
     this.waiting.delete(first.key)
   }
 
-  private async putLine({ number, size, row }: Line): Promise<void> {
-    const options = row.expiry === 0 ? {} : { expiry: row.expiry }
+  private async putLine({ number, record, row }: Line): Promise<void> {
+    const { expiry, ttlMs, keyspace } = row
+    const options = {
+      ...(expiry === 0 ? {} : { expiry }),
+      ...(ttlMs === 0 ? {} : { ttlMs }),
+      ...(keyspace === undefined ? {} : { keyspace }),
+    }
     try {
       for (let tries = 1; !(await this.happened(row, options)); tries++) {
         if (tries >= TRIES_MAX)
           throw new RingKvError('NO_QUORUM', 'answers were lost again and again')
       }
       this.counts.stored++
-      this.finish(number, size)
+      this.finish(number, record.size)
     } catch (error) {
       if (error instanceof RingKvError && BAD_ROW.has(error.code)) {
-        this.badLine(number, size, error)
-      } else this.failure ??= new LoadFailure(number, error)
+        this.badLine(number, record, error)
+      } else this.failure ??= new LoadFailure(record.line, error)
     }
   }
 
@@ -196,9 +206,9 @@ export class Loader {
     }
   }
 
-  private badLine(number: number, size: number, error: unknown): void {
+  private badLine(number: number, { line, size }: InputRecord, error: unknown): void {
     this.counts.bad++
-    this.options.onBadLine(number, error)
+    this.options.onBadLine(line, error)
     this.finish(number, size)
     if (this.counts.bad > this.options.errorsMax) {
       this.failure ??= new Error(`more than ${this.options.errorsMax} lines are wrong: stopped`)

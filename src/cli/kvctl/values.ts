@@ -1,6 +1,7 @@
 /** Values on the command line: how arguments become values, and how values are shown. */
 import { printableJson } from '../../base/printable.ts'
 import { textPrefix } from '../../base/text.ts'
+import { shown } from '../../base/shown.ts'
 import { isList, type Scalar, type Value } from '../../client/wire/values.ts'
 import { bytesOfBase64, intOfText, parseExactJson } from './exact-json.ts'
 import { usageError } from './exit.ts'
@@ -92,7 +93,7 @@ function scalarOfJson(json: unknown): Scalar {
     if (typeof int === 'string') return intOfText(int)
   }
   throw usageError(
-    `${JSON.stringify(json)} is not a value: give a string, an integer, {"bytes":"<base64>"}, or a list of those`,
+    `${printableJson(shown(JSON.stringify(json)))} is not a value: give a string, an integer, {"bytes":"<base64>"}, or a list of those`,
   )
 }
 

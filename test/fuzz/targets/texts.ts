@@ -2,8 +2,9 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { decodeText } from '../../../src/base/text-encoding.ts'
 import { LoadCheckpoint } from '../../../src/cli/kvctl/load-checkpoint.ts'
-import { parseLoadLine } from '../../../src/cli/kvctl/load-lines.ts'
+import { parseLoadLine } from '../../../src/cli/kvctl/load/json-records.ts'
 import { parseScript } from '../../../src/cli/kvctl/txn-parser.ts'
 import { OfflineSession } from '../../../src/client/index.ts'
 import { resolveConfig, settingsOfFile } from '../../../src/config/load.ts'
@@ -59,7 +60,7 @@ identity ${HOST!.nodes[0]!.port} ${base64(JSON.stringify(IDENTITY))}
 
 const LINES = [
   '{"key":"a","value":"text"}',
-  '{"key":{"bytes":"/wA="},"value":{"int":"9223372036854775807"},"expiry":17}',
+  '{"key":{"bytes":"/wA="},"value":{"int":"9223372036854775807"},"expiry":4102444800}',
   '{"key":"l","value":["a",1,{"bytes":"AA=="}]}',
 ]
 
@@ -111,16 +112,20 @@ export const TEXT_TARGETS: readonly Target[] = [
     sample: () => sealPacket(PACKET, SECRET),
     decode: (bytes) => decodePacket(bytes, SECRET),
   },
-  text('a line of kvctl load', 'json', LINES, parseLoadLine),
+  text('a line of kvctl load', 'json', LINES, (line) => parseLoadLine(line)),
   text('a transaction of kvctl', 'text', SCRIPTS, parseScript),
   text('what look.sh prints', 'text', [LOOK], (printed) => readHostState(printed, HOST!)),
   text('a topology', 'text', [EXAMPLE.toString()], (yaml) => readTopology(yaml, 'cluster.yaml')),
   text('an exported offline session', 'json', [offlineSession()], (json) =>
     OfflineSession.import(json, systemClock),
   ),
-  text('a configuration', 'text', [SETTINGS], (yaml) =>
-    asFile(Buffer.from(yaml), (path) => resolveConfig(settingsOfFile(path))),
-  ),
+  {
+    name: 'a configuration',
+    covers: [decodeText],
+    form: 'text',
+    sample: (random) => Buffer.from(SETTINGS, oneOf(random, ['utf8', 'utf16le'] as const)),
+    decode: (bytes) => asFile(bytes, (path) => resolveConfig(settingsOfFile(path))),
+  },
   {
     name: 'the checkpoint of kvctl load',
     covers: [],

@@ -1,0 +1,97 @@
+/** Finds the header of a CSV file, and with it the delimiter. Rows above it are titles. */
+import { parse, type Options } from 'csv-parse/sync'
+import { quoted } from '../../../base/printable.ts'
+import { usageError } from '../exit.ts'
+import { RECORD_BYTES_MAX } from './record.ts'
+import { checkUnused, fieldNamed, type Field, type RowOptions } from './row.ts'
+
+export interface CsvLayout {
+  readonly delimiter: string
+  /** Offset and line of the first row after the header. */
+  readonly offset: number
+  readonly line: number
+  /** Empty for a file without a header. */
+  readonly header: readonly string[]
+  /** By column. Undefined = left out on purpose. */
+  readonly fields: readonly (Field | undefined)[]
+  /** Whether the header has spaces around its names: then cells are trimmed too. */
+  readonly isPadded: boolean
+}
+
+export const DELIMITERS = [',', ';', '\t', '|']
+const COLUMNS_MAX = 16_384
+const LINE = /([^\r\n]*)(?:\r\n?|\n|$)/g
+
+/** One character per byte, as in text-stream.ts. Rows of any width get an error of their own. */
+export function parserOptions(delimiter: string, ltrim: boolean): Options {
+  return {
+    ...{ delimiter, ltrim, encoding: 'latin1', record_delimiter: ['\r\n', '\n', '\r'] },
+    ...{ relax_column_count: true, relax_quotes: true },
+    ...{ max_record_size: RECORD_BYTES_MAX, ignore_last_delimiters: COLUMNS_MAX },
+  }
+}
+
+/**
+ * The layout by the first line of `head` that names both the key and the value column; undefined if
+ * there is none. Throws a usage error for a header with unknown or repeated columns.
+ */
+export function layoutByHeader(
+  head: string,
+  delimiters: readonly string[],
+  options: RowOptions,
+): CsvLayout | undefined {
+  let line = 1
+  for (const { 0: whole, 1: text = '', index } of head.matchAll(LINE)) {
+    for (const delimiter of delimiters.filter((each) => text.includes(each))) {
+      const header = cellsOf(text, delimiter, true)
+      const names = header.map((cell) => Buffer.from(cell, 'latin1').toString())
+      const fields = names.map((name) => fieldNamed(name, options))
+      if (!fields.includes('key') || !fields.includes('value')) continue
+      checkHeader(line, names, fields, options)
+      const isPadded = text.includes(`${delimiter} `) || text.includes(` ${delimiter}`)
+      const named = fields.slice(0, names.findLastIndex((name) => name.trim() !== '') + 1)
+      const place = { offset: index + whole.length, line: line + 1 }
+      return { delimiter, header, fields: named, isPadded, ...place }
+    }
+    line++
+  }
+  return undefined
+}
+
+/** For a file of two columns, key and value. Throws a usage error if the delimiter is ambiguous. */
+export function layoutWithoutHeader(head: string, delimiters: readonly string[]): CsvLayout {
+  const first = /[^\r\n]+/.exec(head)?.[0] ?? ''
+  const fitting = delimiters.filter((each) => cellsOf(first, each, false).length === 2)
+  const [delimiter, another] =
+    delimiters.length === 1 || first === '' ? delimiters.slice(0, 1) : fitting
+  if (delimiter === undefined || another !== undefined) {
+    throw usageError('--no-header needs two columns, key and value: name their --delimiter')
+  }
+  return { delimiter, offset: 0, line: 1, header: [], fields: ['key', 'value'], isPadded: false }
+}
+
+function checkHeader(
+  line: number,
+  names: readonly string[],
+  fields: readonly (Field | undefined)[],
+  options: RowOptions,
+): void {
+  const last = names.findLastIndex((name) => name.trim() !== '')
+  try {
+    for (const [column, field] of fields.slice(0, last + 1).entries()) {
+      if (field === undefined) checkUnused(names[column]!, options)
+      else if (fields.indexOf(field) < column) throw usageError(`${quoted(field)} is given twice`)
+    }
+  } catch (error) {
+    throw usageError(`line ${line}: the column ${(error as Error).message}`)
+  }
+}
+
+function cellsOf(line: string, delimiter: string, ltrim: boolean): string[] {
+  try {
+    return parse(line, parserOptions(delimiter, ltrim))[0] ?? []
+  } catch {
+    // A title may have any quotation marks.
+    return []
+  }
+}

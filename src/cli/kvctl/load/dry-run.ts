@@ -1,0 +1,29 @@
+/** `kvctl load --dry-run`: a target that stores nothing, and shows how the first rows were read. */
+import type { KeyInput, PutOptions } from '../../../client/index.ts'
+import type { Value } from '../../../client/wire/values.ts'
+import { printable } from '../../../base/printable.ts'
+import { nameOfKey } from '../key-names.ts'
+import type { PutTarget } from '../loader.ts'
+import type { Output } from '../output.ts'
+import { formatTimestamp } from '../times.ts'
+import { formatSeconds } from '../units.ts'
+import { valueCell } from '../values.ts'
+
+const ROWS_SHOWN = 5
+
+export function dryRunTarget(output: Output): PutTarget {
+  let rows = 0
+  return {
+    put(key: KeyInput, value: Value, { keyspace, expiry, ttlMs }: PutOptions): Promise<void> {
+      if (++rows <= ROWS_SHOWN && !output.structured) {
+        const parts = [`${nameOfKey(key)} = ${valueCell(value)}`]
+        if (keyspace !== undefined) parts.push(`in ${printable(keyspace)}`)
+        if (expiry !== undefined) parts.push(`until ${formatTimestamp(expiry)}`)
+        if (ttlMs !== undefined) parts.push(`for ${formatSeconds(ttlMs / 1000)}`)
+        output.line(parts.join('  '))
+      }
+      return Promise.resolve()
+    },
+    resolve: () => Promise.resolve({ outcome: 'aborted' }),
+  }
+}

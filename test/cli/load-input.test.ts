@@ -1,0 +1,159 @@
+import assert from 'node:assert/strict'
+import { Readable } from 'node:stream'
+import { gzipSync } from 'node:zlib'
+import { openInput, type InputOptions } from '../../src/cli/kvctl/load/input.ts'
+import { RECORD_BYTES_MAX } from '../../src/cli/kvctl/load/record.ts'
+import { ENCODINGS } from '../text-variants.ts'
+
+const PAIRS = [
+  ['grün', 'voilà'],
+  ['b', 'a, "b"; {c} 🌍'],
+]
+const OBJECTS = PAIRS.map(([key, value]) => ({ key, value }))
+const QUOTED = '"a, ""b""; {c} 🌍"'
+const FILES = {
+  'JSON Lines': `${OBJECTS.map((row) => JSON.stringify(row)).join('\n\n')}\n`,
+  'a JSON array on one line': `${JSON.stringify(OBJECTS)}\n`,
+  'an indented JSON array': `${JSON.stringify(OBJECTS, undefined, 2)}\n`,
+  'indented JSON objects': OBJECTS.map((row) => `${JSON.stringify(row, undefined, 2)}\n`).join(''),
+  CSV: `key,value\ngrün,voilà\nb,${QUOTED}\n`,
+  'CSV with titles and empty rows': `sep=;\n"Export; all\n;;\nKey;VALUE;\n\ngrün;voilà;\n;;\nb;${QUOTED};\n`,
+  'padded CSV': `key  , value\ngrün , voilà\nb    , ${QUOTED}\n`,
+  'joined CSV files': `key,value\ngrün,voilà\n\ufeffkey,value\nb,${QUOTED}\n`,
+  TSV: 'value\tkey\nvoilà\tgrün\na, "b"; {c} 🌍\tb\n',
+}
+
+/** Rows, and `line N: cause` for invalid ones. */
+async function read(input: string | Buffer, options: InputOptions = {}, chunkBytes = 1 << 16) {
+  const bytes = Buffer.from(input).toString('latin1')
+  const chunks = bytes.match(new RegExp(`[^]{1,${chunkBytes}}`, 'g')) ?? []
+  const rows = []
+  const errors = []
+  for await (const record of (await openInput(Readable.from(chunks), options)).records) {
+    try {
+      const row = record.parse()
+      if (row !== undefined) rows.push(row)
+    } catch (error) {
+      errors.push(`line ${record.line}: ${(error as Error).message}`)
+    }
+  }
+  return { rows, pairs: rows.map(({ key, value }) => [key, value]), errors: errors.join('\n') }
+}
+
+const withFields = (fields: object, options?: InputOptions) =>
+  read(JSON.stringify({ key: 'k', value: 'v', ...fields }), options)
+
+describe('kvctl load: input', () => {
+  for (const [format, text] of Object.entries(FILES)) {
+    it(`reads ${format} in every encoding, wherever its chunks end`, async () => {
+      for (const [name, encode] of Object.entries(ENCODINGS)) {
+        for (const chunkBytes of [1, 7, 1 << 16]) {
+          const { pairs, errors } = await read(encode(text), {}, chunkBytes)
+          assert.deepEqual({ pairs, errors }, { pairs: PAIRS, errors: '' }, `${name} ${chunkBytes}`)
+        }
+      }
+    })
+  }
+
+  it('reads empty input as no rows', async () => {
+    for (const text of ['', '\n\n', '[]', '\ufeff', 'key,value']) {
+      assert.deepEqual(await read(text), { rows: [], pairs: [], errors: '' })
+    }
+  })
+
+  it('reads an expiry as a date or as Unix time in any unit', async () => {
+    const times = [
+      '2100-01-01T01:00:00+01:00',
+      4102444800,
+      '4102444800',
+      4102444800e3,
+      4102444800e6,
+    ]
+    for (const expiry of times) {
+      assert.equal((await withFields({ expiry })).rows[0]?.expiry, 4102444800e6)
+    }
+    for (const expiry of [
+      3600,
+      -1,
+      41024448000,
+      '2100-01-01',
+      '2100-01-01 12:00:00',
+      '1/2/2100',
+      [],
+    ]) {
+      assert.match((await withFields({ expiry })).errors, /^line 1: "expiry"/)
+    }
+  })
+
+  it('reads ttl and keyspace, and rejects contradictions', async () => {
+    const [row] = (await withFields({ TTL: '30m', keyspace: 'users', expiry: null })).rows
+    assert.deepEqual([row?.ttlMs, row?.keyspace, row?.expiry], [1_800_000, 'users', 0])
+    assert.equal((await withFields({ ttl: 60 })).rows[0]?.ttlMs, 60_000)
+    assert.match((await withFields({ ttl: 0 })).errors, /above 0/)
+    assert.match((await withFields({ ttl: 1, expiry: 4102444800 })).errors, /not both/)
+    assert.match((await withFields({ keyspace: 'a' }, { keyspace: 'b' })).errors, /--keyspace/)
+    assert.match((await withFields({ Key: 'other' })).errors, /twice/)
+  })
+
+  it('rejects unknown fields unless the value column is named', async () => {
+    assert.match((await withFields({ expires: 1 })).errors, /"expires" is not one of/)
+    assert.equal((await withFields({ timestamp: 1, author: '', type: 'put' })).errors, '')
+    await assert.rejects(read('title\nkey,value,note\n'), /line 2: the column "note"/)
+    await assert.rejects(read('key,value,Value\n'), /given twice/)
+    const options = { keyColumn: 'SKU', valueColumn: 'cents', int: true }
+    assert.deepEqual((await read('sku,note,cents\na,x,5\n', options)).pairs, [['a', 5n]])
+  })
+
+  it('needs a header, or --no-header with an unambiguous delimiter', async () => {
+    await assert.rejects(read('a,1\nb,2\n'), /--no-header/)
+    assert.deepEqual((await read('a;1\n', { header: false })).pairs, [['a', '1']])
+    await assert.rejects(read('a;1,5\n', { header: false }), /--delimiter/)
+    assert.deepEqual((await read('a;1,5\n', { header: false, delimiter: ';' })).pairs, [
+      ['a', '1,5'],
+    ])
+  })
+
+  it('names the line of an invalid row and reads the others', async () => {
+    const csv = await read(Buffer.from('key,value\na,"1\n2"\nb,1,5\nTotal\nc,grün\nd,\n', 'latin1'))
+    assert.match(csv.errors, /^line 4: expected 2.*found 3.*\nline 5: .*\nline 6: .*not UTF-8.*$/)
+    assert.deepEqual(csv.pairs, [
+      ['a', '1\n2'],
+      ['d', ''],
+    ])
+    const array = await read('[\n{"key":"a"},\n{"key":"b","value":1}]')
+    assert.deepEqual([array.errors, array.pairs], ['line 2: "value" is missing', [['b', 1n]]])
+    const commented = await read('# dump\n{"key":"b","value":1}')
+    assert.match(commented.errors, /^line 1: not JSON/)
+    assert.equal(commented.rows.length, 1)
+  })
+
+  it('fails on input that is truncated or is not text', async () => {
+    await assert.rejects(read('[{"key":"a","value":1},\n'), /ends inside the array/)
+    await assert.rejects(read('[\n{"key":"a","val'), /line 2: this row is never closed/)
+    await assert.rejects(read('key,value\na,1\nb,"2\nc,3\n'), /line 3: a quotation mark/)
+    await assert.rejects(read(gzipSync('key,value')), /gunzip/)
+    await assert.rejects(read(ENCODINGS['UTF-16BE']!('{"key":"\ud800"}')), /not valid/)
+  })
+
+  it('limits nesting and digits before parsing, and reads long escaped text', async () => {
+    const deep = `{"key":"a","value":${'['.repeat(100_000)}${']'.repeat(100_000)}}`
+    assert.match((await read(deep)).errors, /limit is 32 levels/)
+    assert.match((await read(`{"key":"a","value":${'9'.repeat(1 << 20)}}`)).errors, /^.{1,200}$/)
+    const value = '\\"'.repeat(1 << 20)
+    assert.equal((await withFields({ value })).rows[0]?.value, value)
+  })
+
+  for (const start of ['{"key":"a","value":"', '[{"key":"a","value":"', 'key,value\na,']) {
+    it(`stops reading an endless row at the limit: ${start.replace('\n', ' ')}`, async () => {
+      const piece = 'y'.repeat(1 << 20)
+      let taken = 0
+      async function* endless() {
+        yield await Promise.resolve(start)
+        for (; ; taken += piece.length) yield piece
+      }
+      const { records } = await openInput(endless(), {})
+      await assert.rejects(Readable.from(records).toArray(), /line [12]: too long.* 32\.0 MiB/)
+      assert.ok(taken <= RECORD_BYTES_MAX + piece.length)
+    })
+  }
+})
