@@ -10,6 +10,8 @@
 //   object's keys. A second member on the wire replaces the first, as before.
 // - 64-bit fields are numbers (or bigint for sint64), never `Long`; see src/net/wire/protobuf.ts
 //   for the reader behind them.
+// - The root namespace, the reader and the writer are this module's own, because the application
+//   or a second copy of RingKV may share the library.
 // - Unknown fields are skipped (the library's default); the code that could keep them is dropped.
 import { strict as assert } from 'node:assert'
 
@@ -32,9 +34,43 @@ export function slim(source) {
   const marker = '// Exported root namespace'
   assert(slimmed.includes(marker))
   return (
-    slimmed.replace(marker, `const $emptyBytes = $util.newBuffer([]);\n\n${marker}`) +
+    isolated(slimmed).replace(marker, `const $emptyBytes = $util.newBuffer([]);\n\n${marker}`) +
     '\nexport const wire = ringkv.v1;\n'
   )
+}
+
+const PRIVATE_CLASSES = `export class Reader extends $protobuf.BufferReader {
+    static create(bytes) {
+        return new Reader(Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength));
+    }
+}
+
+export class Writer extends $protobuf.BufferWriter {
+    static create() {
+        return new Writer();
+    }
+}
+
+const $Reader = Reader, $Writer = Writer,`
+
+const PRIVATE_CLASS_TYPES = `
+/** The reader and the writer of these messages. */
+export class Reader extends $protobuf.BufferReader {
+    static create(bytes: Uint8Array): Reader;
+}
+export class Writer extends $protobuf.BufferWriter {}
+`
+
+function isolated(code) {
+  const replacements = [
+    ['const $Reader = $protobuf.Reader, $Writer = $protobuf.Writer,', PRIVATE_CLASSES],
+    ['$protobuf.roots["default"] || ($protobuf.roots["default"] = {})', '{}'],
+    ['$Reader.recursionLimit', '$util.recursionLimit'],
+  ]
+  return replacements.reduce((text, [shared, own]) => {
+    assert(text.includes(shared), `generated code no longer contains ${shared}`)
+    return text.replaceAll(shared, () => own)
+  }, code)
 }
 
 /**
@@ -51,6 +87,7 @@ export function slimTypes(source) {
       .replace('import Long = require("long");\n', '')
       .replace(/^ +\/\*\* Unknown fields preserved[^\n]*\n +\$unknowns\?: Uint8Array\[\];\n+/gm, '')
       .replace(/ *\$unknowns\?: Uint8Array\[\];\n?/g, '') +
+    PRIVATE_CLASS_TYPES +
     '\n/** The messages of package ringkv.v1. */\nexport import wire = ringkv.v1;\n'
   )
 }

@@ -16197,5 +16197,11 @@ export namespace ringkv {
     }
 }
 
+/** The reader and the writer of these messages. */
+export class Reader extends $protobuf.BufferReader {
+    static create(bytes: Uint8Array): Reader;
+}
+export class Writer extends $protobuf.BufferWriter {}
+
 /** The messages of package ringkv.v1. */
 export import wire = ringkv.v1;

@@ -2,13 +2,25 @@
 import $protobuf from "protobufjs/minimal.js";
 
 // Common aliases
-const $Reader = $protobuf.Reader, $Writer = $protobuf.Writer, $util = $protobuf.util;
+export class Reader extends $protobuf.BufferReader {
+    static create(bytes) {
+        return new Reader(Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength));
+    }
+}
+
+export class Writer extends $protobuf.BufferWriter {
+    static create() {
+        return new Writer();
+    }
+}
+
+const $Reader = Reader, $Writer = Writer, $util = $protobuf.util;
 const $Object = $util.global.Object, $undefined = $util.global.undefined, $Error = $util.global.Error, $RangeError = $util.global.RangeError;
 
 const $emptyBytes = $util.newBuffer([]);
 
 // Exported root namespace
-const $root = $protobuf.roots["default"] || ($protobuf.roots["default"] = {});
+const $root = {};
 
 export const ringkv = $root.ringkv = (() => {
 
@@ -42,7 +54,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message;
                 if (length === $undefined)
@@ -162,7 +174,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -358,7 +370,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -440,7 +452,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -537,7 +549,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -619,7 +631,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -698,7 +710,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message;
                 if (length === $undefined)
@@ -805,7 +817,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, key, value;
                 if (length === $undefined)
@@ -996,7 +1008,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message;
                 if (length === $undefined)
@@ -1065,7 +1077,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message;
                 if (length === $undefined)
@@ -1132,7 +1144,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -1242,7 +1254,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -1369,7 +1381,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message;
                 if (length === $undefined)
@@ -1451,7 +1463,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -1552,7 +1564,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -1644,7 +1656,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -1779,7 +1791,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -1921,7 +1933,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -2032,7 +2044,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message;
                 if (length === $undefined)
@@ -2097,7 +2109,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message;
                 if (length === $undefined)
@@ -2189,7 +2201,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -2271,7 +2283,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message;
                 if (length === $undefined)
@@ -2352,7 +2364,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -2454,7 +2466,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -2579,7 +2591,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -2664,7 +2676,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -2763,7 +2775,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -2858,7 +2870,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -2987,7 +2999,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -3096,7 +3108,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message;
                 if (length === $undefined)
@@ -3196,7 +3208,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -3345,7 +3357,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message;
                 if (length === $undefined)
@@ -3429,7 +3441,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -3539,7 +3551,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -3643,7 +3655,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -3722,7 +3734,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -3814,7 +3826,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -3895,7 +3907,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -3980,7 +3992,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -4083,7 +4095,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -4186,7 +4198,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -4262,7 +4274,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -4329,7 +4341,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message;
                 if (length === $undefined)
@@ -4387,7 +4399,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message;
                 if (length === $undefined)
@@ -4449,7 +4461,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message;
                 if (length === $undefined)
@@ -4518,7 +4530,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message;
                 if (length === $undefined)
@@ -4591,7 +4603,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -4686,7 +4698,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message;
                 if (length === $undefined)
@@ -4761,7 +4773,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -4841,7 +4853,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -4925,7 +4937,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -5008,7 +5020,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message;
                 if (length === $undefined)
@@ -5092,7 +5104,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -5214,7 +5226,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -5349,7 +5361,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -5443,7 +5455,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -5525,7 +5537,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -5598,7 +5610,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -5677,7 +5689,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -5753,7 +5765,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message;
                 if (length === $undefined)
@@ -5832,7 +5844,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message;
                 if (length === $undefined)
@@ -5910,7 +5922,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -6004,7 +6016,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -6101,7 +6113,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -6188,7 +6200,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -6286,7 +6298,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -6368,7 +6380,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -6435,7 +6447,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message;
                 if (length === $undefined)
@@ -6539,7 +6551,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -6701,7 +6713,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -6784,7 +6796,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message;
                 if (length === $undefined)
@@ -6859,7 +6871,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -6932,7 +6944,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message;
                 if (length === $undefined)
@@ -7011,7 +7023,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -7118,7 +7130,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message;
                 if (length === $undefined)
@@ -7197,7 +7209,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -7284,7 +7296,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -7363,7 +7375,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -7454,7 +7466,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, key, value;
                 if (length === $undefined)
@@ -7571,7 +7583,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message;
                 if (length === $undefined)
@@ -7633,7 +7645,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message;
                 if (length === $undefined)
@@ -7702,7 +7714,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message;
                 if (length === $undefined)
@@ -7779,7 +7791,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -7887,7 +7899,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -7972,7 +7984,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -8051,7 +8063,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -8130,7 +8142,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -8203,7 +8215,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message;
                 if (length === $undefined)
@@ -8278,7 +8290,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -8382,7 +8394,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -8471,7 +8483,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -8552,7 +8564,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message;
                 if (length === $undefined)
@@ -8614,7 +8626,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message;
                 if (length === $undefined)
@@ -8693,7 +8705,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -8777,7 +8789,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -8844,7 +8856,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message;
                 if (length === $undefined)
@@ -8911,7 +8923,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -9001,7 +9013,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -9099,7 +9111,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -9190,7 +9202,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message;
                 if (length === $undefined)
@@ -9252,7 +9264,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message;
                 if (length === $undefined)
@@ -9328,7 +9340,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -9406,7 +9418,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -9473,7 +9485,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message;
                 if (length === $undefined)
@@ -9542,7 +9554,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -9638,7 +9650,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -9738,7 +9750,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -9825,7 +9837,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message;
                 if (length === $undefined)
@@ -9887,7 +9899,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message;
                 if (length === $undefined)
@@ -9959,7 +9971,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -10026,7 +10038,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message;
                 if (length === $undefined)
@@ -10090,7 +10102,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -10166,7 +10178,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -10248,7 +10260,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -10346,7 +10358,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -10421,7 +10433,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message;
                 if (length === $undefined)
@@ -10479,7 +10491,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message;
                 if (length === $undefined)
@@ -10541,7 +10553,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message;
                 if (length === $undefined)
@@ -10620,7 +10632,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message;
                 if (length === $undefined)
@@ -10718,7 +10730,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message;
                 if (length === $undefined)
@@ -10800,7 +10812,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message;
                 if (length === $undefined)
@@ -10914,7 +10926,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -11002,7 +11014,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -11117,7 +11129,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -11232,7 +11244,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -11338,7 +11350,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -11436,7 +11448,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -11542,7 +11554,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -11653,7 +11665,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -11806,7 +11818,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -11913,7 +11925,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -12010,7 +12022,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -12131,7 +12143,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -12233,7 +12245,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -12358,7 +12370,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -12508,7 +12520,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -12640,7 +12652,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -12755,7 +12767,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -12855,7 +12867,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -12962,7 +12974,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -13080,7 +13092,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -13175,7 +13187,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message;
                 if (length === $undefined)
@@ -13248,7 +13260,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message;
                 if (length === $undefined)
@@ -13324,7 +13336,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message;
                 if (length === $undefined)
@@ -13426,7 +13438,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -13571,7 +13583,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message;
                 if (length === $undefined)
@@ -13730,7 +13742,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -13840,7 +13852,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message;
                 if (length === $undefined)
@@ -13942,7 +13954,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -14047,7 +14059,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -14123,7 +14135,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -14205,7 +14217,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -14318,7 +14330,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -14444,7 +14456,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -14553,7 +14565,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -14633,7 +14645,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -14714,7 +14726,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -14803,7 +14815,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, key, value;
                 if (length === $undefined)
@@ -14921,7 +14933,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -15018,7 +15030,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -15121,7 +15133,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -15254,7 +15266,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -15357,7 +15369,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -15461,7 +15473,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -15548,7 +15560,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -15640,7 +15652,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -15734,7 +15746,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -15842,7 +15854,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -15983,7 +15995,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -16264,7 +16276,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -16348,7 +16360,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -16458,7 +16470,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -16677,7 +16689,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -16773,7 +16785,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -16858,7 +16870,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -16949,7 +16961,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -17069,7 +17081,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -17176,7 +17188,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -17299,7 +17311,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -17446,7 +17458,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -17561,7 +17573,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -17686,7 +17698,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -17801,7 +17813,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -17926,7 +17938,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -18013,7 +18025,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -18107,7 +18119,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -18196,7 +18208,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -18311,7 +18323,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -18452,7 +18464,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -18627,7 +18639,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, key, value;
                 if (length === $undefined)
@@ -18908,7 +18920,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -19020,7 +19032,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -19144,7 +19156,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -19230,7 +19242,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message;
                 if (length === $undefined)
@@ -19356,7 +19368,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, key, value;
                 if (length === $undefined)
@@ -19546,7 +19558,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -19643,7 +19655,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -19719,7 +19731,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -19795,7 +19807,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -19883,7 +19895,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -19968,7 +19980,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -20087,7 +20099,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -20249,7 +20261,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -20338,7 +20350,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -20428,7 +20440,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -20532,7 +20544,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -20649,7 +20661,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -20755,7 +20767,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -20903,7 +20915,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -21015,7 +21027,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -21106,7 +21118,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -21206,7 +21218,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -21311,7 +21323,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -21436,7 +21448,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -21584,7 +21596,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -21709,7 +21721,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -21833,7 +21845,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message;
                 if (length === $undefined)
@@ -22032,7 +22044,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -22132,7 +22144,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -22267,7 +22279,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -22395,7 +22407,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -22563,7 +22575,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -22681,7 +22693,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)
@@ -22787,7 +22799,7 @@ export const ringkv = $root.ringkv = (() => {
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
-                if (_depth > $Reader.recursionLimit)
+                if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let end, message, value;
                 if (length === $undefined)

@@ -3,9 +3,8 @@
  * it. So no message waits as an object, and the size of all that waits is known exactly. A message
  * that cannot be encoded is refused alone; the others of its frame are untouched.
  */
-import protobuf from 'protobufjs/minimal.js'
 import { trimmed } from '../../base/bytes.ts'
-import type { MessageType } from '../wire/protobuf.ts'
+import { WireWriter, type MessageType } from '../wire/protobuf.ts'
 
 /** A builder whose buffer has grown beyond this gives it back after the frame. */
 const KEPT_BYTES_MAX = 1 << 18
@@ -17,7 +16,7 @@ const WIRE_TYPE_VARINT = 0
  * Grows with room to spare. What follows a large field is small, and must not make the buffer twice
  * as large again.
  */
-class FrameWriter extends protobuf.BufferWriter {
+class FrameWriter extends WireWriter {
   static override alloc(size: number): Buffer {
     return Buffer.allocUnsafe(size + (size >> 3))
   }

@@ -7,11 +7,10 @@
  * - `sint64` is a `bigint`, exact over the whole range −2^63 … 2^63 − 1 (the values that people
  *   store).
  *
- * Importing this file replaces those methods on the library's one Reader and Writer, for every user
- * of the library in this process; the Buffer variants inherit them. Kinds of integers that no
- * RingKV message uses are left alone; scripts/generate.mjs refuses a proto file with one.
+ * The methods go on the reader and writer classes of the generated code. The library's own classes
+ * stay untouched: the application may use them too. scripts/generate.mjs rejects a proto file with
+ * another kind of 64-bit integer.
  */
-import protobuf from 'protobufjs/minimal.js'
 import { INT_MAX, INT_MIN } from '../../versions/value.ts'
 
 /** What the replaced methods see of a reader: the library's own fields. */
@@ -148,19 +147,5 @@ function varintBytes(value: number): number {
   return bytes
 }
 
-/**
- * Fixed for good: a later `protobuf.configure()` would bring the rounding methods back, so it fails
- * instead.
- */
-function fix(prototype: object, methods: Readonly<Record<string, unknown>>): void {
-  for (const [name, value] of Object.entries(methods)) {
-    Object.defineProperty(prototype, name, { value, writable: false, configurable: false })
-  }
-}
-
-fix(protobuf.Reader.prototype, { uint64: readUint64, sint64: readSint64 })
-fix(protobuf.Writer.prototype, {
-  uint64: writeUint64,
-  uint64s: writeUint64s,
-  sint64: writeSint64,
-})
+export const READER_METHODS = { uint64: readUint64, sint64: readSint64 }
+export const WRITER_METHODS = { uint64: writeUint64, uint64s: writeUint64s, sint64: writeSint64 }

@@ -1,16 +1,19 @@
 /**
  * The only file that imports the generated protobuf code of src/gen; all others import `wire` from
- * here. This import also installs the exact 64-bit integers of protobuf-integers.ts. The generated
- * code depends on nothing that was configured earlier, so the order of imports does not matter.
+ * here. It gives the generated reader and writer the exact 64-bit integers of protobuf-integers.ts.
  *
  * Decoded `bytes` fields are views into their frame: code that keeps one after the frame is handled
  * must copy it. Decoded messages have every field set (defaults included) and a oneof's name in its
  * own field.
  */
-import './protobuf-integers.ts'
-import protobuf from 'protobufjs/minimal.js'
+import type protobuf from 'protobufjs/minimal.js'
+import { Reader, Writer } from '../../gen/ringkv.js'
+import { READER_METHODS, WRITER_METHODS } from './protobuf-integers.ts'
 
-export { wire } from '../../gen/ringkv.js'
+Object.assign(Reader.prototype, READER_METHODS)
+Object.assign(Writer.prototype, WRITER_METHODS)
+
+export { wire, Writer as WireWriter } from '../../gen/ringkv.js'
 
 /** What every generated message class can do. */
 export interface MessageType<Properties, Message> {
@@ -22,10 +25,7 @@ export type WireReader = protobuf.Reader
 
 /** A reader over one frame; `bytes` fields read from it are views. */
 export function wireReader(frame: Uint8Array): protobuf.Reader {
-  const buffer = Buffer.isBuffer(frame)
-    ? frame
-    : Buffer.from(frame.buffer, frame.byteOffset, frame.byteLength)
-  return protobuf.Reader.create(buffer)
+  return Reader.create(frame)
 }
 
 /** The reader's next `uint64`. It is a number here, although the library declares another type. */
@@ -36,7 +36,7 @@ export function readUint64(reader: WireReader): number {
 /** A scratch writer that a large message has grown beyond this is dropped. */
 const SCRATCH_BYTES_MAX = 1 << 20
 
-let scratch = new protobuf.BufferWriter()
+let scratch = new Writer()
 
 /**
  * Encodes one message into a buffer of its own, exactly sized. Frames of many small messages are
@@ -53,9 +53,9 @@ export function encodeMessage<Properties>(
     return type.encode(message, writer).finish() as Buffer
   } catch (error) {
     // A message that failed half-way leaves the writer in a broken state.
-    scratch = new protobuf.BufferWriter()
+    scratch = new Writer()
     throw error
   } finally {
-    if (writer.buf.length > SCRATCH_BYTES_MAX) scratch = new protobuf.BufferWriter()
+    if (writer.buf.length > SCRATCH_BYTES_MAX) scratch = new Writer()
   }
 }

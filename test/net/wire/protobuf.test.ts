@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import fc from 'fast-check'
+import protobuf from 'protobufjs'
 import { encodeMessage, wire, wireReader } from '../../../src/net/wire/protobuf.ts'
 import { INT_MAX, INT_MIN } from '../../../src/versions/value.ts'
 
@@ -68,6 +69,16 @@ describe('protobuf integers', () => {
   it('refuses to read a uint64 beyond 2^53', () => {
     const beyond = Buffer.from('18808080808080801018808080808080801f', 'hex')
     assert.throws(() => wire.GetRequest.decode(beyond), RangeError)
+  })
+
+  it("leaves the library's own reader, writer and root to the application", () => {
+    const bytes = protobuf.Writer.create().uint64('1234567890123456789').sint64(-5).finish()
+    const reader = protobuf.Reader.create(bytes)
+    assert.equal(
+      `${reader.uint64().toString()} ${reader.sint64().toString()}`,
+      '1234567890123456789 -5',
+    )
+    assert.deepEqual(Object.keys(protobuf.roots), [])
   })
 
   it('carries packed uint64 lists', () => {
