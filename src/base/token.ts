@@ -9,11 +9,8 @@
  * and not empty), else what the keyspace's rule says. Under `all` no tag is looked for: the
  * keyspace is one partition, whatever its keys look like.
  *
- * Short parts are hashed here, in place, without a copy or a call into native code, which alone
- * costs half a microsecond; long ones go to the native library, which is faster from a few hundred
- * bytes on.
+ * The hash is computed in place and in JavaScript, because the client must run without native code.
  */
-import { xxh32 as nativeXxh32 } from '@node-rs/xxhash'
 import type { Key, KeyspaceId, Token } from './ids.ts'
 import { token } from './ids.ts'
 
@@ -31,11 +28,6 @@ export type PartitionRule =
   | { readonly kind: 'first'; readonly parts: number; readonly separator: string }
   | { readonly kind: 'all' }
 
-/**
- * From this many bytes on the native hash is faster than the one below (measured on x64, Node 20).
- */
-const NATIVE_FROM_BYTES = 160
-
 /** The bytes of `key` that decide its token; `''` under the rule `all`. */
 export function partitionOf(key: Key, rule: PartitionRule): Key {
   if (rule.kind === 'all') return '' as Key
@@ -49,12 +41,12 @@ export function partitionOf(key: Key, rule: PartitionRule): Key {
  * keys.
  */
 export function tokenOf(keyspace: KeyspaceId, key: Key, rule: PartitionRule): Token {
-  if (rule.kind === 'all') return token(hashSlice('', 0, 0, keyspace))
+  if (rule.kind === 'all') return token(xxh32('', 0, 0, keyspace))
   const open = key.indexOf('{')
   const close = tagEnd(key, open)
   return close > 0
-    ? token(hashSlice(key, open + 1, close, keyspace))
-    : token(hashSlice(key, 0, ruleEnd(key, rule), keyspace))
+    ? token(xxh32(key, open + 1, close, keyspace))
+    : token(xxh32(key, 0, ruleEnd(key, rule), keyspace))
 }
 
 /** Where the tag that begins at `open` ends; −1 if there is no tag, or an empty one. */
@@ -74,13 +66,6 @@ function ruleEnd(key: string, rule: Exclude<PartitionRule, { kind: 'all' }>): nu
     if (end < 0) return key.length
   }
   return end
-}
-
-/** xxh32 of the characters (each 0 … 255) from `start` to `end` as bytes. */
-function hashSlice(text: string, start: number, end: number, seed: number): number {
-  return end - start < NATIVE_FROM_BYTES
-    ? xxh32(text, start, end, seed)
-    : nativeXxh32(Buffer.from(text.slice(start, end), 'latin1'), seed)
 }
 
 // The algorithm of https://github.com/Cyan4973/xxHash/blob/dev/doc/xxhash_spec.md, "XXH32", on the
