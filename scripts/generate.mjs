@@ -1,7 +1,16 @@
-// Generates src/gen/ from proto/ with protobufjs-cli. With --check: fails if what is committed
-// differs.
+// Generates src/gen/ with protobufjs-cli, and proto/descriptors.binpb with buf. With --check: fails
+// if what is committed differs.
 import { execFileSync } from 'node:child_process'
-import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync, mkdirSync } from 'node:fs'
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -35,22 +44,32 @@ rewrite('ringkv.d.ts', slimTypes)
 writeFileSync(join(out, 'schema.js'), schemaModule(protos))
 writeFileSync(join(out, 'schema.d.ts'), SCHEMA_TYPES)
 
-let stale = false
-mkdirSync('src/gen', { recursive: true })
-for (const name of readdirSync(out)) {
-  const fresh = readFileSync(join(out, name), 'utf8')
-  if (process.argv.includes('--check')) {
-    let committed = ''
-    try {
-      committed = readFileSync(join('src/gen', name), 'utf8')
-    } catch {
-      /* missing counts as stale */
-    }
-    if (committed !== fresh) {
-      console.error(`src/gen/${name} is stale: run npm run generate`)
-      stale = true
-    }
-  } else writeFileSync(join('src/gen', name), fresh)
-}
+const generated = readdirSync(out).map((name) => [
+  join('src/gen', name),
+  readFileSync(join(out, name)),
+])
+generated.push(['proto/descriptors.binpb', descriptorSet(join(out, 'proto'))])
 rmSync(out, { recursive: true })
-process.exitCode = stale ? 1 : 0
+
+mkdirSync('src/gen', { recursive: true })
+for (const [path, fresh] of generated) {
+  if (!process.argv.includes('--check')) writeFileSync(path, fresh)
+  else if (!existsSync(path) || !fresh.equals(readFileSync(path))) {
+    console.error(`${path} is stale: run npm run generate`)
+    process.exitCode = 1
+  }
+}
+
+/** Every service that a node serves, for reflection. */
+function descriptorSet(sources) {
+  const inPackage = (name, path) => join(dirname(require.resolve(`${name}/package.json`)), path)
+  cpSync('proto/ringkv', join(sources, 'ringkv'), { recursive: true })
+  cpSync(inPackage('grpc-health-check', 'proto/health'), join(sources, 'grpc/health'), {
+    recursive: true,
+  })
+  cpSync(inPackage('@grpc/reflection', 'build/proto/grpc'), join(sources, 'grpc'), {
+    recursive: true,
+  })
+  const options = ['--as-file-descriptor-set', '--exclude-source-info', '-o', '-']
+  return execFileSync(inPackage('@bufbuild/buf', 'bin/buf'), ['build', sources, ...options])
+}

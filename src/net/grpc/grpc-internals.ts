@@ -28,6 +28,24 @@ export function http2ServersOf(server: Server): readonly Http2Server[] {
   return [...http2Servers.keys()]
 }
 
+/** A `grpc-timeout` has at most eight digits, so only these units can overflow. */
+const LONG_TIMEOUT = /^(\d{1,8})\s*([HMS])/
+const UNIT_MS: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1000 }
+
+/**
+ * grpc-js keeps 31 bits of a deadline's milliseconds, so one beyond 24 days wraps around and may
+ * expire at once. Such a call is served as one without a deadline; its client still enforces it.
+ */
+export function acceptLongDeadlines(server: Server): void {
+  for (const listener of http2ServersOf(server)) {
+    listener.prependListener('stream', (_stream, headers) => {
+      const match = LONG_TIMEOUT.exec(String(headers['grpc-timeout']))
+      const isLong = match !== null && Number(match[1]) * UNIT_MS[match[2]!]! >= 2 ** 31
+      if (isLong) delete headers['grpc-timeout']
+    })
+  }
+}
+
 /** @param call as the first interceptor gets it */
 export function receivingOf(call: ServerInterceptingCallInterface): Receiving {
   return call as unknown as Receiving

@@ -2,18 +2,21 @@
  * Two standard services beside RingKV's own: health (`grpc.health.v1`), for load balancers and
  * probes, and reflection, by which tools like grpcurl learn the interface from a running node.
  */
+import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
-import { fileURLToPath } from 'node:url'
 import type { handleBidiStreamingCall, Server } from '@grpc/grpc-js'
-import type * as loader from '@grpc/proto-loader'
 import type * as reflection from '@grpc/reflection'
 import type * as health from 'grpc-health-check'
+import { wireReader } from '../wire/protobuf.ts'
 import { addLateService, type AddToServer } from './late-service.ts'
 
 const load = createRequire(import.meta.url)
 
-/** `proto/` of the package: beside `src/` as beside `dist/`, which are equally deep. */
-const PROTO_DIRECTORY = fileURLToPath(new URL('../../../proto', import.meta.url))
+/**
+ * Compiled by scripts/generate.mjs. Go and C++ tools reject the descriptors that protobufjs derives
+ * at run time. This file is equally deep in `src/` and in `dist/`.
+ */
+const DESCRIPTOR_SET = new URL('../../../proto/descriptors.binpb', import.meta.url)
 
 const KV_SERVICE_NAME = 'ringkv.v1.Kv'
 
@@ -53,11 +56,21 @@ function addHealth(server: Server): HealthSwitch {
 }
 
 const addReflection: AddToServer = (server) => {
-  const { loadSync } = load('@grpc/proto-loader') as typeof loader
   const { ReflectionService } = load('@grpc/reflection') as typeof reflection
-  const files = ['kv', 'admin', 'raft', 'internal'].map((name) => `ringkv/v1/${name}.proto`)
-  const definition = loadSync(files, { includeDirs: [PROTO_DIRECTORY] })
+  // The package takes nothing but the descriptors from a definition.
+  const definition = { all: { fileDescriptorProtos: fileDescriptors() } } as never
   new ReflectionService(definition).addToServer(patient(server as Server))
+}
+
+/** The only field of a `FileDescriptorSet` is the list of its files. */
+function fileDescriptors(): Uint8Array[] {
+  const reader = wireReader(readFileSync(DESCRIPTOR_SET))
+  const files: Uint8Array[] = []
+  while (reader.pos < reader.len) {
+    reader.tag()
+    files.push(reader.bytes())
+  }
+  return files
 }
 
 /**

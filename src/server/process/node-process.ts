@@ -14,6 +14,7 @@ import { RELEASE } from '../../base/release.ts'
 import type { Config, NodeConfig } from '../../config/config.ts'
 import { IsolatingServer } from '../../net/grpc/isolating-server.ts'
 import { monitorConnections } from '../../net/grpc/keepalive.ts'
+import { acceptLongDeadlines } from '../../net/grpc/grpc-internals.ts'
 import type { NetEvent, NetLog } from '../../net/grpc/net-log.ts'
 import { addHealthAndReflection } from '../../net/grpc/server-extras.ts'
 import { ADMIN_SERVICE, KV_SERVICE } from '../../net/grpc/services.ts'
@@ -269,6 +270,7 @@ async function startIn(
   })
   const health = addHealthAndReflection(server)
   await bind(server, config.listen, links.serving)
+  acceptLongDeadlines(server)
   guests.guard.watch(server)
   guests.limiter.watch(server)
   monitorConnections(server)

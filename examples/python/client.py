@@ -1,0 +1,87 @@
+"""RingKV from Python: put, get, a transaction, a conflict and a safe retry.
+
+    apt install python3-grpcio python3-grpc-tools
+    python3 -m grpc_tools.protoc -I proto --python_out=. --grpc_python_out=. ringkv/v1/kv.proto
+    PYTHONPATH=. python3 examples/python/client.py 127.0.0.1:7401 127.0.0.1:7402
+"""
+import itertools
+import os
+import sys
+import time
+
+import grpc
+from ringkv.v1 import kv_pb2 as kv
+from ringkv.v1 import kv_pb2_grpc
+
+TIMEOUT_S = 5
+ID_LIFETIME_US = 60_000_000
+RETRYABLE = {"NO_QUORUM", "OVERLOADED", "DEADLINE", "OUTCOME_UNKNOWN"}
+
+nodes = [kv_pb2_grpc.KvStub(grpc.insecure_channel(address)) for address in sys.argv[1:]]
+client_id = os.urandom(16)
+sequences = itertools.count(1)
+
+
+def error_of(failure):
+    """RingKV's error, or None if the node did not respond."""
+    trailer = dict(failure.trailing_metadata() or ()).get("ringkv-error-bin")
+    return None if trailer is None else kv.Error.FromString(trailer)
+
+
+def call(method, request, attempts=10):
+    """Tries one node after the other. A write needs a header: then it happens at most once."""
+    for attempt in range(1, attempts + 1):
+        try:
+            return getattr(nodes[attempt % len(nodes)], method)(request, timeout=TIMEOUT_S)
+        except grpc.RpcError as failure:
+            error = error_of(failure)
+            if attempt == attempts or (error is not None and error.name not in RETRYABLE):
+                raise
+            time.sleep(0.1 * attempt)
+
+
+def header():
+    """A new operation id. It expires by the cluster's clock, not by this machine's."""
+    now = call("Begin", kv.BeginRequest()).timestamp
+    operation = kv.OperationId(
+        client=client_id, sequence=next(sequences), expiry=now + ID_LIFETIME_US
+    )
+    return kv.WriteHeader(id=operation)
+
+
+def put(key, value, **options):
+    return call("Put", kv.PutRequest(header=header(), key=key, value=value, **options))
+
+
+def get(key):
+    return call("Get", kv.GetRequest(key=key)).row
+
+
+put(b"greeting", kv.Value(string="hello"))
+print("greeting:", get(b"greeting").value.string)
+
+# Move 30 from one account to another if it has enough, atomically across shards.
+put(b"account:a", kv.Value(int=100))
+put(b"account:b", kv.Value(int=0))
+enough = kv.Compare(key=b"account:a", relation=kv.Compare.RELATION_GREATER, value=kv.Value(int=29))
+transfer = [
+    kv.Operation(increment=kv.IncrementRequest(key=b"account:a", by=-30)),
+    kv.Operation(increment=kv.IncrementRequest(key=b"account:b", by=30)),
+]
+response = call("Transact", kv.TransactRequest(header=header(), compare=[enough], then=transfer))
+print("transfer:", response.succeeded, [result.written.value.int for result in response.results])
+
+# A write with the context of a read conflicts with a write that came in between.
+context = get(b"greeting").context
+put(b"greeting", kv.Value(string="hi"))
+try:
+    put(b"greeting", kv.Value(string="hey"), context=context)
+except grpc.RpcError as failure:
+    conflict = error_of(failure).conflicts[0]
+    print("conflict:", conflict.theirs.value.string, "against", conflict.mine.value.string)
+
+# The same request again, as after a lost response: the id makes it count once.
+deposit = kv.IncrementRequest(header=header(), key=b"account:b", by=5)
+call("Increment", deposit)
+call("Increment", deposit)
+print("after a repeated deposit:", get(b"account:b").value.int)
