@@ -4,6 +4,7 @@
  * garbage collection, memory) come from prom-client's defaults.
  */
 import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from 'prom-client'
+import { EventLoopLag } from './event-loop-lag.ts'
 
 /** The figures of a node. */
 export interface NodeMeasures {
@@ -86,6 +87,7 @@ const NEVER = 2 ** 31 - 1
 
 export class Metrics {
   private readonly registry = new Registry()
+  private readonly lag: EventLoopLag
   /** Of the request that is being answered. */
   private measured: NodeMeasures | undefined
   private measuredKeyspaces: readonly KeyspaceMeasures[] | undefined
@@ -129,7 +131,8 @@ export class Metrics {
         },
       })
     }
-    this.takeDefaults()
+    collectDefaultMetrics({ register: this.registry, eventLoopMonitoringPrecision: NEVER })
+    this.lag = new EventLoopLag(this.registry)
     // Once for all gauges: it looks at every shard.
     const measures = () => (this.measured ??= measure())
     for (const [key, [name, help]] of Object.entries(HELP)) {
@@ -162,6 +165,7 @@ export class Metrics {
   /** The event loop was late by so much. */
   noteLateness(lateMs: number): void {
     this.lateness.observe(lateMs / 1000)
+    this.lag.record(lateMs)
   }
 
   get contentType(): string {
@@ -170,16 +174,8 @@ export class Metrics {
 
   text(): Promise<string> {
     this.measured = this.measuredKeyspaces = undefined
+    this.lag.publish()
     return this.registry.metrics()
-  }
-
-  /** prom-client's monitor of the event loop would wake idle nodes for nothing. */
-  private takeDefaults(): void {
-    const { registry } = this
-    collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: NEVER })
-    for (const { name } of registry.getMetricsAsArray()) {
-      if (name.startsWith('nodejs_eventloop_lag_')) registry.removeSingleMetric(name)
-    }
   }
 
   close(): void {

@@ -63,7 +63,9 @@ describe('metrics', () => {
     const text = await metrics.text()
     assert.match(text, /^ringkv_event_loop_late_seconds_bucket\{le="0.005"\} 2$/m)
     assert.match(text, /^ringkv_event_loop_late_seconds_count 3$/m)
-    assert.doesNotMatch(text, /nodejs_eventloop_lag/)
+    assert.match(text, /^nodejs_eventloop_lag_seconds 0.03$/m)
+    assert.match(text, /^nodejs_eventloop_lag_p50_seconds 0.00(3|299)/m)
+    assert.match(text, /^nodejs_eventloop_lag_max_seconds 0.0(3|299)/m)
     assert.match(text, /^nodejs_heap_size_used_bytes \d+$/m)
   })
 
