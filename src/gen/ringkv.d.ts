@@ -578,6 +578,9 @@ export namespace ringkv {
             /** NodeInfo restsUntil. */
             restsUntil: number;
 
+            /** NodeInfo state. */
+            state: string;
+
             /**
              * Encodes the specified NodeInfo message. Does not implicitly {@link ringkv.v1.NodeInfo.verify|verify} messages.
              * @param message NodeInfo message or plain object to encode
@@ -649,6 +652,9 @@ export namespace ringkv {
 
                 /** NodeInfo restsUntil */
                 restsUntil?: (number|null);
+
+                /** NodeInfo state */
+                state?: (string|null);
 
             }
 

@@ -763,6 +763,7 @@ export const ringkv = $root.ringkv = (() => {
                 this.clockWrong = false;
                 this.intent = "";
                 this.restsUntil = 0;
+                this.state = "";
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -809,6 +810,8 @@ export const ringkv = $root.ringkv = (() => {
                     writer.uint32(/* id 30, wireType 2 =*/242).string(message.intent);
                 if (message.restsUntil != null && message.restsUntil !== 0)
                     writer.uint32(/* id 31, wireType 0 =*/248).uint64(message.restsUntil);
+                if (message.state != null && message.state !== "")
+                    writer.uint32(/* id 32, wireType 2 =*/258).string(message.state);
                 return writer;
             };
 
@@ -962,6 +965,12 @@ export const ringkv = $root.ringkv = (() => {
                             if (wireType !== 0)
                                 break;
                             message.restsUntil = reader.uint64();
+                            continue;
+                        }
+                    case 32: {
+                            if (wireType !== 2)
+                                break;
+                            message.state = reader.stringVerify();
                             continue;
                         }
                     }

@@ -287,12 +287,14 @@ async function listNodes(node: Node): Promise<wire.NodeInfo.$Properties[]> {
   return view.nodes().map((each) => {
     const { id, addresses, labels, version, intent, restsUntil = 0 } = each
     const report = reported.get(id)
+    const liveness = livenessOf(node, each, reports)
     return {
       id,
       address: addresses.rpc,
       labels,
-      liveness: livenessOf(node, each, reports),
+      liveness,
       intent,
+      state: intent === 'member' ? liveness : intent,
       restsUntil: isResting(each, node.clock.peek()) ? restsUntil : 0,
       version,
       replicas: replicas.get(id) ?? 0,
