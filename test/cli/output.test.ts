@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import type { Command } from 'commander'
+import { parse } from 'yaml'
 import { RingKvError, type ErrorCode } from '../../src/base/errors.ts'
 import { timestamp } from '../../src/base/ids.ts'
 import { printableLines } from '../../src/base/printable.ts'
@@ -108,6 +109,16 @@ describe('kvctl: output', () => {
       describeError(new Error(`"${nasty.name}"`)),
       `error: "${shown}"`.replace('\\x0a', '\n'),
     )
+  })
+
+  it('escapes C1 and bidirectional controls in YAML, which reads back the same', () => {
+    const data = {
+      'k\u202e': ['a\u009bb', 'two\nlines\u2066', 'x\u0085\u007f'.repeat(50), 'plain'],
+    }
+    let text = ''
+    new Output('yaml', true, (content) => (text += String(content))).data(data)
+    assert.match(text, /^[\n -~]*$/)
+    assert.deepEqual(parse(text), data)
   })
 
   it('refuses unknown formats', () => {

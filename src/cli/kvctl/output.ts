@@ -192,5 +192,15 @@ export class Output {
 }
 
 function yamlOf(data: unknown): string {
-  return (load('yaml') as typeof yaml).stringify(data)
+  const { Document, visit } = load('yaml') as typeof yaml
+  const document = new Document(data)
+  // Only double quotes allow escapes. The library leaves C1 and bidirectional controls as they are.
+  visit(document, {
+    Scalar(_key, scalar) {
+      const { value } = scalar
+      const isUnsafe = typeof value === 'string' && printableJson(value) !== value
+      if (isUnsafe) scalar.type = 'QUOTE_DOUBLE'
+    },
+  })
+  return printableJson(document.toString())
 }

@@ -5,6 +5,7 @@
 import type { Metadata } from '@grpc/grpc-js'
 import { isoTime, type Clock } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
+import { printableJson } from '../../base/printable.ts'
 import { redacted } from '../../base/redacted.ts'
 import { textPrefix } from '../../base/text.ts'
 
@@ -153,7 +154,7 @@ export class Audit {
     try {
       const dropped = this.unreported === 0 ? undefined : this.unreported
       const line = { time, node: node(), ...entry, target: redacted(entry.target), dropped }
-      append(`${JSON.stringify(line)}\n`)
+      append(`${printableJson(JSON.stringify(line))}\n`)
       this.isFailing = false
       this.unreported = 0
       return true

@@ -45,6 +45,15 @@ describe('the audit log', () => {
       failing: () => failures++,
     })
 
+  it('escapes C1 and bidirectional controls', () => {
+    let text = ''
+    const clock = { monotonicMs: () => 0, wallMicros: () => 0 }
+    const append = (line: string) => (text += line)
+    const audit = new Audit({ node: () => 1, clock, append, required: false, failing: () => 0 })
+    audit.denied({ ...DENIED, subject: 'e\u009bv\u202ee', target: 'key' })
+    assert.match(text, /"e\\u009bv\\u202ee"/)
+  })
+
   it('says of a change who made it, from where, with which arguments, and how it ended', () => {
     const audit = auditOf()
     const metadata = new Metadata()
