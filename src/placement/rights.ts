@@ -59,6 +59,11 @@ export class Rights {
     return false
   }
 
+  /** Whether the permission covers any key at all. */
+  coversSome(right: KeyRight): boolean {
+    return this.isRoot || this.keys[right].byKeyspace.size > 0
+  }
+
   /** Keys from `start` on, up to and without `end`; an empty `end` = no bound. */
   coversRange(right: KeyRight, keyspace: string, start: Uint8Array, end: Uint8Array): boolean {
     if (this.isRoot) return true

@@ -27,7 +27,8 @@ const ofKeyspace = {
 const ofHold = {
   check: (may: Demand, { id }: { readonly id: number }, view: ClusterView) => {
     const hold = view.holds.find((each) => each.id === id)
-    // Of a hold that is gone nobody knows the keyspace.
+    // A hold that is gone has no keyspace. The handler reports that it is gone, and changes nothing.
+    if (hold === undefined && may.rights.coversSome('admin')) return
     may.keyspace(hold === undefined ? '' : view.keyspace(keyspaceId(hold.keyspace))?.name)
   },
   changes: true,
@@ -42,7 +43,12 @@ export const ADMIN_RIGHTS: { readonly [Name in keyof Service]: Rule<RequestOf<Na
   ListEvents: observes,
   ListMaintenance: observes,
   ListKeyspaces: observes,
-  ShowKeyspace: observes,
+  ShowKeyspace: {
+    check: (may, { name }) => {
+      if (!may.administers(name)) may.cluster('observe')
+    },
+    changes: false,
+  },
   ListHolds: observes,
   ListSettings: observes,
   ShowVersion: observes,

@@ -68,10 +68,15 @@ export class Demand {
     throw this.missing(right, `the keys ${shownKey(prefix)}… of keyspace "${shown(name)}"`)
   }
 
+  /** Whether the user has the `admin` permission on the keyspace; empty = on all of them. */
+  administers(name: Name): boolean {
+    return this.rights.coversRange('admin', name || EVERY_KEYSPACE, NO_BYTES, NO_BYTES)
+  }
+
   /** The keyspace itself; empty = all of them. */
   keyspace(name: Name): void {
+    if (this.administers(name)) return
     const keyspace = name || EVERY_KEYSPACE
-    if (this.rights.coversRange('admin', keyspace, NO_BYTES, NO_BYTES)) return
     const which = keyspace === EVERY_KEYSPACE ? 'all keyspaces' : `keyspace "${shown(keyspace)}"`
     throw this.missing('admin', which)
   }

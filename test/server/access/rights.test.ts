@@ -18,7 +18,7 @@ import {
   type KeyRight,
 } from '../../../src/placement/access.ts'
 import { Rights } from '../../../src/placement/rights.ts'
-import { ClusterView } from '../../../src/placement/view.ts'
+import type { ClusterView } from '../../../src/placement/view.ts'
 import { ADMIN_RIGHTS } from '../../../src/server/access/admin-rights.ts'
 import { Demand } from '../../../src/server/access/demand.ts'
 import { REQUEST_RIGHTS } from '../../../src/server/access/request-rights.ts'
@@ -255,12 +255,24 @@ const ADMIN: Readonly<Record<keyof typeof ADMIN_SERVICE, ClusterRight | 'admin' 
 
 describe('rights of administrators', () => {
   type Check = (may: Demand, request: unknown, view: ClusterView) => void
+  const HOLD = 7
+  const withHold = {
+    holds: [{ id: HOLD, keyspace: 1 }],
+    keyspace: () => ({ name: KEYSPACE }),
+  } as unknown as ClusterView
   const allows = (may: Demand, name: keyof typeof ADMIN, request: object): boolean => {
     const check = ADMIN_RIGHTS[name].check as Check | undefined
-    return (
-      check === undefined || refusal(() => check(may, request, new ClusterView())) === undefined
-    )
+    return check === undefined || refusal(() => check(may, request, withHold)) === undefined
   }
+  const on = (keyspace: string, prefix: string): Grant => ({ right: 'admin', keyspace, prefix })
+
+  it("let a keyspace's admin see that keyspace, and learn that a hold is gone", () => {
+    const owner = userWith([on(KEYSPACE, '')])
+    assert(allows(owner, 'ShowKeyspace', { name: KEYSPACE }))
+    assert(!allows(owner, 'ShowKeyspace', { name: 'default' }))
+    assert(allows(owner, 'RenewHold', { id: HOLD + 1 }))
+    assert(!allows(userWith([]), 'RenewHold', { id: HOLD + 1 }))
+  })
 
   it('are said for every call that there is', () => {
     assert.deepEqual(Object.keys(ADMIN).sort(), rpcsIn('admin.proto'))
@@ -277,7 +289,7 @@ describe('rights of administrators', () => {
 
   it('are the one that the call needs, no more and no fewer', () => {
     for (const [name, needed] of Object.entries(ADMIN) as [keyof typeof ADMIN, string][]) {
-      const request = { name: KEYSPACE, keyspace: KEYSPACE, id: 7, oldPassword: '' }
+      const request = { name: KEYSPACE, keyspace: KEYSPACE, id: HOLD, oldPassword: '' }
       for (const right of CLUSTER_RIGHTS) {
         const expected = needed === right || needed === 'nothing'
         assert.equal(
@@ -288,10 +300,7 @@ describe('rights of administrators', () => {
       }
       assert.equal(allows(userWith([], [ROOT]), name, request), true)
       if (needed !== 'admin') continue
-      // Nobody knows the keyspace of a hold that is gone.
-      const isHold = name === 'RenewHold' || name === 'ReleaseHold'
-      const on = (keyspace: string, prefix: string): Grant => ({ right: 'admin', keyspace, prefix })
-      assert.equal(allows(userWith([on(KEYSPACE, '')]), name, request), !isHold, name)
+      assert.equal(allows(userWith([on(KEYSPACE, '')]), name, request), true, name)
       assert.equal(allows(userWith([on('*', '')]), name, request), true, name)
       assert.equal(allows(userWith([on(KEYSPACE, 'a')]), name, request), false, name)
       assert.equal(allows(userWith([on('default', '')]), name, request), false, name)
