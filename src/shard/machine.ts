@@ -269,6 +269,18 @@ export class ShardMachine {
     }
   }
 
+  /** As `usage`, without the values that have expired by `now`, and when more of them will have. */
+  liveUsage(now: number): { readonly usage: KeyspaceUse[]; readonly changesAt: number } {
+    const usage: KeyspaceUse[] = []
+    let earliest = Infinity
+    for (const [keyspace, counts] of this.state.usage) {
+      const { changesAt, ...use } = counts.at(now)
+      usage.push({ keyspace, ...use })
+      earliest = Math.min(earliest, changesAt)
+    }
+    return { usage, changesAt: earliest }
+  }
+
   /**
    * Keyspaces with the least GC point that takes something off their counts; Infinity = no point
    * does.

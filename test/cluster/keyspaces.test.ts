@@ -13,6 +13,7 @@ import {
 } from '../../src/server/admin/keyspaces.ts'
 import type { RigClient } from './rig/rig-client.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
+import { RigSdk } from './rig/rig-sdk.ts'
 
 function create(cluster: RigCluster, node: number, name: string, more = {}) {
   const request = wire.CreateKeyspaceRequest.decode(
@@ -183,6 +184,25 @@ describe('a keyspace', () => {
     assert.equal(await cluster.settled(get(client, 'users', 'key-1')), undefined)
     for (const shard of cluster.shards) await cluster.assertEqualReplicas(shard)
     cluster.assertHealthy()
+  })
+
+  it('has capacity again when its values have expired, without another write', async () => {
+    const cluster = await RigCluster.started({ nodes: 3, seed: 9, settings: { initialShards: 4 } })
+    await create(cluster, 1, 'sessions', { quotaBytes: 1000 })
+    const sdk = new RigSdk(cluster)
+    const kv = await sdk.connect('ada')
+    const options = { keyspace: 'sessions' }
+    const entries = Array.from({ length: 20 }, (_, index) => ({
+      key: `s${index}`,
+      value: 'x'.repeat(100),
+      ttlMs: 40_000,
+    }))
+    await cluster.settled(kv.batchPut(entries, options))
+    await cluster.time.pass(35_000)
+    const full = await sdk.errorOf(kv.put('new', 'x', options))
+    assert.match(full.message, /is full: .* expired values stop counting by themselves/)
+    await cluster.time.pass(10_000)
+    assert.equal((await cluster.settled(kv.put('new', 'x', options))).outcome, 'APPLIED')
   })
 
   it('takes no more than its quota, and goes on when there is room again', async () => {

@@ -26,6 +26,8 @@ import type { ShardRouter } from '../routing/shard-router.ts'
 import type { TransactionRunner } from './transaction-runner.ts'
 import { UnaryWriter } from './unary-writer.ts'
 
+const EXPIRY_ADVICE = 'expired values stop counting by themselves, usually within a minute or two'
+
 export interface GatewayOptions {
   readonly cluster: ClusterState
   readonly access: AccessControl
@@ -172,6 +174,10 @@ export class GatewayContext {
   /** Adds what a client needs: the names of keyspaces, and the id of what may have happened. */
   encodeError(error: RingKvError, operation?: OperationId): wire.Error.$Properties {
     const names = (keyspace: KeyspaceId): string => this.cluster.keyspaceName(keyspace)
+    // The shard's own text is replicated state, and must be the same in every release.
+    if (error.code === 'QUOTA_EXCEEDED') {
+      return { ...encodeError(error), message: `${error.message}; ${EXPIRY_ADVICE}` }
+    }
     return operation !== undefined && error.code === 'OUTCOME_UNKNOWN'
       ? encodeError(new RingKvError(error.code, error.message, { operation }), names)
       : encodeError(error, names)

@@ -494,6 +494,7 @@ export class NodeParts extends Given {
     ownAnswer: (heartbeat) => this.member.heartbeat(heartbeat),
     replicas: () => this.host.replicas(),
     changedReplicas: () => changedReplicas(this.driver),
+    now: () => this.clock.peek(),
     replicaOf: (shard) => this.host.replica(shard),
     isFounded: () => this.cluster.view.shards.size > 0,
     sizes: this.sizes,

@@ -64,9 +64,9 @@ export class Measures {
 
   /** What each keyspace has in the shards that are led here. */
   ofKeyspaces(): KeyspaceMeasures[] {
-    const { host, cluster } = this.options
+    const { host, cluster, time } = this.options
     const led = [...host.replicas()].filter(({ serving }) => serving)
-    const uses = led.flatMap(({ machine }) => [...machine.usage()])
+    const uses = led.flatMap(({ machine }) => machine.liveUsage(time.wallMicros()).usage)
     return cluster.view.keyspaces().map(({ id, name }) => {
       const own = uses.filter(({ keyspace }) => keyspace === id)
       const sum = (what: 'keys' | 'bytes' | 'historyBytes') =>

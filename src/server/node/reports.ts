@@ -27,6 +27,8 @@ const SOON_MS = 200
  */
 const GUESSING_REPORTS_MAX = 256
 
+const NO_USAGE = { usage: [], changesAt: Infinity }
+
 export interface HeartbeatsOptions {
   readonly self: NodeId
   readonly clock: Clock
@@ -41,6 +43,8 @@ export interface HeartbeatsOptions {
   readonly replicas: () => Iterable<KvReplica>
   /** The replicas that may have changed since the last call. */
   readonly changedReplicas: () => Iterable<KvReplica>
+  /** Cluster time in microseconds, by which values expire. */
+  readonly now: () => number
   readonly replicaOf: (shard: ShardId) => KvReplica | undefined
   /** Whether the cluster has its first shards: it waits for heartbeats until then. */
   readonly isFounded: () => boolean
@@ -90,6 +94,8 @@ export class Heartbeats {
   private readonly suspends: SuspendDetector
   /** The last report on each shard, as text. Only changes are sent. */
   private readonly reported = new Map<ShardId, string>()
+  /** When expiring values next change the counts of a shard, which may be idle. */
+  private readonly expiries = new Map<ShardId, number>()
 
   constructor(options: HeartbeatsOptions) {
     this.options = options
@@ -239,14 +245,16 @@ export class Heartbeats {
       if (replica !== undefined) active.add(replica)
     }
     for (const replica of active) if (replica.serving) sizes.note(replica)
-    for (const replica of new Set([...active, ...grown])) {
+    const now = this.options.now()
+    for (const replica of new Set([...active, ...grown, ...this.takeExpired(now)])) {
       const { shard, descriptor, node } = replica
       const leading = replica.serving
       const { config, range } = descriptor.epoch
       const approximateBytes = leading ? sizes.bytesOf(shard) : 0
       const byteMiddle = leading ? sizes.middleOf(shard) : 0
       const { load, loadMiddle } = loads.measure(replica)
-      const usage = leading ? [...replica.machine.usage()] : []
+      const { usage, changesAt } = leading ? replica.machine.liveUsage(now) : NO_USAGE
+      if (changesAt < Infinity) this.expiries.set(shard, changesAt)
       const counts = usage.map(({ keyspace, keys, bytes, historyBytes }) =>
         [keyspace, keys, bytes, historyBytes].join('/'),
       )
@@ -269,5 +277,16 @@ export class Heartbeats {
       })
     }
     return shards
+  }
+
+  private takeExpired(now: number): KvReplica[] {
+    const replicas: KvReplica[] = []
+    for (const [shard, at] of this.expiries) {
+      if (at > now) continue
+      this.expiries.delete(shard)
+      const replica = this.options.replicaOf(shard)
+      if (replica !== undefined) replicas.push(replica)
+    }
+    return replicas
   }
 }

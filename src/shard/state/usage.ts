@@ -50,9 +50,12 @@ export class TimedCounts {
   count = 0
   bytes = 0
   private readonly spans: Span[]
+  /** Nothing counted has a later time. Not stored, so replicas may differ in it. */
+  #latest: number
 
   constructor(spans: Span[] = []) {
     this.spans = spans
+    this.#latest = (spans.at(-1)?.end ?? 0) * CELL_MICROS
     for (const span of spans) {
       this.count += span.count
       this.bytes += span.bytes
@@ -64,6 +67,19 @@ export class TimedCounts {
     const cell = Math.floor(at / CELL_MICROS)
     const span = this.spanOf(cell) ?? this.newSpan(cell, gcPoint)
     if (span !== undefined) this.change(span, 1, bytes)
+    this.#latest = Math.max(this.#latest, at)
+  }
+
+  /** What certainly has a time at or before `now`, and when that will next be more. For reports. */
+  passed(now: number): { count: number; bytes: number; nextAt: number } {
+    const passed = { count: 0, bytes: 0, nextAt: Infinity }
+    for (const { end, count, bytes } of this.spans) {
+      const at = Math.min(end * CELL_MICROS, this.#latest)
+      if (at > now) return { ...passed, nextAt: at }
+      passed.count += count
+      passed.bytes += bytes
+    }
+    return passed
   }
 
   /** Of something that was added and is not collected. Returns whether so much was there. */
@@ -200,6 +216,16 @@ export class KeyspaceUsage {
   /** The least GC point that takes something off these counts; Infinity = no point does. */
   get nextPoint(): number {
     return Math.min(this.expiring.nextPoint, this.history.nextPoint)
+  }
+
+  /**
+   * The counts with expired values as history, which they are until the GC point passes them.
+   * `changesAt` is when time alone will change the result.
+   */
+  at(now: number): Omit<KeyspaceUse, 'keyspace'> & { readonly changesAt: number } {
+    const { count, bytes, nextAt } = this.expiring.passed(now)
+    const historyBytes = this.historyBytes + bytes
+    return { keys: this.keys - count, bytes: this.bytes - bytes, historyBytes, changesAt: nextAt }
   }
 
   /** A key has a value now. @param bytes of key and value @param expiry 0 = never */

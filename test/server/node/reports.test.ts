@@ -41,7 +41,12 @@ const replicaOf = ({ shard, serving, term, keys }: Shown): KvReplica =>
     appliedIndex: 1,
     node: { term },
     descriptor: { epoch: { config: 1, range: 1 } },
-    machine: { usage: () => [{ keyspace: KEYSPACE, keys, bytes: 0, historyBytes: 0 }] },
+    machine: {
+      liveUsage: () => ({
+        usage: [{ keyspace: KEYSPACE, keys, bytes: 0, historyBytes: 0 }],
+        changesAt: Infinity,
+      }),
+    },
   }) as unknown as KvReplica
 
 describe('what a node tells placement', () => {
@@ -84,6 +89,7 @@ describe('what a node tells placement', () => {
       knownLeader: () => known,
       ownAnswer: () => assert.fail('it does not lead placement'),
       replicas: () => shown.map(replicaOf),
+      now: () => 0,
       changedReplicas: () => changed.splice(0).map(replicaOf),
       isFounded: () => isFounded,
       sizes: {
