@@ -1,0 +1,65 @@
+/**
+ * The public surface, which every later release must keep: test/surface/ has a line for each entry.
+ *
+ *   --check   fail when a recorded entry is gone or has changed, or a new one is not recorded
+ *   (none)    record new entries; an entry that is gone still fails
+ *
+ * A compatible change of an entry, such as a wider parameter type, is made by hand in its file.
+ */
+import { spawnSync } from 'node:child_process'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { covers, jsonShapes } from './surface/json-shapes.ts'
+import { codes, commands, configuration, metrics, routes } from './surface/programs.ts'
+import { sdkDeclarations } from './surface/sdk.ts'
+import { sourceProgram } from './surface/source-program.ts'
+
+const FOLDER = 'test/surface'
+const DESCRIPTORS = 'proto/descriptors.binpb'
+const isCheck = process.argv.includes('--check')
+
+const program = sourceProgram()
+compare('sdk', sdkDeclarations(program))
+compare('json-output', jsonShapes(program), covers)
+compare('commands', await commands())
+compare('codes', codes())
+compare('configuration', configuration())
+compare('metrics', await metrics())
+compare('routes', routes())
+compareProto()
+
+function compare(
+  name: string,
+  entries: readonly string[],
+  keeps?: (current: string, recorded: string) => boolean,
+): void {
+  const file = `${FOLDER}/${name}.txt`
+  const current = new Set(entries)
+  const recorded = existsSync(file) ? readFileSync(file, 'utf8').trimEnd().split('\n') : []
+  const gone = recorded.filter((old) => {
+    return !current.has(old) && !entries.some((entry) => keeps?.(entry, old))
+  })
+  for (const entry of gone) fail(`${file}: removed or changed: ${entry}`)
+  if (gone.length === 0) record(file, Buffer.from(`${[...current].sort().join('\n')}\n`))
+}
+
+/** buf knows which changes of a proto file break its clients. */
+function compareProto(): void {
+  const file = `${FOLDER}/proto.binpb`
+  const rules = JSON.stringify({ version: 'v2', breaking: { use: ['FILE'] } })
+  const args = ['breaking', DESCRIPTORS, '--against', file, '--config', rules]
+  const { status } = spawnSync('node_modules/.bin/buf', args, { stdio: 'inherit' })
+  if (status === 0) record(file, readFileSync(DESCRIPTORS))
+  else fail(`${file}: a proto field or method was removed or changed`)
+}
+
+function record(file: string, content: Buffer): void {
+  if (!isCheck) writeFileSync(file, content)
+  else if (!existsSync(file) || !content.equals(readFileSync(file))) {
+    fail(`${file} lacks new entries: run npm run generate`)
+  }
+}
+
+function fail(message: string): void {
+  process.stderr.write(`${message}\n`)
+  process.exitCode = 1
+}

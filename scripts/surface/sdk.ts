@@ -1,0 +1,126 @@
+/**
+ * The SDK's declarations, flattened: a line for each export, member, signature and alternative of a
+ * union. An addition therefore never changes an existing line.
+ */
+import ts from 'typescript'
+import { isOwn, resolved } from './source-program.ts'
+
+const FORMAT =
+  ts.TypeFormatFlags.NoTruncation | ts.TypeFormatFlags.UseAliasDefinedOutsideCurrentScope
+const HIDDEN = ts.ModifierFlags.Private | ts.ModifierFlags.Protected
+
+export function sdkDeclarations(program: ts.Program): string[] {
+  const checker = program.getTypeChecker()
+  const index = program
+    .getSourceFiles()
+    .find(({ fileName }) => fileName.endsWith('client/index.ts'))!
+  const flattener = new Flattener(checker)
+  for (const exported of checker.getExportsOfModule(checker.getSymbolAtLocation(index)!)) {
+    const symbol = resolved(checker, exported)
+    const isTypeOnly = ts.isTypeOnlyExportDeclaration(exported.declarations![0]!)
+    if (!isTypeOnly) flattener.member('export ', symbol)
+    if (!isTypeOnly) flattener.members(`${exported.name}.`, checker.getTypeOfSymbol(symbol))
+    if ((symbol.flags & ts.SymbolFlags.Type) === 0) continue
+    flattener.lines.push(`export type ${exported.name}`)
+    flattener.declare(symbol)
+  }
+  return flattener.lines
+}
+
+class Flattener {
+  readonly lines: string[] = []
+  private readonly checker: ts.TypeChecker
+  private readonly seen = new Set<ts.Symbol | ts.Type>()
+
+  constructor(checker: ts.TypeChecker) {
+    this.checker = checker
+  }
+
+  /** A named type, and the named types that it mentions. */
+  declare(symbol: ts.Symbol): void {
+    if (this.seen.has(symbol)) return
+    this.seen.add(symbol)
+    const type = this.checker.getDeclaredTypeOfSymbol(symbol)
+    for (const part of type.isUnion() ? type.types : [type]) {
+      const isNamedElsewhere = part !== type && nameOf(part) !== undefined
+      if (isNamedElsewhere || !this.hasOwnMembers(part)) {
+        this.lines.push(
+          `${symbol.name} = ${this.text(part, ts.TypeFormatFlags.InTypeAlias, isNamedElsewhere)}`,
+        )
+      } else this.members(`${symbol.name}${part === type ? '' : this.tagOf(part)}.`, part)
+    }
+  }
+
+  members(prefix: string, type: ts.Type): void {
+    for (const property of type.getProperties()) {
+      if (isPublic(property)) this.member(prefix, property)
+    }
+  }
+
+  member(prefix: string, symbol: ts.Symbol): void {
+    const { checker } = this
+    const type = checker.getTypeOfSymbol(symbol)
+    const optional = (symbol.flags & ts.SymbolFlags.Optional) === 0 ? '' : '?'
+    const name = prefix + checker.symbolToString(symbol) + optional
+    const signatures = [...type.getCallSignatures(), ...type.getConstructSignatures()]
+    for (const signature of signatures) {
+      this.lines.push(name + checker.signatureToString(signature, undefined, FORMAT))
+      for (const parameter of signature.parameters) this.follow(checker.getTypeOfSymbol(parameter))
+      this.follow(signature.getReturnType())
+    }
+    if (signatures.length > 0) return
+    if (prefix === 'export ') this.lines.push(name)
+    else this.lines.push(`${name}: ${this.text(type, ts.TypeFormatFlags.None, true)}`)
+  }
+
+  /** The compiler orders a union by when it met each part, so the parts are sorted here. */
+  private text(type: ts.Type, flags: ts.TypeFormatFlags, keepsName: boolean): string {
+    this.follow(type)
+    const text = this.checker.typeToString(type, undefined, keepsName ? FORMAT : FORMAT | flags)
+    return /[{(<]/.test(text) ? text : text.split(' | ').sort().join(' | ')
+  }
+
+  private follow(type: ts.Type): void {
+    if (this.seen.has(type)) return
+    this.seen.add(type)
+    const name = nameOf(type)
+    if (isOwn(name)) this.declare(name)
+    const parts = type.isUnionOrIntersection() ? type.types : []
+    const isReference = ((type as ts.ObjectType).objectFlags & ts.ObjectFlags.Reference) !== 0
+    const args = isReference ? this.checker.getTypeArguments(type as ts.TypeReference) : []
+    for (const part of [...parts, ...args]) this.follow(part)
+  }
+
+  private hasOwnMembers(type: ts.Type): boolean {
+    const isObject = (each: ts.Type): boolean => (each.flags & ts.TypeFlags.Object) !== 0
+    const parts = type.isIntersection() ? type.types : [type]
+    return parts.every(isObject) && type.getProperties().some(isOwn)
+  }
+
+  /** Names an alternative of a union by its required members. */
+  private tagOf(type: ts.Type): string {
+    const required = type.getProperties().filter(({ flags }) => !(flags & ts.SymbolFlags.Optional))
+    const literal = required
+      .map((each) => this.checker.getTypeOfSymbol(each))
+      .find((each) => each.isStringLiteral())
+    return `[${
+      literal?.value ??
+      required
+        .map(({ name }) => name)
+        .sort()
+        .join(',')
+    }]`
+  }
+}
+
+function nameOf(type: ts.Type): ts.Symbol | undefined {
+  const symbol = type.getSymbol()
+  const isNamed = ((symbol?.flags ?? 0) & (ts.SymbolFlags.Interface | ts.SymbolFlags.Class)) !== 0
+  return type.aliasSymbol ?? (isNamed ? symbol : undefined)
+}
+
+function isPublic(symbol: ts.Symbol): boolean {
+  if (!isOwn(symbol) || symbol.name.startsWith('#')) return false
+  const isHidden = (ts.getCombinedModifierFlags(symbol.declarations![0]!) & HIDDEN) !== 0
+  return !isHidden && !symbol.getJsDocTags().some(({ name }) => name === 'internal')
+}
