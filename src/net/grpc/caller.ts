@@ -35,6 +35,8 @@ export type Identify = (shown: Shown) => Identity
 
 const AUTHORIZATION = 'authorization'
 const BEARER = 'Bearer '
+/** The name of an HTTP authentication scheme is case-insensitive. */
+const BEARER_TOKEN = /^bearer +(.*)/i
 
 /** A call of any kind, before it ends. */
 export type Call = Pick<ServerUnaryCall<unknown, unknown>, 'metadata'>
@@ -47,7 +49,7 @@ export function shownBy(call: Call): Shown {
     certificate: peerNameOf(peer?.certificate),
     untilMs: peer === undefined ? 0 : expiryOf(peer.certificate),
     certificateId: peer?.id,
-    token: text.startsWith(BEARER) ? text.slice(BEARER.length) : '',
+    token: BEARER_TOKEN.exec(text)?.[1] ?? '',
   }
 }
 

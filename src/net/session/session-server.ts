@@ -85,6 +85,8 @@ const FRAME_BYTES = 1 << 18
  * and the client and other nodes work on one part while this node works on the next.
  */
 const REQUESTS_PER_TURN = 64
+/** Bounds the memory that a first frame of nothing but empty hellos can take. */
+const HELLO_PARTS_MAX = 1024
 
 // Field numbers and wire types of kv.proto's frames, which are taken apart and put together here
 // field by field.
@@ -215,13 +217,13 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
     this.disconnect()
   }
 
-  private received(frame: Buffer): void {
+  private received(whole: Buffer): void {
     if (!this.connected || this.draining) return
-    const reader = wireReader(frame)
     try {
+      const frame = this.greeted ? whole : this.greet(whole)
+      const reader = wireReader(frame)
       let taken = 0
       for (; taken < REQUESTS_PER_TURN && reader.pos < reader.len; taken++) this.field(reader)
-      if (!this.greeted) throw noHello()
       // Also at the end of a frame: the next one would hold back these answers.
       if (taken >= REQUESTS_PER_TURN / 2) this.putOff(frame.subarray(reader.pos))
     } catch (error) {
@@ -261,19 +263,38 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
     const wireType = tag & 7
     if (wireType === LENGTH_DELIMITED && field === CLIENT_FRAME_REQUESTS) this.request(reader)
     else if (wireType === LENGTH_DELIMITED && field === CLIENT_FRAME_HELLO) {
-      this.hello(wire.Hello.decode(reader, reader.size()))
+      throw invalid('a session says hello once')
     } else if (wireType === LENGTH_DELIMITED && field === CLIENT_FRAME_RENEWAL) {
       this.renew(wire.Renewal.decode(reader, reader.size()).token)
     } else reader.skipType(wireType, 0, field)
   }
 
-  private hello(hello: wire.Hello): void {
-    if (this.greeted) throw invalid('a session says hello once')
+  /**
+   * Opens the session, and returns its first frame without the hello. Protobuf allows that field
+   * anywhere in the frame, and in several parts that are merged.
+   */
+  private greet(frame: Buffer): Buffer {
+    const reader = wireReader(frame)
+    const parts: Uint8Array[] = []
+    const others: Buffer[] = []
+    let from = 0
+    while (reader.pos < reader.len) {
+      const start = reader.pos
+      const tag = reader.tag()
+      if (tag === ((CLIENT_FRAME_HELLO << 3) | LENGTH_DELIMITED)) {
+        if (parts.push(reader.bytes()) > HELLO_PARTS_MAX) throw invalid('a session says hello once')
+        others.push(frame.subarray(from, start))
+        from = reader.pos
+      } else reader.skipType(tag & 7, 0, tag >>> 3)
+    }
+    if (parts.length === 0) throw noHello()
+    const hello = wire.Hello.decode(Buffer.concat(parts))
     this.client = decodeClientId(hello.client)
     this.actor = actorOf(hello.actor)
     this.wantsRoutes = hello.wantRoutes
     this.greeted = true
     this.handler.opened(this)
+    return Buffer.concat([...others, frame.subarray(from)])
   }
 
   /** A session stays that of one user: what it has begun was allowed to that one. */
@@ -286,7 +307,6 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
   }
 
   private request(reader: WireReader): void {
-    if (!this.greeted) throw noHello()
     const size = reader.size()
     const start = reader.pos
     const end = start + size

@@ -26,6 +26,8 @@ import type { ShardRouter } from '../routing/shard-router.ts'
 import type { TransactionRunner } from './transaction-runner.ts'
 import { UnaryWriter } from './unary-writer.ts'
 
+/** 24 days. A timer of more than 2^31 ms would fire at once. */
+const TIMEOUT_MS_MAX = 24 * 86_400_000
 const EXPIRY_ADVICE = 'expired values stop counting by themselves, usually within a minute or two'
 
 export interface GatewayOptions {
@@ -87,7 +89,7 @@ export class GatewayContext {
   }
 
   deadlineOf(request: { readonly timeoutMs?: number | null }): number {
-    const timeoutMs = request.timeoutMs ?? 0
+    const timeoutMs = Math.min(request.timeoutMs ?? 0, TIMEOUT_MS_MAX)
     const now = this.options.monotonic.monotonicMs()
     return now + (timeoutMs === 0 ? this.options.requestTimeoutMs : timeoutMs)
   }

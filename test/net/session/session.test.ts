@@ -391,6 +391,28 @@ describe('session', () => {
     call.on('error', () => undefined)
   })
 
+  it('takes the hello anywhere in the first frame, and in parts', async () => {
+    const actors = new Set<string>()
+    handler.answer = (from, request) => {
+      actors.add(from.actor)
+      echo(from, request)
+    }
+    const requests = Array.from({ length: 100 }, (_, index) => ({ id: index + 1, ...get('x') }))
+    const parts = [
+      { hello: { actor: 'first' } },
+      { requests },
+      { hello: HELLO },
+      { hello: { actor: 'last' } },
+    ]
+    const call = rawCall()
+    call.on('error', () => undefined)
+    call.write(Buffer.concat(parts.map((part) => encodeMessage(wire.ClientFrame, part))))
+    const responses = () => call.frames.flatMap((frame) => frame.responses)
+    await until(() => responses().filter((response) => response.get).length === requests.length)
+    assert.deepEqual([...actors], ['last'])
+    call.cancel()
+  })
+
   it('answers a malformed request by its id and keeps the session', async () => {
     const call = rawCall()
     call.write(helloFrame)
