@@ -80,7 +80,18 @@ export default tseslint.config(
     },
   },
   {
+    // Tests need no type annotations, so their values may be `any`.
+    files: ['test/**'],
+    rules: Object.fromEntries(
+      ['argument', 'assignment', 'call', 'member-access', 'return'].map((use) => {
+        return [`@typescript-eslint/no-unsafe-${use}`, 'off']
+      }),
+    ),
+  },
+  {
     files: ['**/*.js', '**/*.mjs', '**/*.cjs'],
+    extends: [tseslint.configs.strict],
+    rules: { '@typescript-eslint/no-require-imports': 'off' },
     languageOptions: { globals: { process: 'readonly', console: 'readonly' } },
   },
 )
