@@ -55,7 +55,7 @@ export const ERROR_TABLE = {
   OUTCOME_UNKNOWN: row(8, UNAVAILABLE, 'resolve', 5, 'no answer in time; it may have happened'),
   TXN_TOO_LARGE: row(9, INVALID_ARGUMENT, 'no', 2, 'the transaction exceeds a limit'),
   VALUE_TOO_LARGE: row(10, INVALID_ARGUMENT, 'no', 2, 'the encoded value exceeds its limit'),
-  KEY_INVALID: row(11, INVALID_ARGUMENT, 'no', 2, 'a key must have 1 to 4096 bytes'),
+  KEY_INVALID: row(11, INVALID_ARGUMENT, 'no', 2, 'a key is empty or longer than keyBytes'),
   TYPE_MISMATCH: row(12, FAILED_PRECONDITION, 'no', 1, 'the value has another type'),
   OVERFLOW: row(13, OUT_OF_RANGE, 'no', 1, 'the result does not fit a signed 64-bit integer'),
   SNAPSHOT_TOO_OLD: row(14, OUT_OF_RANGE, 'no', 1, 'history below the asked time is gone'),

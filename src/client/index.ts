@@ -8,15 +8,30 @@
  * console.log((await kv.get('greeting'))?.value)
  * ```
  */
-import type { connect } from './api/connect.ts'
+import type { Admin } from './api/admin-api.ts'
+import type { connect, connectAdmin } from './api/connect.ts'
 
 /** The entry point: `RingKv.connect(addresses, options)`. */
 export const RingKv = {
   // Programs import the library long before they connect, if they do: gRPC takes a while to load.
   connect: async (...args) => (await import('./api/connect.ts')).connect(...args),
-} as const satisfies { readonly connect: typeof connect }
+  /** A client for keyspaces, holds and the cluster's status. */
+  connectAdmin: async (...args: Parameters<typeof connectAdmin>): Promise<Admin> =>
+    (await import('./api/connect.ts')).connectAdmin(...args),
+} as const satisfies { readonly connect: typeof connect; readonly connectAdmin: unknown }
 
 export type { Client as RingKvClient, IncrementResult, ListResult } from './api/client.ts'
+export type {
+  Admin as RingKvAdmin,
+  ClusterStatus,
+  Hold,
+  HoldOptions,
+  Keyspace,
+  KeyspaceRules,
+  KeyspaceUsage,
+  NewKeyspace,
+} from './api/admin-api.ts'
+export type { PartitionRule } from '../base/token.ts'
 export type { Transaction, TransactionScan } from './api/transaction.ts'
 export type { OneShot, OneShotResult, OperationResult } from './api/transact.ts'
 export type { Compare, Operation, Relation, WriteOperation } from './api/operations.ts'
@@ -34,6 +49,7 @@ export type {
 export type { KeyInput } from './wire/keys.ts'
 export type { Scalar, ScalarInput, Value, ValueInput, ValueType } from './wire/values.ts'
 export type {
+  AdminConnectOptions,
   CallOptions,
   ConnectOptions,
   Consistency,

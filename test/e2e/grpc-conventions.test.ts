@@ -30,7 +30,7 @@ describe('conventions of other gRPC libraries', () => {
     for (const scheme of ['Bearer', 'bearer', 'BEARER']) {
       const metadata = new Metadata()
       metadata.set('authorization', `${scheme} ToKen`)
-      assert.equal(shownBy({ metadata, getAuthContext: () => ({}) }).token, 'ToKen')
+      assert.equal(shownBy({ metadata }).token, 'ToKen')
     }
   })
 })

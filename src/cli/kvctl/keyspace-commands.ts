@@ -2,7 +2,7 @@
 import { Option, type Command } from 'commander'
 import type { PartitionRule } from '../../base/token.ts'
 import { encodePolicy } from '../../client/api/options.ts'
-import { wire } from '../../net/wire/protobuf.ts'
+import { encodePartition } from '../../net/wire/partition-codec.ts'
 import { POLICIES, type Policy } from '../../versions/version.ts'
 import { usageError } from './exit.ts'
 import { KEYSPACES, printKeyspace } from './kinds/keyspace.ts'
@@ -94,7 +94,7 @@ Example:
       run(self, async (session) => {
         const created = await session.admin().createKeyspace({
           name,
-          partition: encodePartitionRule(parsePartition(flags.partition)),
+          partition: encodePartition(parsePartition(flags.partition)),
           ...rulesOf(flags),
         })
         session.output.list({ ...KEYSPACES, rows: [created] })
@@ -207,12 +207,4 @@ export function parsePartition(text: string): PartitionRule {
     )
   }
   return { kind: 'first', parts: Number(match[1]), separator: match[2] ?? ':' }
-}
-
-function encodePartitionRule(rule: PartitionRule): wire.PartitionRule.$Properties {
-  const { KIND_ALL, KIND_FIRST, KIND_KEY } = wire.PartitionRule.Kind
-  if (rule.kind === 'first') {
-    return { kind: KIND_FIRST, parts: rule.parts, separator: rule.separator }
-  }
-  return { kind: rule.kind === 'all' ? KIND_ALL : KIND_KEY }
 }

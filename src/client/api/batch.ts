@@ -5,6 +5,7 @@
 import { RingKvError } from '../../base/errors.ts'
 import { keyBytes, type Key } from '../../base/ids.ts'
 import type { ClientCore } from './core.ts'
+import { OPTIONS } from './option-keys.ts'
 import { decodeRow, decodeWritten, type Entry, type WriteResult } from '../wire/entries.ts'
 import { isOutcomeUnknown } from '../wire/errors.ts'
 import { toKey, type KeyInput } from '../wire/keys.ts'
@@ -134,6 +135,7 @@ export async function batchPut(
   // All are built before any is sent: a mistake in one argument must not leave half a batch
   // written.
   const puts = entries.map((entry) => {
+    OPTIONS.batchEntry.warn(entry)
     const key = toKey(entry.key)
     return { key, put: putRequest(keyspace, key, entry.value, entry, clusterClock) }
   })

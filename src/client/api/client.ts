@@ -35,6 +35,7 @@ import {
   type PutOptions,
   type ReadOptions,
 } from './options.ts'
+import { OPTIONS } from './option-keys.ts'
 import { resolveOperation, type Resolution } from './resolve.ts'
 import { scan, type ScanOptions } from './scan.ts'
 import type { WireRequest, WireResponse } from '../dispatch/session.ts'
@@ -73,6 +74,11 @@ export class Client implements AsyncDisposable {
     return this.core.dispatcher.clusterId
   }
 
+  /** Addresses of the nodes to which it has a session now. */
+  get connectedTo(): readonly string[] {
+    return this.core.dispatcher.openAddresses()
+  }
+
   // ---- reads ------------------------------------------------------------------------------------
 
   /**
@@ -81,6 +87,7 @@ export class Client implements AsyncDisposable {
    */
   get(key: KeyInput, options: ReadOptions = {}): Promise<Entry | undefined> {
     return guard(() => {
+      OPTIONS.read.warn(options)
       const { keyspace, key: name } = this.target(key, options)
       const get = { keyspace, key: keyBytes(name), at: readTime(options.at) }
       if (options.consistency !== undefined) Object.assign(get, this.core.consistency(options))
@@ -117,6 +124,7 @@ export class Client implements AsyncDisposable {
    * give `at`, or use `transact`, to read them as of one moment.
    */
   getMany(keys: readonly KeyInput[], options: ReadOptions = {}): Promise<(Entry | undefined)[]> {
+    OPTIONS.read.warn(options)
     return getMany(this.core, keys, options)
   }
 
@@ -125,6 +133,7 @@ export class Client implements AsyncDisposable {
    * in key order. Rows are fetched in pages as the loop goes on. `timeoutMs` is per page.
    */
   scan(options: ScanOptions = {}): AsyncGenerator<KeyedEntry, void, undefined> {
+    OPTIONS.scan.warn(options)
     return scan(this.core, options)
   }
 
@@ -134,11 +143,13 @@ export class Client implements AsyncDisposable {
    * and bounded in bytes.
    */
   conflicts(key: KeyInput, options: ConflictsOptions = {}): Promise<ConflictHistory> {
+    OPTIONS.past.warn(options)
     return readConflicts(this.core, key, options)
   }
 
   /** The versions of a key that its keyspace's history still has, newest first. */
   history(key: KeyInput, options: HistoryOptions = {}): Promise<KeyHistory> {
+    OPTIONS.past.warn(options)
     return readHistory(this.core, key, options)
   }
 
@@ -151,6 +162,7 @@ export class Client implements AsyncDisposable {
    * connection or another leader some may come again; none is left out.
    */
   watch(options: WatchOptions = {}): AsyncGenerator<WatchEvent, void, undefined> {
+    OPTIONS.watch.warn(options)
     return watch(this.core, options)
   }
 
@@ -164,6 +176,7 @@ export class Client implements AsyncDisposable {
    */
   put(key: KeyInput, value: ValueInput, options: PutOptions = {}): Promise<WriteResult> {
     return guard(() => {
+      OPTIONS.put.warn(options)
       const target = this.target(key, options)
       const { clusterClock } = this.core.dispatcher
       const put = putRequest(target.keyspace, target.key, value, options, clusterClock)
@@ -174,6 +187,7 @@ export class Client implements AsyncDisposable {
   /** Removes the key's value, by the same rules as `put`. It is no error if the key has none. */
   delete(key: KeyInput, options: OverwriteOptions = {}): Promise<WriteResult> {
     return guard(() => {
+      OPTIONS.delete.warn(options)
       const target = this.target(key, options)
       const request = deleteRequest(target.keyspace, target.key, options)
       return this.write(target, options, request, { delete: request })
@@ -185,6 +199,7 @@ export class Client implements AsyncDisposable {
    * atomically and exactly once; more are deleted in pieces of this size. `timeoutMs` is per piece.
    */
   deleteRange(options: DeleteRangeOptions): Promise<DeleteRangeResult> {
+    OPTIONS.deleteRange.warn(options)
     return guard(() => deleteRange(this.core, options))
   }
 
@@ -195,6 +210,7 @@ export class Client implements AsyncDisposable {
     options: KeyspaceOptions = {},
   ): Promise<IncrementResult> {
     return guard(() => {
+      OPTIONS.edit.warn(options)
       const target = this.target(key, options)
       const increment = incrementRequest(target.keyspace, target.key, by)
       const written = this.write(target, options, increment, { increment })
@@ -239,6 +255,7 @@ export class Client implements AsyncDisposable {
     entries: readonly BatchEntry[],
     options: KeyspaceOptions = {},
   ): Promise<(WriteResult | RingKvError)[]> {
+    OPTIONS.edit.warn(options)
     return batchPut(this.core, entries, options)
   }
 
@@ -255,6 +272,7 @@ export class Client implements AsyncDisposable {
     body: (transaction: Transaction) => Promise<Result> | Result,
     options: CallOptions = {},
   ): Promise<Result> {
+    OPTIONS.call.warn(options)
     return transact(this.core, body, options)
   }
 
@@ -263,6 +281,7 @@ export class Client implements AsyncDisposable {
    * over any shards.
    */
   transactOnce(oneShot: OneShot, options: CallOptions = {}): Promise<OneShotResult> {
+    OPTIONS.call.warn(options)
     return transactOnce(this.core, oneShot, options)
   }
 
@@ -272,6 +291,7 @@ export class Client implements AsyncDisposable {
    * happens any more. Throws `OUTCOME_EXPIRED` when too late.
    */
   async resolve(operation: UnresolvedOperation, options: CallOptions = {}): Promise<Resolution> {
+    OPTIONS.call.warn(options)
     const deadlineMs = this.core.deadline(options)
     const resolution = await resolveOperation(this.core, operation, deadlineMs, options.signal)
     this.core.dispatcher.ids.resolved(operation.id)
@@ -311,6 +331,7 @@ export class Client implements AsyncDisposable {
     options: KeyspaceOptions,
   ): Promise<ListResult> {
     return guard(() => {
+      OPTIONS.edit.warn(options)
       const target = this.target(key, options)
       const list = listRequest(target.keyspace, target.key, elements)
       return this.write(target, options, list, { [edit]: list }) as Promise<ListResult>

@@ -4,13 +4,22 @@ import { systemClock, systemScheduler } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
 import { sessionDialer } from '../../net/session/session-client.ts'
 import { onAbort } from './abort.ts'
+import { Admin } from './admin-api.ts'
+import { AdminClient } from './admin.ts'
 import { Client } from './client.ts'
 import { SessionToken } from './login.ts'
+import { checkLogin } from './login-options.ts'
+import { OPTIONS } from './option-keys.ts'
 import { diallingWith } from './tls.ts'
 import { explained } from './tls-diagnosis.ts'
 import { ClusterPin } from '../dispatch/cluster-pin.ts'
 import { Dispatcher } from '../dispatch/dispatcher.ts'
-import { invalid, resolveConnectOptions, type ConnectOptions } from './options.ts'
+import {
+  invalid,
+  resolveConnectOptions,
+  type AdminConnectOptions,
+  type ConnectOptions,
+} from './options.ts'
 import { randomClientId, randomJitter } from '../dispatch/random.ts'
 
 /** How long one node may take to accept a session. */
@@ -27,6 +36,7 @@ export async function connect(
   options: ConnectOptions = {},
 ): Promise<Client> {
   checkAddresses(addresses)
+  OPTIONS.connect.warn(options)
   const defaults = resolveConnectOptions(options)
   const { signal } = options
   signal?.throwIfAborted()
@@ -73,6 +83,18 @@ export async function connect(
 }
 
 /** Throws `INVALID_ARGUMENT` unless these are addresses. */
+/** Returns an admin client. It connects at its first call. */
+export function connectAdmin(
+  addresses: readonly string[],
+  options: AdminConnectOptions = {},
+): Admin {
+  checkAddresses(addresses)
+  OPTIONS.connectAdmin.warn(options)
+  checkLogin(options)
+  const { timeoutMs } = resolveConnectOptions(options)
+  return new Admin(new AdminClient(addresses, { ...options, timeoutMs, discover: true }))
+}
+
 function checkAddresses(addresses: unknown): void {
   if (!Array.isArray(addresses) || addresses.length === 0) {
     throw invalid('give an array of addresses (host:port) to connect to, at least one')

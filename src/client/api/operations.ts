@@ -4,9 +4,12 @@
  * operation means the same everywhere.
  */
 import { keyBytes, type Key } from '../../base/ids.ts'
+import { shown } from '../../base/shown.ts'
 import { wire } from '../../net/wire/protobuf.ts'
 import type { ClusterClock } from '../dispatch/cluster-clock.ts'
 import type { OperationKey } from '../wire/errors.ts'
+import { KnownKeys } from './known-keys.ts'
+import { OVERWRITE_KEYS, PUT_KEYS } from './option-keys.ts'
 import { keyspaceName, toKey, type KeyInput } from '../wire/keys.ts'
 import {
   counted,
@@ -66,6 +69,39 @@ const RELATIONS = {
   '>': wire.Compare.Relation.RELATION_GREATER,
 } as const satisfies Record<Relation, wire.Compare.Relation>
 const NONE = new Uint8Array(0)
+/** The last millisecond that a timestamp can hold. */
+const LATEST_TIME = '2255-06-05T23:47:34.740Z'
+
+const TARGET = { key: 1, keyspace: 1 }
+const OPERATION = { op: 1, ...TARGET }
+const LIST_EDIT = new KnownKeys<Extract<Operation, { elements: unknown }>>('a list edit', {
+  ...OPERATION,
+  elements: 1,
+})
+const OPERATION_KEYS: Readonly<Record<Operation['op'], Pick<KnownKeys<Operation>, 'require'>>> = {
+  put: new KnownKeys<Extract<Operation, { op: 'put' }>>('a put', {
+    ...OPERATION,
+    value: 1,
+    ...PUT_KEYS,
+  }),
+  delete: new KnownKeys<Extract<Operation, { op: 'delete' }>>('a delete', {
+    ...OPERATION,
+    ...OVERWRITE_KEYS,
+  }),
+  increment: new KnownKeys<Extract<Operation, { op: 'increment' }>>('an increment', {
+    ...OPERATION,
+    by: 1,
+  }),
+  get: new KnownKeys<Extract<Operation, { op: 'get' }>>('a get', OPERATION),
+  ...{ append: LIST_EDIT, prepend: LIST_EDIT, remove: LIST_EDIT },
+}
+const COMPARE_KEYS = new KnownKeys<Compare>('a compare', {
+  ...TARGET,
+  exists: 1,
+  is: 1,
+  value: 1,
+  timestamp: 1,
+})
 
 export function putRequest(
   keyspace: string,
@@ -120,10 +156,14 @@ function expiryOf(options: Pick<PutOptions, 'ttlMs' | 'expiry'>, clock: ClusterC
   const { ttlMs, expiry } = options
   if (ttlMs === undefined) return counted('expiry', expiry ?? 0)
   if (expiry !== undefined) throw invalid('give ttlMs or expiry, not both')
-  if (!(ttlMs > 0 && Number.isSafeInteger(Math.ceil(ttlMs * 1000)))) {
-    throw invalid(`ttlMs must be above 0, and below 2^53 microseconds, not ${ttlMs}`)
-  }
-  return clock.now() + Math.ceil(ttlMs * 1000)
+  return expiryAfter(ttlMs, clock.now())
+}
+
+/** Throws `INVALID_ARGUMENT`, naming the limit. @param now microseconds, as the result is */
+export function expiryAfter(ttlMs: number, now: number): number {
+  const expiry = now + Math.ceil(ttlMs * 1000)
+  if (ttlMs > 0 && Number.isSafeInteger(expiry)) return expiry
+  throw invalid(`a TTL (ttlMs) must be above 0 and end by ${LATEST_TIME}, not ${ttlMs} ms`)
 }
 
 export function incrementRequest(
@@ -147,6 +187,11 @@ export function encodeOperation(
   defaultKeyspace: string,
   clock: ClusterClock,
 ): WireOperation {
+  if (!Object.hasOwn(OPERATION_KEYS, operation.op)) {
+    const known = Object.keys(OPERATION_KEYS).join(', ')
+    throw invalid(`the "op" of an operation must be one of ${known}, not ${shown(operation.op)}`)
+  }
+  OPERATION_KEYS[operation.op].require(operation)
   const key = toKey(operation.key)
   const keyspace = keyspaceOr(operation, defaultKeyspace)
   switch (operation.op) {
@@ -168,8 +213,17 @@ export function encodeOperation(
 }
 
 export function encodeCompare(compare: Compare, defaultKeyspace: string): wire.Compare.$Properties {
+  COMPARE_KEYS.require(compare)
   const key = toKey(compare.key, 'the key of a compare')
   const target = { keyspace: keyspaceOr(compare, defaultKeyspace), key: keyBytes(key) }
+  const { exists, is, value, timestamp } = compare as Partial<Record<string, unknown>>
+  const subjects = [exists, value, timestamp].filter((given) => given !== undefined).length
+  if (
+    subjects !== 1 ||
+    (exists !== undefined && (typeof exists !== 'boolean' || is !== undefined))
+  ) {
+    throw invalid('a compare has either exists: true or false, or "is" with a value or a timestamp')
+  }
   if ('exists' in compare) {
     return { ...target, relation: RELATIONS['='], exists: compare.exists }
   }

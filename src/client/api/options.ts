@@ -39,6 +39,12 @@ export interface ConnectOptions extends LoginOptions {
   readonly signal?: AbortSignal
 }
 
+/** Options of `RingKv.connectAdmin`. */
+export type AdminConnectOptions = Pick<
+  ConnectOptions,
+  keyof LoginOptions | 'tls' | 'clusterId' | 'timeoutMs'
+>
+
 /** Options of every call. */
 export interface CallOptions {
   /** Milliseconds; default that of `connect`. */
@@ -205,8 +211,8 @@ export function invalid(message: string): RingKvError {
   return new RingKvError('INVALID_ARGUMENT', message)
 }
 
-/** A time or a dot, as the wire takes it. */
+/** A time, a dot or a count, as the wire takes it. */
 export function counted(what: string, value: number): number {
   if (Number.isSafeInteger(value) && value >= 0) return value
-  throw invalid(`${what} must be an integer of microseconds, 0 or more, not ${value}`)
+  throw invalid(`${what} must be an integer from 0 to ${Number.MAX_SAFE_INTEGER}, not ${value}`)
 }

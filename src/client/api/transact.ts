@@ -15,6 +15,7 @@ import {
   type OperationKey,
   type UnresolvedOperation,
 } from '../wire/errors.ts'
+import { KnownKeys } from './known-keys.ts'
 import {
   encodeCompare,
   encodeOperation,
@@ -170,6 +171,8 @@ export interface OneShot {
   readonly else?: readonly Operation[]
 }
 
+const ONE_SHOT_KEYS = new KnownKeys<OneShot>('a transaction', { compare: 1, then: 1, else: 1 })
+
 export type OperationResult =
   | ({ readonly kind: 'written' } & WriteResult)
   | { readonly kind: 'read'; readonly entry: Entry | undefined }
@@ -194,6 +197,7 @@ export async function transactOnce(
   options: CallOptions,
 ): Promise<OneShotResult> {
   const deadlineMs = core.deadline(options)
+  ONE_SHOT_KEYS.require(oneShot)
   const { keyspace } = core.defaults
   const { clusterClock } = core.dispatcher
   const encode = (operation: Operation): wire.Operation.$Properties =>

@@ -20,6 +20,8 @@ import {
   type KeyedEntry,
 } from '../wire/entries.ts'
 import { boundsOf, shownKeyspace, toKey, type KeyInput, type KeyRange } from '../wire/keys.ts'
+import { KnownKeys } from './known-keys.ts'
+import { RANGE_KEYS } from './option-keys.ts'
 import { encodeOperation, type WriteOperation } from './operations.ts'
 import { invalid, type OverwriteOptions, type PutOptions } from './options.ts'
 import { isBlind, valueAfter } from './overlay.ts'
@@ -29,6 +31,12 @@ import type { Scalar, ScalarInput, ValueInput } from '../wire/values.ts'
 
 /** Rows that one scan inside a transaction may see (docs/design/05-transactions.md). */
 const SCAN_ROWS_MAX = 1000
+const READ_KEYS = new KnownKeys<KeyspaceOption>('a read in a transaction', { keyspace: 1 })
+const SCAN_KEYS = new KnownKeys<TransactionScan>('a scan in a transaction', {
+  ...RANGE_KEYS,
+  keyspace: 1,
+  partitionOf: 1,
+})
 const NO_BYTES = new Uint8Array(0)
 const NO_RULE =
   'the node that answered does not say how the keyspace is partitioned, so a scan cannot show own writes: use a newer server'
@@ -90,6 +98,7 @@ export class Transaction {
    */
   async get(keyInput: KeyInput, options: KeyspaceOption = {}): Promise<Entry | undefined> {
     this.assertOpen()
+    READ_KEYS.require(options)
     const key = toKey(keyInput)
     const keyspace = this.core.keyspaceOf(options)
     const own = this.buffered.get(pointId(keyspace, key))
@@ -133,6 +142,7 @@ export class Transaction {
    */
   async scan(options: TransactionScan): Promise<KeyedEntry[]> {
     this.assertOpen()
+    SCAN_KEYS.require(options)
     const keyspace = this.core.keyspaceOf(options)
     const partitionKey = toKey(options.partitionOf, 'partitionOf')
     const { start, end } = boundsOf(options)

@@ -4,8 +4,7 @@
  * `{"bytes": "<base64>"}`, `{"list": […]}`. What comes back is checked: a damaged file must not
  * become edits that were never made.
  */
-import { createRequire } from 'node:module'
-import type * as zod from 'zod'
+import * as z from 'zod'
 import { unreachable } from '../../base/assert.ts'
 import { RingKvError } from '../../base/errors.ts'
 import { keyBytes, keyOfBytes } from '../../base/ids.ts'
@@ -17,7 +16,6 @@ import type { OfflineClockState } from './offline-clock.ts'
 import type { OfflineKeyState } from './offline-key.ts'
 
 const FORMAT = 1
-const load = createRequire(import.meta.url)
 
 export interface OfflineState {
   readonly actor: string
@@ -29,8 +27,8 @@ export interface OfflineState {
   readonly keys: readonly OfflineKeyState[]
 }
 
-/** Few programs need it, and zod takes a while to load. */
-function makeSchema({ z }: typeof zod) {
+/** Made at first use: few programs need it. */
+function makeSchema() {
   const count = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER)
   const base64 = z.base64().transform((text) => Uint8Array.from(Buffer.from(text, 'base64')))
   const int = z
@@ -112,10 +110,9 @@ export function fromJson(text: string): OfflineState {
   } catch {
     throw damaged('it is no JSON')
   }
-  const library = load('zod') as typeof zod
-  schema ??= makeSchema(library)
+  schema ??= makeSchema()
   const parsed = schema.safeParse(json)
-  if (!parsed.success) throw damaged(library.z.prettifyError(parsed.error))
+  if (!parsed.success) throw damaged(z.prettifyError(parsed.error))
   const { actor, keyspace, clusterId, clock, keys } = parsed.data
   return { actor, keyspace, clusterId, clock, keys }
 }

@@ -21,7 +21,8 @@ import type { Policy, WriteOutcome } from '../../versions/version.ts'
 import type { Client } from '../api/client.ts'
 import { isOutcomeUnknown } from '../wire/errors.ts'
 import { keyspaceName, shownKeyspace, toKey, type KeyInput } from '../wire/keys.ts'
-import type { Operation } from '../api/operations.ts'
+import { KnownKeys } from '../api/known-keys.ts'
+import { expiryAfter, type Operation } from '../api/operations.ts'
 import { encodePolicy, invalid, type CallOptions } from '../api/options.ts'
 import type { OneShotResult } from '../api/transact.ts'
 import { checkTexts, toInt, typedScalar, typedValue, untypedValue } from '../wire/values.ts'
@@ -98,6 +99,24 @@ export interface PendingEdit {
   readonly inDoubt: boolean
 }
 
+const CALL = { timeoutMs: 1, signal: 1 }
+const EDIT = { keyspace: 1, onConflict: 1 }
+const SESSION_KEYS = new KnownKeys<OfflineOptions>('the options of an offline session', {
+  actor: 1,
+  keyspace: 1,
+  wallMicros: 1,
+})
+const FETCH_KEYS = new KnownKeys<FetchOptions>('the options of fetch', { ...CALL, keyspace: 1 })
+const PUT_KEYS = new KnownKeys<OfflinePutOptions>('the options of an offline put', {
+  ...EDIT,
+  ttlMs: 1,
+})
+const EDIT_KEYS = new KnownKeys<OfflineEditOptions>('the options of an offline edit', EDIT)
+const COMMIT_KEYS = new KnownKeys<OfflineCommitOptions>('the options of commit', {
+  ...CALL,
+  onConflict: 1,
+})
+
 export class OfflineSession {
   readonly actor: string
   private readonly keyspace: string
@@ -106,6 +125,7 @@ export class OfflineSession {
   private clusterId: string | undefined
 
   constructor(options: OfflineOptions, state?: OfflineState) {
+    SESSION_KEYS.warn(options)
     const { actor, wallMicros = systemWallMicros } = options
     const problem = actorProblem(actor)
     if (problem !== undefined) throw invalid(problem)
@@ -184,8 +204,7 @@ export class OfflineSession {
   /** Sets the value. A key that was not taken along is believed not to exist. */
   put(key: KeyInput, value: ValueInput, options: OfflinePutOptions = {}): void {
     const { ttlMs } = options
-    if (ttlMs !== undefined && !(ttlMs > 0)) throw invalid(`ttlMs must be above 0, not ${ttlMs}`)
-    const expiry = ttlMs === undefined ? 0 : this.clock.now() + Math.ceil(ttlMs * 1000)
+    const expiry = ttlMs === undefined ? 0 : expiryAfter(ttlMs, this.clock.now())
     checkTexts(value, toKey(key))
     this.edit(key, { op: 'put', value: typedValue(value), expiry }, options)
   }
@@ -255,6 +274,7 @@ export class OfflineSession {
    * versions and can go on.
    */
   async commit(kv: Client, options: OfflineCommitOptions = {}): Promise<readonly OfflineResult[]> {
+    COMMIT_KEYS.warn(options)
     this.checkActor(kv)
     this.bindTo(kv)
     const before = new Map([...this.keys].filter(([, { edit }]) => edit !== undefined))
@@ -337,6 +357,8 @@ export class OfflineSession {
   // ---- details ----------------------------------------------------------------------------------
 
   private edit(keyInput: KeyInput, operation: OfflineOperation, options: OfflineEditOptions): void {
+    const optionKeys = operation.op === 'put' ? PUT_KEYS : EDIT_KEYS
+    optionKeys.warn(options)
     const { onConflict } = options
     if (onConflict !== undefined) encodePolicy(onConflict)
     const key = toKey(keyInput)
@@ -356,6 +378,7 @@ export class OfflineSession {
     keys: readonly KeyInput[],
     options: FetchOptions,
   ): Promise<{ id: string; fresh: OfflineKeyState }[]> {
+    FETCH_KEYS.warn(options)
     this.bindTo(kv)
     const keyspace = this.keyspaceOf(options)
     const targets = keys.map((key) => ({ keyspace, key: toKey(key) }))

@@ -5,8 +5,8 @@ import { checkText } from './texts.ts'
 
 export type KeyInput = string | Uint8Array
 
-/** Longest key in bytes (docs/design/04-versions-and-conflicts.md "Values"). */
-const KEY_BYTES_MAX = 4096
+/** The upper bound of the cluster setting `keyBytes`. Nodes enforce the limit in force. */
+const KEY_BYTES_MAX = 65_536
 
 /** Name of the keyspace that is meant when none is named. */
 export const DEFAULT_KEYSPACE_NAME = 'default'
@@ -27,15 +27,15 @@ export function shownKeyspace(name: string): string {
   return name === '' ? DEFAULT_KEYSPACE_NAME : name
 }
 
-/** Throws `KEY_INVALID` unless the key has 1 … 4096 bytes. `what` names it in the error. */
+/** Throws `KEY_INVALID` unless some cluster could store the key. `what` names it in the error. */
 export function toKey(input: KeyInput, what = 'the key'): Key {
   const key = toKeyBound(input, what)
   if (key.length < 1 || key.length > KEY_BYTES_MAX) {
     throw new RingKvError(
       'KEY_INVALID',
       key.length === 0
-        ? `${what} must not be empty; give 1 to ${KEY_BYTES_MAX} bytes`
-        : `${what} "${keyText(key.slice(0, 40) as Key)}…" has ${key.length} bytes; at most ${KEY_BYTES_MAX} are allowed`,
+        ? `${what} must not be empty`
+        : `${what} "${keyText(key.slice(0, 40) as Key)}…" has ${key.length} bytes; the limit is the cluster setting keyBytes, at most ${KEY_BYTES_MAX}`,
     )
   }
   return key

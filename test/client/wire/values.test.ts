@@ -45,9 +45,9 @@ describe('client: values', () => {
 })
 
 describe('client: keys', () => {
-  it('have 1 to 4096 bytes', () => {
+  it('have 1 byte or more, up to what any cluster allows', () => {
     assert.throws(() => toKey(''), /empty/)
-    assert.throws(() => toKey('ü'.repeat(2049)), /4098 bytes/)
+    assert.throws(() => toKey('ü'.repeat(32_769)), /65538 bytes.*keyBytes/)
     assert.equal(toKey('ü').length, 2)
     assert.throws(() => toKey(undefined as never), /string or a Uint8Array/)
   })

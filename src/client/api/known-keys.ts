@@ -1,0 +1,73 @@
+/**
+ * Detects misspelled keys in the objects that JavaScript callers pass. In a transaction an ignored
+ * key changes what is written (`if` for `compare` makes it unconditional), so there it is an error.
+ * Elsewhere earlier releases ignored such keys, so it is a warning, once per process.
+ */
+import { closestMatch } from 'leven'
+import { RingKvError } from '../../base/errors.ts'
+import { quoted } from '../../base/printable.ts'
+import { shown } from '../../base/shown.ts'
+
+/** The keys of any alternative of a union. */
+type KeyOf<Shape> = Shape extends unknown ? keyof Shape & string : never
+
+const TYPOS_MAX = 2
+/** Bounds the memory for a caller that passes data as options. */
+const WARNINGS_MAX = 100
+
+/** What other stores call it. */
+const SYNONYMS: ReadonlyMap<string, readonly string[]> = new Map(
+  Object.entries({
+    ...{ if: ['compare'], when: ['compare'], condition: ['compare'], conditions: ['compare'] },
+    ...{ success: ['then'], failure: ['else'], otherwise: ['else'], type: ['op'], op: ['is'] },
+    ...{ relation: ['is'], equals: ['value'], version: ['timestamp'], amount: ['by'] },
+    ...{ value: ['by', 'elements'], values: ['elements'], expires: ['expiry'] },
+  }),
+)
+
+const warned = new Set<string>()
+
+export class KnownKeys<Shape> {
+  private readonly what: string
+  private readonly keys: ReadonlySet<string>
+
+  /** @param keys the compiler checks that they are exactly those of `Shape` */
+  constructor(what: string, keys: Readonly<Record<KeyOf<Shape>, unknown>>) {
+    this.what = what
+    this.keys = new Set(Object.keys(keys))
+  }
+
+  /** Throws `INVALID_ARGUMENT` for an unknown key. */
+  require(given: object): void {
+    for (const key in given) {
+      if (this.isUnknown(given, key)) throw new RingKvError('INVALID_ARGUMENT', this.problem(key))
+    }
+  }
+
+  warn(given: object): void {
+    for (const key in given) {
+      if (!this.isUnknown(given, key) || warned.size >= WARNINGS_MAX) continue
+      const name = `${this.what} ${key}`
+      if (warned.has(name)) continue
+      warned.add(name)
+      process.emitWarning(`RingKV ignores this: ${this.problem(key)}`, {
+        code: 'RINGKV_UNKNOWN_OPTION',
+      })
+    }
+  }
+
+  private isUnknown(given: object, key: string): boolean {
+    return !this.keys.has(key) && (given as Record<string, unknown>)[key] !== undefined
+  }
+
+  private problem(key: string): string {
+    const known = [...this.keys]
+    const lower = key.toLowerCase()
+    const likely =
+      SYNONYMS.get(lower)?.find((name) => this.keys.has(name)) ??
+      known.find((name) => [lower, `${lower}ms`].includes(name.toLowerCase())) ??
+      closestMatch(key, known, { maxDistance: TYPOS_MAX })
+    const advice = likely === undefined ? `use ${known.join(', ')}` : `did you mean "${likely}"?`
+    return `${quoted(shown(key))} is not a key of ${this.what}; ${advice}`
+  }
+}

@@ -1,0 +1,73 @@
+/** The keys of each options object of the client. An unknown one causes a warning. */
+import type { BatchEntry } from './batch.ts'
+import type { ConflictsOptions } from './conflict-history.ts'
+import type { DeleteRangeOptions } from './delete-range.ts'
+import { KnownKeys } from './known-keys.ts'
+import type {
+  AdminConnectOptions,
+  CallOptions,
+  ConnectOptions,
+  KeyspaceOptions,
+  OverwriteOptions,
+  PutOptions,
+  ReadOptions,
+} from './options.ts'
+import type { ScanOptions } from './scan.ts'
+import type { WatchOptions } from './watch.ts'
+
+const CALL = { timeoutMs: 1, signal: 1 }
+const KEYSPACE = { ...CALL, keyspace: 1 }
+const READ = { ...KEYSPACE, at: 1, consistency: 1, maxStalenessMs: 1, floor: 1 }
+const CREDENTIALS = { tls: 1, user: 1, password: 1, token: 1, clusterId: 1 }
+
+export const RANGE_KEYS = { prefix: 1, start: 1, end: 1 }
+export const OVERWRITE_KEYS = { context: 1, ownDots: 1, onConflict: 1 }
+export const PUT_KEYS = { ...OVERWRITE_KEYS, ifAbsent: 1, ttlMs: 1, expiry: 1 }
+
+export const OPTIONS = {
+  connect: new KnownKeys<ConnectOptions>('the options of connect', {
+    ...KEYSPACE,
+    ...CREDENTIALS,
+    actor: 1,
+    connectTimeoutMs: 1,
+  }),
+  connectAdmin: new KnownKeys<AdminConnectOptions>('the options of connectAdmin', {
+    ...CREDENTIALS,
+    timeoutMs: 1,
+  }),
+  call: new KnownKeys<CallOptions>('the options of this call', CALL),
+  edit: new KnownKeys<KeyspaceOptions>('the options of this write', KEYSPACE),
+  read: new KnownKeys<ReadOptions>('the options of a read', READ),
+  put: new KnownKeys<PutOptions>('the options of put', { ...KEYSPACE, ...PUT_KEYS }),
+  batchEntry: new KnownKeys<BatchEntry>('an entry of batchPut', { key: 1, value: 1, ...PUT_KEYS }),
+  delete: new KnownKeys<OverwriteOptions>('the options of delete', {
+    ...KEYSPACE,
+    ...OVERWRITE_KEYS,
+  }),
+  deleteRange: new KnownKeys<DeleteRangeOptions>('the options of deleteRange', {
+    ...KEYSPACE,
+    ...RANGE_KEYS,
+    partitionOf: 1,
+  }),
+  scan: new KnownKeys<ScanOptions>('the options of scan', {
+    ...READ,
+    ...RANGE_KEYS,
+    partitionOf: 1,
+    limit: 1,
+    pageRows: 1,
+    keysOnly: 1,
+  }),
+  past: new KnownKeys<ConflictsOptions>('the options of history and conflicts', {
+    ...KEYSPACE,
+    limit: 1,
+    at: 1,
+  }),
+  watch: new KnownKeys<WatchOptions>('the options of watch', {
+    ...RANGE_KEYS,
+    keyspace: 1,
+    key: 1,
+    from: 1,
+    progress: 1,
+    signal: 1,
+  }),
+}

@@ -1,0 +1,77 @@
+/** Objects as JavaScript callers pass them, without a type checker. */
+import assert from 'node:assert/strict'
+import sinon from 'sinon'
+import type { Client } from '../../src/client/api/client.ts'
+import { changeSettings } from '../../src/server/admin/settings.ts'
+import { wire } from '../../src/net/wire/protobuf.ts'
+import { RigCluster } from '../cluster/rig/rig-cluster.ts'
+import { RigSdk } from '../cluster/rig/rig-sdk.ts'
+
+describe('client: arguments', () => {
+  let cluster: RigCluster
+  let sdk: RigSdk
+  let kv: Client
+
+  before(async () => {
+    cluster = await RigCluster.started({ nodes: 3, seed: 1 })
+    sdk = new RigSdk(cluster)
+    kv = await sdk.connect('ada')
+  })
+  afterEach(() => sinon.restore())
+
+  it('reject an unknown key in a transaction, name the likely one, and write nothing', async () => {
+    const put = { op: 'put', key: 'k', value: 'v' }
+    const cases: [object, RegExp][] = [
+      [{ if: [{ key: 'k', exists: true }], then: [put] }, /"if" .* did you mean "compare"/],
+      [{ then: [put], otherwise: [] }, /did you mean "else"/],
+      [{ compare: [{ key: 'k', exist: true }], then: [put] }, /did you mean "exists"/],
+      [{ compare: [{ key: 'k', exists: false, value: 'v' }], then: [put] }, /either exists/],
+      [{ compare: [{ key: 'k', exists: 'false' }], then: [put] }, /either exists/],
+      [{ then: [{ ...put, ttl: 5 }] }, /did you mean "ttlMs"/],
+      [{ then: [put, { op: 'increment', key: 'n', value: 1 }] }, /did you mean "by"/],
+      [{ then: [put, { op: 'set', key: 'n' }] }, /must be one of put, delete/],
+    ]
+    for (const [transaction, message] of cases) {
+      const error = await sdk.errorOf(kv.transactOnce(transaction as never))
+      assert.equal(error.code, 'INVALID_ARGUMENT')
+      assert.match(error.message, message)
+    }
+    const interactive = kv.transact((tx) => tx.put('k', 'v', { ifabsent: true } as never))
+    assert.match((await sdk.errorOf(interactive)).message, /did you mean "ifAbsent"/)
+    assert.equal(await cluster.settled(kv.get('k')), undefined)
+  })
+
+  it('warn once about an unknown option, and go on', async () => {
+    const warn = sinon.stub(process, 'emitWarning')
+    for (const value of ['one', 'two']) {
+      await cluster.settled(kv.put('w', value, { timeout: 5, unset: undefined } as never))
+    }
+    assert.equal(await cluster.settled(kv.getString('w')), 'two')
+    assert.equal(warn.callCount, 1)
+    assert.match(String(warn.firstCall.args[0]), /"timeout" .* did you mean "timeoutMs"/)
+  })
+
+  it('name the limit of a TTL', async () => {
+    const error = await sdk.errorOf(kv.put('t', 'v', { ttlMs: 90_000 * 86_400_000 }))
+    assert.match(error.message, /must be above 0 and end by 2255-06-05/)
+  })
+
+  it("follow the cluster's limit on keys when it is raised", async () => {
+    const key = 'k'.repeat(5000)
+    assert.match((await sdk.errorOf(kv.put(key, 'v'))).message, /1 to 4096 bytes/)
+    const settings = [{ name: 'keyBytes', value: 8192 }]
+    await cluster.settled(
+      changeSettings(cluster.node(1).node, new wire.ChangeSettingsRequest({ settings })),
+    )
+    await cluster.time.pass(2000)
+    await cluster.settled(kv.put(key, 'v'))
+    assert.equal(await cluster.settled(kv.getString(key)), 'v')
+    await cluster.settled(kv.delete(key))
+    assert.equal(await cluster.settled(kv.get(key)), undefined)
+  })
+
+  it('list the nodes with a session in connectedTo', () => {
+    assert.ok(kv.connectedTo.length > 0)
+    assert.deepEqual(kv.connectedTo, kv.dispatcher.openAddresses())
+  })
+})
