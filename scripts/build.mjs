@@ -6,6 +6,7 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { chmodSync, copyFileSync, existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { build } from 'esbuild'
+import { CLIENT_BUNDLE } from './client-bundle.mjs'
 
 // The first `npx kvctl` in a checkout prepares the package again. A cluster may be running from dist/.
 if (process.env.npm_command === 'exec' && existsSync('dist/cli/kvctl.js')) process.exit(0)
@@ -26,19 +27,20 @@ const BUNDLED = {
   sourcemap: true,
   logLevel: 'warning',
 }
-for (const [folder, name] of [
-  ['cli', 'kvd'],
-  ['client', 'index'],
-])
-  await build({
-    ...BUNDLED,
-    entryPoints: [`src/${folder}/${name}.ts`],
-    outdir: `dist/${folder}`,
-    chunkNames: `${name}/[name]-[hash]`,
-    splitting: true,
-    packages: 'external',
-    format: 'esm',
-  })
+const SPLIT = { ...BUNDLED, splitting: true, format: 'esm' }
+await build({
+  ...SPLIT,
+  entryPoints: ['src/cli/kvd.ts'],
+  outdir: 'dist/cli',
+  chunkNames: 'kvd/[name]-[hash]',
+  packages: 'external',
+})
+await build({
+  ...SPLIT,
+  ...CLIENT_BUNDLE,
+  outdir: 'dist/client',
+  chunkNames: 'index/[name]-[hash]',
+})
 // CommonJS, because Node.js 20 takes compiled code only for scripts. A script cannot import.
 await build({
   ...BUNDLED,

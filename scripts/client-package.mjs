@@ -1,0 +1,66 @@
+// `npm run package:client [-- DIRECTORY]`: packs `ringkv-client`, the SDK alone. It is plain
+// JavaScript for any operating system, as ESM and as CommonJS. The declarations come from dist/.
+import { execFileSync } from 'node:child_process'
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join, relative, resolve } from 'node:path'
+import { build } from 'esbuild'
+import { CLIENT_BUNDLE, CLIENT_DEPENDENCIES } from './client-bundle.mjs'
+
+const RELATIVE_IMPORT = /(?:from |import\()['"](\.[^'"]+)\.[jt]s['"]/g
+const FORMATS = { esm: 'module', cjs: 'commonjs' }
+
+const { version, license, engines, dependencies } = JSON.parse(readFileSync('package.json', 'utf8'))
+const root = mkdtempSync(join(tmpdir(), 'ringkv-client-'))
+process.on('exit', () => rmSync(root, { recursive: true }))
+const writeJson = (path, data) => writeFileSync(join(root, path), JSON.stringify(data, null, 2))
+
+const bundled = new Set()
+for (const [format, type] of Object.entries(FORMATS)) {
+  const outdir = join(root, format, 'client')
+  const options = { format, outdir, splitting: format === 'esm', metafile: true }
+  const { metafile } = await build({ ...CLIENT_BUNDLE, ...options })
+  for (const input of Object.keys(metafile.inputs)) {
+    const [folder] = /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(input) ?? []
+    if (folder !== undefined) bundled.add(folder)
+  }
+  for (const file of declarationsFrom('dist/client/index.d.ts')) {
+    cpSync(file, join(root, format, relative('dist', file)))
+  }
+  writeJson(`${format}/package.json`, { type })
+}
+
+cpSync('LICENSE', join(root, 'LICENSE'))
+cpSync('docs/CLIENT.md', join(root, 'README.md'))
+writeFileSync(join(root, 'THIRD-PARTY-LICENSES'), [...bundled].sort().map(licenseOf).join('\n'))
+writeJson('package.json', {
+  name: 'ringkv-client',
+  version,
+  description: 'The client library of RingKV',
+  license,
+  engines,
+  main: './cjs/client/index.js',
+  exports: { '.': { import: './esm/client/index.js', require: './cjs/client/index.js' } },
+  dependencies: Object.fromEntries(CLIENT_DEPENDENCIES.map((name) => [name, dependencies[name]])),
+})
+const destination = resolve(process.argv[2] ?? '.')
+execFileSync('npm', ['pack', '--silent', '--pack-destination', destination], {
+  cwd: root,
+  stdio: 'inherit',
+})
+
+/** The file and all that it imports. */
+function declarationsFrom(entry) {
+  const files = new Set([entry])
+  for (const file of files) {
+    for (const [, name] of readFileSync(file, 'utf8').matchAll(RELATIVE_IMPORT)) {
+      files.add(join(dirname(file), `${name}.d.ts`))
+    }
+  }
+  return files
+}
+
+function licenseOf(folder) {
+  const file = readdirSync(folder).find((name) => /^licen[sc]e/i.test(name))
+  return `${folder.split('node_modules/').at(-1)}\n\n${readFileSync(join(folder, file), 'utf8')}`
+}

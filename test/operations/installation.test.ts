@@ -1,0 +1,154 @@
+/** The npm packages as users get them: installed into empty projects, which run the docs' examples. */
+import assert from 'node:assert/strict'
+import { execFile } from 'node:child_process'
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { promisify } from 'node:util'
+import { build } from 'esbuild'
+import { VERSION } from '../../src/base/version.ts'
+import { useCluster } from '../e2e/harness/cluster.ts'
+
+const ROOT = fileURLToPath(new URL('../..', import.meta.url))
+const CLIENT_BYTES_MAX = 20e6
+/** Installing from git builds the project. */
+const BUILD_TIMEOUT_MS = 600_000
+
+async function run(cwd: string, program: string, ...args: string[]): Promise<string> {
+  return (await promisify(execFile)(program, args, { cwd })).stdout
+}
+
+describe('installing the npm packages', () => {
+  const cluster = useCluster()
+  let directory: string
+
+  before(() => (directory = mkdtempSync(join(tmpdir(), 'ringkv-install-'))))
+  after(() => rmSync(directory, { recursive: true }))
+
+  async function projectWith(name: string, source: string): Promise<string> {
+    const project = join(directory, name)
+    mkdirSync(project)
+    writeFileSync(join(project, 'package.json'), '{"private":true}')
+    await run(project, 'npm', 'install', '--no-audit', '--no-fund', '--prefer-offline', source)
+    return project
+  }
+
+  /** The first code block of a page that connects, for this cluster and this package. */
+  function exampleOf(page: string, name: string): string {
+    const [, code] = /^```[jt]s\n(import \{ RingKv \}[^]*?)^```$/m.exec(
+      readFileSync(join(ROOT, page), 'utf8'),
+    )!
+    return code!
+      .replace(/\['127\.0\.0\.1:[^\]]*\]/, JSON.stringify(cluster.current.endpoints))
+      .replace(/from 'ringkv[\w-]*'/, `from '${name}'`)
+  }
+
+  async function assertReadmeRuns(project: string, name: string): Promise<void> {
+    writeFileSync(join(project, 'readme.mjs'), exampleOf('README.md', name))
+    assert.match(await run(project, process.execPath, 'readme.mjs'), /^user:1:name Ada$/m)
+  }
+
+  describe('ringkv-client', () => {
+    let project: string
+
+    before(async () => {
+      await run(ROOT, process.execPath, 'scripts/client-package.mjs', directory)
+      project = await projectWith('client', join(directory, `ringkv-client-${VERSION}.tgz`))
+    })
+
+    it('is small, and has no native code and no restriction to an OS', () => {
+      const modules = join(project, 'node_modules')
+      const files = readdirSync(modules, { recursive: true, encoding: 'utf8' })
+      const bytes = files.reduce((sum, file) => sum + statSync(join(modules, file)).size, 0)
+      assert.ok(bytes < CLIENT_BYTES_MAX, `${bytes} bytes`)
+      assert.deepEqual(
+        files.filter((file) => file.endsWith('.node')),
+        [],
+      )
+      assert.doesNotMatch(readFileSync(join(project, 'package-lock.json'), 'utf8'), /"(os|cpu)":/)
+    })
+
+    it('runs the examples of the README and of its own page', async () => {
+      await assertReadmeRuns(project, 'ringkv-client')
+      writeFileSync(join(project, 'own.mjs'), exampleOf('docs/CLIENT.md', 'ringkv-client'))
+      assert.equal(await run(project, process.execPath, 'own.mjs'), 'ada signed in\n')
+    })
+
+    it('works as two copies in one bundle, away from node_modules', async () => {
+      const contents = `async function use({ RingKv, OfflineSession }) {
+          const kv = await RingKv.connect(${JSON.stringify(cluster.current.endpoints)})
+          OfflineSession.import(new OfflineSession({ actor: 'a' }).export())
+          console.log(String((await kv.increment('copies', 2n ** 60n)).value))
+          await kv.close()
+        }
+        use(require('ringkv-client')).then(() => import('ringkv-client')).then(use)`
+      const outfile = join(directory, 'bundle.cjs')
+      await build({
+        stdin: { contents, resolveDir: project },
+        bundle: true,
+        platform: 'node',
+        outfile,
+      })
+      assert.equal(await run(directory, process.execPath, outfile), `${2n ** 60n}\n${2n ** 61n}\n`)
+    })
+
+    it('has declarations for ESM and for CommonJS', async () => {
+      const source = `import { RingKv, type Hold } from 'ringkv-client'
+        export const holds: Promise<Hold[]> = RingKv.connectAdmin([]).then((it) => it.listHolds())
+        // @ts-expect-error a key is text or bytes
+        void RingKv.connect([]).then((kv) => kv.get(1))`
+      const files = ['typed.mts', 'typed.cts']
+      for (const file of files) writeFileSync(join(project, file), source)
+      const options = [
+        '--noEmit',
+        '--strict',
+        '--module',
+        'node16',
+        '--skipLibCheck',
+        '--types',
+        'node',
+      ]
+      await run(project, join(ROOT, 'node_modules/.bin/tsc'), ...options, ...files)
+    })
+  })
+
+  it('ringkv runs from its tarball', async () => {
+    // dist/ is current, and the cluster runs from it: npm must not build it again.
+    const copy = join(directory, 'sources')
+    mkdirSync(copy)
+    await run(
+      ROOT,
+      'cp',
+      '-r',
+      'deploy',
+      'dist',
+      'proto',
+      'LICENSE',
+      'README.md',
+      'package.json',
+      copy,
+    )
+    await run(copy, 'npm', 'pkg', 'delete', 'scripts.prepare')
+    await run(copy, 'npm', 'pack', '--pack-destination', directory)
+    const project = await projectWith('tarball', join(directory, `ringkv-${VERSION}.tgz`))
+    await assertReadmeRuns(project, 'ringkv')
+    assert.match(await run(project, 'node_modules/.bin/kvd', '--version'), /^ringkv /)
+  })
+
+  it('ringkv runs from a git URL', async function () {
+    if (!existsSync(join(ROOT, '.git'))) this.skip()
+    this.timeout(BUILD_TIMEOUT_MS)
+    const commit = (await run(ROOT, 'git', 'rev-parse', 'HEAD')).trim()
+    await assertReadmeRuns(await projectWith('git', `git+file://${ROOT}#${commit}`), 'ringkv')
+  })
+})
