@@ -46,8 +46,9 @@ logMax: 1GiB
 insecure: true
 \`\`\`
 
-\`TIME\` is a number with \`ms\`, \`s\`, \`min\`, \`h\` or \`d\`, such as \`500ms\`; without a unit it counts milliseconds. \`SIZE\` is one with
-\`B\`, \`KiB\`, \`MiB\`, \`GiB\` or \`TiB\`, such as \`64MiB\`; without a unit it counts bytes. Where \`…\` stands, the file has a list or a
+\`TIME\` is a number with \`ms\`, \`s\`, \`m\` or \`min\`, \`h\`, \`d\` or \`w\`, such as \`500ms\` or \`1h 30m\`; without a unit it counts
+milliseconds here, and seconds in the flags of kvctl. \`SIZE\` is one with \`B\`, \`KiB\`, \`MiB\`, \`GiB\` or \`TiB\`, such as \`64MiB\`;
+without a unit it counts bytes. A path may begin with \`~/\`. The file may be UTF-8 or UTF-16. Where \`…\` stands, the file has a list or a
 mapping, or the same text as the flag. Where no default stands, the meaning tells what happens.
 
 ${tableRow(COLUMNS)}

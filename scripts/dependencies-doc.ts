@@ -28,6 +28,7 @@ const LICENCES = [
 
 /** Packages that may run a script when they are installed, and what it does. */
 const INSTALL_SCRIPTS: Readonly<Record<string, string>> = {
+  '@bufbuild/buf': 'checks its program, and fetches it from the registry if npm left it out',
   esbuild: 'puts its program where it starts faster',
   protobufjs: 'warns of versions that do not fit together',
 }
