@@ -3,10 +3,12 @@
  * union. An addition therefore never changes an existing line.
  */
 import ts from 'typescript'
+import { ERROR_TABLE } from '../../src/base/errors.ts'
 import { isOwn, resolved } from './source-program.ts'
 
 const FORMAT =
   ts.TypeFormatFlags.NoTruncation | ts.TypeFormatFlags.UseAliasDefinedOutsideCurrentScope
+const LITERALS = /"[\w-]+"(?: \| "[\w-]+")+/g
 const HIDDEN = ts.ModifierFlags.Private | ts.ModifierFlags.Protected
 
 export function sdkDeclarations(program: ts.Program): string[] {
@@ -24,7 +26,13 @@ export function sdkDeclarations(program: ts.Program): string[] {
     flattener.lines.push(`export type ${exported.name}`)
     flattener.declare(symbol)
   }
-  return flattener.lines
+  return flattener.lines.map((line) => line.replace(LITERALS, unionText))
+}
+
+/** Sorted, as below. The compiler does not keep the name of `ErrorCode`, which may grow. */
+function unionText(union: string): string {
+  const parts = union.split(' | ').sort()
+  return parts.length === Object.keys(ERROR_TABLE).length ? 'ErrorCode' : parts.join(' | ')
 }
 
 class Flattener {
