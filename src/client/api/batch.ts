@@ -5,7 +5,7 @@
 import { RingKvError } from '../../base/errors.ts'
 import { keyBytes, type Key } from '../../base/ids.ts'
 import type { ClientCore } from './core.ts'
-import { OPTIONS } from './option-keys.ts'
+import { KnownKeys, PUT_KEYS } from './known-keys.ts'
 import { decodeRow, decodeWritten, type Entry, type WriteResult } from '../wire/entries.ts'
 import { isOutcomeUnknown } from '../wire/errors.ts'
 import { toKey, type KeyInput } from '../wire/keys.ts'
@@ -27,6 +27,12 @@ export interface BatchEntry extends Omit<PutOptions, 'timeoutMs' | 'signal' | 'k
   readonly key: KeyInput
   readonly value: ValueInput
 }
+
+const ENTRY_KEYS = new KnownKeys<BatchEntry>('an entry of batchPut', {
+  key: 1,
+  value: 1,
+  ...PUT_KEYS,
+})
 
 interface Wanted {
   readonly key: Key
@@ -135,7 +141,7 @@ export async function batchPut(
   // All are built before any is sent: a mistake in one argument must not leave half a batch
   // written.
   const puts = entries.map((entry) => {
-    OPTIONS.batchEntry.warn(entry)
+    ENTRY_KEYS.warn(entry)
     const key = toKey(entry.key)
     return { key, put: putRequest(keyspace, key, entry.value, entry, clusterClock) }
   })

@@ -8,8 +8,7 @@ import { shown } from '../../base/shown.ts'
 import { wire } from '../../net/wire/protobuf.ts'
 import type { ClusterClock } from '../dispatch/cluster-clock.ts'
 import type { OperationKey } from '../wire/errors.ts'
-import { KnownKeys } from './known-keys.ts'
-import { OVERWRITE_KEYS, PUT_KEYS } from './option-keys.ts'
+import { KnownKeys, OVERWRITE_KEYS, PUT_KEYS } from './known-keys.ts'
 import { keyspaceName, toKey, type KeyInput } from '../wire/keys.ts'
 import {
   counted,
@@ -216,7 +215,7 @@ export function encodeCompare(compare: Compare, defaultKeyspace: string): wire.C
   COMPARE_KEYS.require(compare)
   const key = toKey(compare.key, 'the key of a compare')
   const target = { keyspace: keyspaceOr(compare, defaultKeyspace), key: keyBytes(key) }
-  const { exists, is, value, timestamp } = compare as Partial<Record<string, unknown>>
+  const { exists, is, value, timestamp } = compare as unknown as Record<string, unknown>
   const subjects = [exists, value, timestamp].filter((given) => given !== undefined).length
   if (
     subjects !== 1 ||

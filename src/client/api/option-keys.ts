@@ -1,8 +1,7 @@
 /** The keys of each options object of the client. An unknown one causes a warning. */
-import type { BatchEntry } from './batch.ts'
 import type { ConflictsOptions } from './conflict-history.ts'
 import type { DeleteRangeOptions } from './delete-range.ts'
-import { KnownKeys } from './known-keys.ts'
+import { KnownKeys, OVERWRITE_KEYS, PUT_KEYS, RANGE_KEYS } from './known-keys.ts'
 import type {
   AdminConnectOptions,
   CallOptions,
@@ -20,10 +19,6 @@ const KEYSPACE = { ...CALL, keyspace: 1 }
 const READ = { ...KEYSPACE, at: 1, consistency: 1, maxStalenessMs: 1, floor: 1 }
 const CREDENTIALS = { tls: 1, user: 1, password: 1, token: 1, clusterId: 1 }
 
-export const RANGE_KEYS = { prefix: 1, start: 1, end: 1 }
-export const OVERWRITE_KEYS = { context: 1, ownDots: 1, onConflict: 1 }
-export const PUT_KEYS = { ...OVERWRITE_KEYS, ifAbsent: 1, ttlMs: 1, expiry: 1 }
-
 export const OPTIONS = {
   connect: new KnownKeys<ConnectOptions>('the options of connect', {
     ...KEYSPACE,
@@ -39,7 +34,6 @@ export const OPTIONS = {
   edit: new KnownKeys<KeyspaceOptions>('the options of this write', KEYSPACE),
   read: new KnownKeys<ReadOptions>('the options of a read', READ),
   put: new KnownKeys<PutOptions>('the options of put', { ...KEYSPACE, ...PUT_KEYS }),
-  batchEntry: new KnownKeys<BatchEntry>('an entry of batchPut', { key: 1, value: 1, ...PUT_KEYS }),
   delete: new KnownKeys<OverwriteOptions>('the options of delete', {
     ...KEYSPACE,
     ...OVERWRITE_KEYS,

@@ -20,8 +20,7 @@ import {
   type KeyedEntry,
 } from '../wire/entries.ts'
 import { boundsOf, shownKeyspace, toKey, type KeyInput, type KeyRange } from '../wire/keys.ts'
-import { KnownKeys } from './known-keys.ts'
-import { RANGE_KEYS } from './option-keys.ts'
+import { KnownKeys, RANGE_KEYS } from './known-keys.ts'
 import { encodeOperation, type WriteOperation } from './operations.ts'
 import { invalid, type OverwriteOptions, type PutOptions } from './options.ts'
 import { isBlind, valueAfter } from './overlay.ts'

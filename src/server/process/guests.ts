@@ -50,7 +50,11 @@ export function guestsOf(
     serverOptions: {
       ...SERVER_OPTIONS,
       'grpc.max_concurrent_streams': config.connectionMaxStreams,
-      interceptors: [guard.interceptor, limiter.interceptor, clusterIdInterceptor(config.clusterId)],
+      interceptors: [
+        guard.interceptor,
+        limiter.interceptor,
+        clusterIdInterceptor(config.clusterId),
+      ],
     },
     limits: {
       openRequests: config.sessionMaxRequests,
