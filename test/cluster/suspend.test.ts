@@ -83,6 +83,23 @@ describe('a suspended machine', () => {
     assert.equal(await read(recent), 'new')
   })
 
+  it('does not scan as a gateway at the time at which it was suspended', async () => {
+    await start(3)
+    const gateway = others()[0]!
+    const scan = async (): Promise<unknown> => {
+      const { scan: page } = await cluster.settled(cluster.client(gateway.id).ask({ scan: {} }))
+      return page!.rows![0]!.value!.string
+    }
+    gateway.time.suspend()
+    await cluster.time.pass(5_000)
+    await cluster.settled(cluster.client(leader.id).put('key', 'new'))
+    await cluster.time.pass(3_000)
+    gateway.time.wake()
+    await assert.rejects(scan(), { code: 'NO_QUORUM' })
+    await cluster.time.until(() => gateway.node.time.possibleLagMicros() === 0, 'an agreed time')
+    assert.equal(await scan(), 'new')
+  })
+
   it('does not say as the old placement leader that its map is current', async () => {
     await start(3)
     leader = cluster.running.find(({ node }) => node.host.placement!.serving)!

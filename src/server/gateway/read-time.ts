@@ -43,7 +43,7 @@ export function readTime(
   context.checkReadTime(floor)
   if (asked.consistency === CONSISTENCY_SNAPSHOT) {
     if (at !== 0) return at
-    stalenessLeft(context, 0)
+    checkClockIsCurrent(context)
     return timestamp(Math.max(context.options.clock.now(), floor))
   }
   if (at !== 0) throw invalid('a stale read chooses its time itself; read at a time by a snapshot')
@@ -52,6 +52,14 @@ export function readTime(
   const now = context.options.clock.peek()
   const oldest = now - leftMicros
   return timestamp(Math.max(1, oldest, floor, Math.min(now, closedUpTo(context, tokens))))
+}
+
+/**
+ * Call before this node's clock chooses the time of a read that must not be stale.
+ * @throws RingKvError NO_QUORUM if the clock may be behind after a suspend
+ */
+export function checkClockIsCurrent(context: GatewayContext): void {
+  stalenessLeft(context, 0)
 }
 
 /**

@@ -12,7 +12,7 @@ import {
 } from '../../net/wire/read-codec.ts'
 import type { Requester } from '../../net/session/request-handler.ts'
 import type { GatewayContext } from './context.ts'
-import { isStrict, readTime } from './read-time.ts'
+import { checkClockIsCurrent, isStrict, readTime } from './read-time.ts'
 import { readSnapshot } from './read-snapshot.ts'
 import { expectReply } from './replies.ts'
 import { ScanRun } from './scan-run.ts'
@@ -62,8 +62,12 @@ export class GatewayReads {
 
   /** Gives a page its time if it need not be strict. Later pages have the time of the first. */
   private timed(page: ScanPage, body: wire.ScanRequest.$Properties): ScanPage {
-    if (isStrict(body)) return page
     const { context } = this
+    if (isStrict(body)) {
+      // A scan of several shards reads at this node's time.
+      if (page.at === 0 && page.token === undefined) checkClockIsCurrent(context)
+      return page
+    }
     if (page.after !== undefined) return { ...page, anyReplica: true }
     const { shards } = context.cluster.view
     const tokens =
