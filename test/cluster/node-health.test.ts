@@ -39,9 +39,9 @@ describe('the health of nodes', () => {
   /** Calls to the node's advertised address fail. */
   function closeAddress(address: string): void {
     const { transport } = leader.node
-    const meet = transport.meet.bind(transport)
-    sinon.stub(transport, 'meet').callsFake((to, contacts) => {
-      return to === address ? Promise.reject(new Error('ECONNREFUSED')) : meet(to, contacts)
+    const probe = transport.probe.bind(transport)
+    sinon.stub(transport, 'probe').callsFake((node, to) => {
+      return to === address ? Promise.reject(new Error('ECONNREFUSED')) : probe(node, to)
     })
   }
 
@@ -83,6 +83,18 @@ describe('the health of nodes', () => {
     cluster.crash(moved.id)
     await cluster.time.until(() => livenessOf(moved) === 'suspect', 'the node is suspect')
     assert.deepEqual(problems(), [], 'a node that does not run is not called unreachable')
+  })
+
+  it('reports an advertised address at which another node responds', async () => {
+    await start(3)
+    const [moved, other] = cluster.running.filter((node) => node !== leader) as [RigNode, RigNode]
+    // As with a wrong host name, or a loopback address on another machine.
+    const { network } = cluster
+    const nodeAt = sinon.stub(network, 'nodeAt').callThrough()
+    nodeAt.withArgs(moved.address).returns(network.nodeAt(other.address))
+    await cluster.install(moved.id, moved.release)
+    await cluster.time.until(() => problems().join().startsWith('unreachable'), 'the alarm')
+    assert.match(problems().join(), new RegExp(`this is node ${other.id}, not node ${moved.id}`))
   })
 
   for (const [what, address, reason] of [

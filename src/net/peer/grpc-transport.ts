@@ -17,7 +17,7 @@ import { localRefusal } from './forward-codec.ts'
 import { ForwardClient } from './forward-client.ts'
 import type { NetLog } from '../grpc/net-log.ts'
 import type { Revocations } from '../grpc/revocations.ts'
-import { exchangeContacts } from './join-client.ts'
+import { exchangeContacts, probeNode } from './join-client.ts'
 import { addNodeServices } from './node-services.ts'
 import { PeerAddresses } from './peer-addresses.ts'
 import { PlacementClient } from './placement-client.ts'
@@ -222,6 +222,10 @@ export class GrpcTransport implements Transport {
 
   meet(address: string, contacts: Contacts): Promise<Contacts> {
     return exchangeContacts(address, this.options.clusterId, contacts, this.options)
+  }
+
+  probe(node: NodeId, address: string): Promise<void> {
+    return probeNode(node, address, this.options.clusterId, this.options)
   }
 
   close(): void {

@@ -6,6 +6,7 @@ import { Metadata, type ChannelCredentials, type ServiceError } from '@grpc/grpc
 import type { MethodDefinition } from '@grpc/grpc-js'
 import type { Clock } from '../../base/clock.ts'
 import type { Contacts } from '../../base/contacts.ts'
+import { PLACEMENT_SHARD, type NodeId } from '../../base/ids.ts'
 import { dial } from '../grpc/channel.ts'
 import { INTERNAL_SERVICE } from '../grpc/services.ts'
 import { wire } from '../wire/protobuf.ts'
@@ -42,6 +43,20 @@ export async function exchangeContacts(
   const message = new wire.MeetRequest({ clusterId, contacts: encodeContacts(contacts) })
   const answer = await callOnce(address, INTERNAL_SERVICE.Meet, message, dialling)
   return decodeContacts(answer.contacts)
+}
+
+/**
+ * Rejects unless this very node responds at the address. `Survivor` serves as the probe: it names
+ * its recipient, earlier releases know it, and for the placement group it does nothing.
+ */
+export async function probeNode(
+  node: NodeId,
+  address: string,
+  clusterId: string,
+  dialling: Dialling,
+): Promise<void> {
+  const message = new wire.SurvivorRequest({ clusterId, to: node, shard: PLACEMENT_SHARD })
+  await callOnce(address, INTERNAL_SERVICE.Survivor, message, dialling)
 }
 
 /** Rejects as `failureOf` says. */

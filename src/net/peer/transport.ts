@@ -484,6 +484,8 @@ export interface Transport {
    * answers in time.
    */
   meet(address: string, contacts: Contacts): Promise<Contacts>
+  /** Rejects unless this very node responds at `address`. */
+  probe(node: NodeId, address: string): Promise<void>
   /** Ends every stream; open requests are answered. */
   close(): void
 }

@@ -22,8 +22,8 @@ export interface ReachabilityOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
   /** Whether peer heartbeats of the node arrive here. */
   readonly isConnected: (node: NodeId) => boolean
-  /** Rejects unless a node of this cluster responds at the address. */
-  readonly probe: (address: string) => Promise<unknown>
+  /** Rejects unless this very node responds at the address. */
+  readonly probe: (node: NodeId, address: string) => Promise<unknown>
 }
 
 type Report = Pick<NodeHeartbeat, 'node' | 'address' | 'bootId' | 'standing'>
@@ -68,7 +68,7 @@ export class Reachability {
     if (connected || target.isVerified) reachable()
     // A node that is stopping accepts no new connections.
     if ((connected && target.isVerified) || standing.stopping) return
-    if (nowMs >= target.nextProbeMs) void this.probe(target, reachable)
+    if (nowMs >= target.nextProbeMs) void this.probe(node, target, reachable)
   }
 
   /** The node was removed. */
@@ -84,11 +84,11 @@ export class Reachability {
     return [{ shard: PLACEMENT_SHARD, node, kind: 'unreachable', text }]
   }
 
-  private async probe(target: Target, reachable: () => void): Promise<void> {
+  private async probe(node: NodeId, target: Target, reachable: () => void): Promise<void> {
     const { clock, probe } = this.options
     target.nextProbeMs = Infinity
     try {
-      await probe(target.address)
+      await probe(node, target.address)
       target.failures = 0
     } catch (error) {
       target.failures++

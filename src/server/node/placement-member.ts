@@ -8,7 +8,6 @@ import type { HybridClock } from '../../base/hybrid-clock.ts'
 import { nodeId, type NodeId } from '../../base/ids.ts'
 import type { Release } from '../../base/release.ts'
 import type { SuspendDetector } from '../../base/suspend-detector.ts'
-import { NO_CONTACTS } from '../../base/contacts.ts'
 import { FatalError } from '../../base/errors.ts'
 import { unknownRequest, VERSION } from '../../base/version.ts'
 import type { NodeConfig } from '../../config/config.ts'
@@ -46,7 +45,7 @@ export interface PlacementMemberOptions {
   readonly time: Clock
   readonly host: ReplicaHost
   readonly router: ShardRouter
-  readonly transport: Pick<Transport, 'changeMembers' | 'meet'>
+  readonly transport: Pick<Transport, 'changeMembers' | 'probe'>
   readonly suspends: SuspendDetector
   /** Whether peer heartbeats of the node arrive here. */
   readonly isConnected: (node: NodeId) => boolean
@@ -91,7 +90,7 @@ export class PlacementMember {
       monotonic: time,
       suspends: this.options.suspends,
       isConnected: this.options.isConnected,
-      probe: (address) => transport.meet(address, NO_CONTACTS),
+      probe: (node, address) => transport.probe(node, address),
       clusterId,
       members,
       replicas,

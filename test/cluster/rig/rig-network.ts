@@ -399,6 +399,14 @@ class RigTransport implements Transport {
     return this.call(node, 'call', (handlers) => Promise.resolve(handlers.meet(contacts)))
   }
 
+  async probe(node: NodeId, address: string): Promise<void> {
+    const found = this.network.nodeAt(address)?.node
+    if (found === undefined) throw new RingKvError('NO_QUORUM', `nobody answers at ${address}`)
+    if (found !== node) throw new Error(`this is node ${found}, not node ${node}`)
+    this.setPeer(node, address)
+    await this.call(node, 'call', () => Promise.resolve())
+  }
+
   reports(to: NodeId) {
     return this.call(to, 'call', (handlers) => Promise.resolve(handlers.reports()))
   }

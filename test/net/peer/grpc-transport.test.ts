@@ -933,6 +933,12 @@ describe('grpc transport', () => {
       assert.deepEqual(two.handlers.met, [CONTACTS])
     })
 
+    it('pass a probe only at the address of the node that it names', async () => {
+      const [one, two] = await pair()
+      await one.transport.probe(two.id, two.address)
+      await assert.rejects(one.transport.probe(two.id, one.address), /this is node 1, not node 2/)
+    })
+
     it('carry heartbeats and their answers', async () => {
       const [one, two] = await pair()
       const answer = await one.transport.heartbeat(two.id, HEARTBEAT)
