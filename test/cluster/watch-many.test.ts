@@ -1,5 +1,6 @@
 /** Many watches at one gateway: shared feeds, bounded memory, limits, and watches that end. */
 import assert from 'node:assert/strict'
+import sinon from 'sinon'
 import { SeededRandom } from '../../src/base/random.ts'
 import { SOURCE_LIMITS, type SourceLimits } from '../../src/server/gateway/watch-sources.ts'
 import type { GatewayWatches } from '../../src/server/gateway/watches.ts'
@@ -29,6 +30,7 @@ describe('many watches at one gateway', function () {
   }
 
   afterEach(() => {
+    sinon.restore()
     Object.assign(SOURCE_LIMITS, DEFAULT_LIMITS)
     cluster.assertHealthy()
   })
@@ -127,6 +129,34 @@ describe('many watches at one gateway', function () {
     await cluster.time.until(() => watch.values.includes('9'), 'the last value')
     assert.deepEqual(watch.values, many(10, String))
     await cluster.time.until(() => atLeaders() === SHARDS, 'the watch to join the feed')
+  })
+
+  it('delays no live watch while the feed searches history for another one', async () => {
+    await start({ unsharedLanes: SHARDS }, {}, 1)
+    const from = await write('start', '')
+    for (let i = 0; i < 20; i++) await write(`old${i}`, '')
+    const earlier = await watching('live').established()
+    let finishSearches = (): void => undefined
+    const finished = new Promise<void>((resolve) => (finishSearches = resolve))
+    const { engine } = cluster.node(1).node.environment
+    const snapshot = engine.snapshot.bind(engine)
+    sinon.stub(engine, 'snapshot').callsFake(() => {
+      const slow = snapshot()
+      const iterate = slow.iterate.bind(slow)
+      slow.iterate = (range) => finished.then(() => iterate(range))
+      return slow
+    })
+    const resumed = watching('old', { from })
+    await cluster.time.pass(1_000)
+    const later = await watching('live').established()
+    await cluster.time.pass(1_000)
+    for (let i = 0; i < 20; i++) await write(`live${i}`, '')
+    await earlier.until(20)
+    await later.until(20)
+    finishSearches()
+    await resumed.until(20)
+    await cluster.time.until(() => atLeaders() === SHARDS, 'all watches to share the feed')
+    assert.deepEqual([earlier.events.length, later.events.length], [20, 20])
   })
 
   it('skips nothing with slow clients, a short log, crashes and a split', async () => {

@@ -5,6 +5,7 @@
  * has its own while the gateway has few of them: leaders then send only the events that are wanted.
  * Beyond that, the range watches of a keyspace share a feed. One that is behind the feed's log
  * catches up with its own lanes first. Only a bounded number do so at a time; the others wait.
+ * While a new feed searches history, watches that are up to date use their own lanes if they can.
  *
  * A watch from now on must not get events that were acknowledged before it, and the feed may not
  * have received those yet. So it starts at the result of a _probe_, which asks every leader for its
@@ -16,7 +17,7 @@ import type { ResolvedRange, Watch } from '../../net/wire/watch-codec.ts'
 import { FeedCursor, WatchFeed } from './watch-feed.ts'
 import { NOTHING_WRITTEN, WatchLanes, type LanePool } from './watch-lanes.ts'
 import type { WatchRun } from './watch-run.ts'
-import { laterOf, rangeAt, waitingSource, type WatchSource } from './watch-source.ts'
+import { isAtOrAfter, laterOf, rangeAt, waitingSource, type WatchSource } from './watch-source.ts'
 
 export interface SourceLimits {
   /** Range watches start to share feeds when they would have more lanes than this. */
@@ -53,6 +54,8 @@ interface Group {
   readonly keyspace: KeyspaceId
   readonly runs: Set<WatchRun>
   feed: WatchFeed | undefined
+  /** The probe's result when the feed was created. Until the feed is there, it reads history. */
+  liveFrom: readonly ResolvedRange[]
   /** A feed has failed, perhaps because history was too short: the next one starts now. */
   hasFailed: boolean
   probe: WatchLanes | undefined
@@ -86,7 +89,14 @@ export class WatchSources {
     let group = this.groups.get(keyspace)
     if (group === undefined) {
       const empty = { runs: new Set<WatchRun>(), unprobed: new Set<WatchRun>() }
-      group = { keyspace, ...empty, feed: undefined, probe: undefined, hasFailed: false }
+      group = {
+        keyspace,
+        ...empty,
+        feed: undefined,
+        liveFrom: NOW,
+        probe: undefined,
+        hasFailed: false,
+      }
       this.groups.set(keyspace, group)
     }
     group.runs.add(run)
@@ -154,7 +164,11 @@ export class WatchSources {
   }
 
   private place(group: Group, run: WatchRun, from: readonly ResolvedRange[]): void {
-    const cursor = group.feed?.subscribe(watchOf(run, from), run)
+    const avoidsFeed =
+      isAtOrAfter(from, group.liveFrom) &&
+      this.avoidsFeed(group) &&
+      this.hasRoom(this.limits.ownLanes)
+    const cursor = avoidsFeed ? undefined : group.feed?.subscribe(watchOf(run, from), run)
     this.replace(run, cursor ?? waitingSource(from))
     if (cursor === undefined) this.enqueue(run)
     run.changed()
@@ -162,7 +176,9 @@ export class WatchSources {
 
   /** Moves a watch that has caught up from its own lanes to the feed. */
   private join(run: WatchRun): void {
-    const feed = this.groups.get(run.keys.keyspace)?.feed
+    const group = this.groups.get(run.keys.keyspace)
+    if (group === undefined || this.avoidsFeed(group)) return
+    const { feed } = group
     const { source } = run
     if (feed === undefined || !(source instanceof WatchLanes) || !run.isGreeted) return
     const from = source.handover
@@ -170,6 +186,11 @@ export class WatchSources {
     if (cursor === undefined) return
     this.replace(run, cursor)
     run.changed()
+  }
+
+  /** Whether the feed would delay new events, and no watch is waiting for lanes. */
+  private avoidsFeed({ feed, liveFrom }: Group): boolean {
+    return feed !== undefined && this.queue.size === 0 && !isAtOrAfter(feed.position, liveFrom)
   }
 
   // ---- the queue for lanes
@@ -223,6 +244,7 @@ export class WatchSources {
     if (group.feed === undefined && group.runs.size > 0) {
       const resumed = runs.filter(({ source }) => source.hasBegun)
       const looksBack = !group.hasFailed && resumed.length > 0
+      group.liveFrom = now
       this.startFeed(group, looksBack ? this.lookBack(now, resumed) : now)
     }
     // A feed that began while a leader was missing may have its origin after that leader's time.
