@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict'
 import { Readable } from 'node:stream'
 import { gzipSync } from 'node:zlib'
+import { dryRunTarget } from '../../src/cli/kvctl/load/dry-run.ts'
 import { openInput, type InputOptions } from '../../src/cli/kvctl/load/input.ts'
 import { RECORD_BYTES_MAX } from '../../src/cli/kvctl/load/record.ts'
+import type { Output } from '../../src/cli/kvctl/output.ts'
 import { ENCODINGS } from '../text-variants.ts'
 
 const PAIRS = [
@@ -20,6 +22,9 @@ const FILES = {
   'CSV with titles and empty rows': `sep=;\n"Export; all\n;;\nKey;VALUE;\n\ngrün;voilà;\n;;\nb;${QUOTED};\n`,
   'padded CSV': `key  , value\ngrün , voilà\nb    , ${QUOTED}\n`,
   'joined CSV files': `key,value\ngrün,voilà\n\ufeffkey,value\nb,${QUOTED}\n`,
+  'padded CSV in quotes': `"key" , "value"\n"grün" , "voilà" \n"b" , ${QUOTED} \n`,
+  'joined CSV files in quotes': `"key","value"\ngrün,voilà\n\ufeff"key","value"\nb,${QUOTED}\n`,
+  'CSV with empty columns': `,key,,value\n,grün,,voilà,\n,b,,${QUOTED},\n`,
   TSV: 'value\tkey\nvoilà\tgrün\na, "b"; {c} 🌍\tb\n',
 }
 
@@ -64,6 +69,11 @@ describe('kvctl load: input', () => {
   it('reads an expiry as a date or as Unix time in any unit', async () => {
     const times = [
       '2100-01-01T01:00:00+01:00',
+      '2100-01-01T01:30:00.000+0130',
+      '2100-01-01 01:00:00+01',
+      '2099-12-31 19:00:00 -0500',
+      '2100-01-01 00:00:00 UTC',
+      '2100-01-01T00:00Z',
       4102444800,
       '4102444800',
       4102444800e3,
@@ -125,6 +135,46 @@ describe('kvctl load: input', () => {
     const commented = await read('# dump\n{"key":"b","value":1}')
     assert.match(commented.errors, /^line 1: not JSON/)
     assert.equal(commented.rows.length, 1)
+  })
+
+  it('rejects unmatched quotation marks, which would swallow rows', async () => {
+    for (const rows of ['a,"open\nb,2\nc,"x"', 'a,"say \\"hi\\""', 'a,"x" y']) {
+      const { pairs, errors } = await read(`key,value\n${rows}\nd,5" disk\ne,"""x"" y"`)
+      assert.match(errors, /^line 2: unmatched quotation marks/)
+      assert.deepEqual(pairs, [
+        ['d', '5" disk'],
+        ['e', '"x" y'],
+      ])
+    }
+    const tsv = await read('key\tvalue\na\t"x" y\nb\t"open\nc\t"x" y\n')
+    assert.deepEqual(tsv.pairs, [['a', '"x" y']])
+    assert.match(tsv.errors, /^line 3: unmatched/)
+  })
+
+  it('rejects a cell that has moved into another column, or has none', async () => {
+    const moved = await read('key,value,keyspace\nx,y,\na,Smith, John,\n')
+    assert.match(moved.errors, /^line 3: expected 3 columns, found 4/)
+    assert.match((await read(',key,value\n0,a,1\n')).errors, /^line 2: column 1 has no name/)
+    assert.deepEqual((await read(',key,value\n0,a,1\n', { valueColumn: 'value' })).pairs, [
+      ['a', '1'],
+    ])
+  })
+
+  it('keeps the spaces of a value when a quoted column name has some', async () => {
+    const { pairs } = await read('key,"a, b"\nk, v \n', { valueColumn: 'a, b' })
+    assert.deepEqual(pairs, [['k', ' v ']])
+  })
+
+  it('does not guess whether the point in a ttl separates thousands', async () => {
+    assert.match((await read('key;value;ttl\na;1;3.600')).errors, /^line 2: .*3600 or 3\.600s/)
+    for (const ttl of ['3.600s', 3.6])
+      assert.equal((await withFields({ ttl })).rows[0]?.ttlMs, 3600)
+  })
+
+  it('rejects in a dry run what the client would reject', () => {
+    const target = dryRunTarget({ structured: true } as Output)
+    assert.throws(() => target.put('k', '\ud800', {}), { code: 'INVALID_ARGUMENT' })
+    assert.throws(() => target.put('k', 'v', { ttlMs: 90_000 * 86_400_000 }), /TTL/)
   })
 
   it('fails on input that is truncated or is not text', async () => {

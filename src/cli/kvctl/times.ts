@@ -7,11 +7,11 @@ import { usageError } from './exit.ts'
 import { parseDuration } from './units.ts'
 
 /**
- * A date with an offset, as RFC 3339 wants it. Without one it would mean different times on
+ * A date with an offset, as RFC 3339 or ISO 8601 write it. Without one it would mean different times on
  * different machines.
  */
 const DATE =
-  /^(\d{4}-\d{2}-\d{2})[Tt ](\d{2}:\d{2}:\d{2})(?:\.(\d+))?(?:[Zz]|([+-])(\d{2}):(\d{2}))$/
+  /^(\d{4}-\d{2}-\d{2})[Tt ](\d{2}:\d{2})(?::(\d{2})(?:[.,](\d+))?)? ?(?:[Zz]|UTC|([+-])(\d{2})(?::?(\d{2}))?)$/
 
 /** A hybrid timestamp as date and time in UTC with microseconds; empty for 0. */
 export function formatTimestamp(micros: number): string {
@@ -33,7 +33,8 @@ export function parseMoment(text: string): number {
       `"${text}" is no time; write -5m, 2026-01-31T12:00:00Z, or a version timestamp in microseconds`,
     )
   }
-  const [, date, time, fraction = '', sign, hours = '0', minutes = '0'] = match
+  const [, date, minute, second = '00', fraction = '', sign, hours = '0', minutes = '0'] = match
+  const time = `${minute}:${second}`
   const millis = Date.parse(`${date}T${time}Z`)
   // Date.parse takes the 30th of February for the 2nd of March, and 24:00 for the next day.
   const exists = !isNaN(millis) && new Date(millis).toISOString() === `${date}T${time}.000Z`

@@ -2,6 +2,7 @@
 import { parse, type Options } from 'csv-parse/sync'
 import { quoted } from '../../../base/printable.ts'
 import { usageError } from '../exit.ts'
+import { withoutPaddedQuotes } from './csv-quotes.ts'
 import { RECORD_BYTES_MAX } from './record.ts'
 import { checkUnused, fieldNamed, type Field, type RowOptions } from './row.ts'
 
@@ -12,7 +13,7 @@ export interface CsvLayout {
   readonly line: number
   /** Empty for a file without a header. */
   readonly header: readonly string[]
-  /** By column. Undefined = left out on purpose. */
+  /** By column. Undefined = without a name, or left out on purpose. */
   readonly fields: readonly (Field | undefined)[]
   /** Whether the header has spaces around its names: then cells are trimmed too. */
   readonly isPadded: boolean
@@ -43,12 +44,12 @@ export function layoutByHeader(
   let line = 1
   for (const { 0: whole, 1: text = '', index } of head.matchAll(LINE)) {
     for (const delimiter of delimiters.filter((each) => text.includes(each))) {
-      const header = cellsOf(text, delimiter, true)
+      const header = cellsOf(text, delimiter, true).map(withoutPaddedQuotes)
       const names = header.map((cell) => Buffer.from(cell, 'latin1').toString())
       const fields = names.map((name) => fieldNamed(name, options))
       if (!fields.includes('key') || !fields.includes('value')) continue
       checkHeader(line, names, fields, options)
-      const isPadded = text.includes(`${delimiter} `) || text.includes(` ${delimiter}`)
+      const isPadded = cellsOf(text, delimiter, false).some((cell) => /^ | $/.test(cell))
       const named = fields.slice(0, names.findLastIndex((name) => name.trim() !== '') + 1)
       const place = { offset: index + whole.length, line: line + 1 }
       return { delimiter, header, fields: named, isPadded, ...place }
@@ -76,9 +77,10 @@ function checkHeader(
   fields: readonly (Field | undefined)[],
   options: RowOptions,
 ): void {
-  const last = names.findLastIndex((name) => name.trim() !== '')
   try {
-    for (const [column, field] of fields.slice(0, last + 1).entries()) {
+    for (const [column, field] of fields.entries()) {
+      // A column without a name is checked in each row: a spreadsheet exports its empty ones.
+      if (names[column]!.trim() === '') continue
       if (field === undefined) checkUnused(names[column]!, options)
       else if (fields.indexOf(field) < column) throw usageError(`${quoted(field)} is given twice`)
     }

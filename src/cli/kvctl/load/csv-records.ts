@@ -5,13 +5,22 @@ import { usageError } from '../exit.ts'
 import { textOfBytes } from '../strict-text.ts'
 import { parseValue, type ValueFlags } from '../values.ts'
 import { parserOptions, type CsvLayout } from './csv-header.ts'
+import { checkedCell } from './csv-quotes.ts'
 import { RECORD_BYTES_MAX, recordTooLong, type InputRecord } from './record.ts'
 import { rowOf, type Field, type LoadRow, type RowOptions } from './row.ts'
 import { lineEndsIn, type Chunks } from './text-stream.ts'
 
 type CsvOptions = RowOptions & ValueFlags
 
+interface ParsedRow {
+  readonly record: readonly string[]
+  readonly raw: string
+}
+
 class RowTooLong extends Error {}
+
+const CONTENT = /[^ \t\x1a]/
+const QUOTE_ADVICE = 'put a cell that contains the delimiter in quotes'
 
 /** @param chunks the input after the header */
 export async function* csvRecords(
@@ -21,11 +30,21 @@ export async function* csvRecords(
 ): AsyncGenerator<InputRecord> {
   let line = 1
   while (line < layout.line) yield skipped(line++)
+  let width = 0
   try {
-    for await (const cells of parsedRows(chunks, layout)) {
+    for await (const row of parsedRows(chunks, layout)) {
+      const cells = row.record
+      // Some programs end each row, but not the header, with a delimiter.
+      if (width === 0 && cells.some((cell) => CONTENT.test(cell))) {
+        width = Math.max(cells.length, layout.header.length)
+      }
       const text = cells.join(',')
       const next = line + 1 + lineEndsIn(text)
-      yield { line: line++, size: text.length + 1, parse: () => rowOfCells(cells, layout, options) }
+      yield {
+        line: line++,
+        size: text.length + 1,
+        parse: () => loadRowOf(row, width, layout, options),
+      }
       while (line < next) yield skipped(line++)
     }
   } catch (error) {
@@ -38,11 +57,13 @@ export async function* csvRecords(
 }
 
 /** Rows bypass the parser's stream buffer, which would drop them when a later row fails. */
-async function* parsedRows(chunks: Chunks, layout: CsvLayout): AsyncGenerator<string[]> {
-  const rows: string[][] = []
+async function* parsedRows(chunks: Chunks, layout: CsvLayout): AsyncGenerator<ParsedRow> {
+  const rows: ParsedRow[] = []
   const parser = parse({
     ...parserOptions(layout.delimiter, layout.isPadded),
-    on_record: (cells) => void rows.push(cells),
+    raw: true,
+    // The library's types do not know what `raw` does to a record.
+    on_record: (row: unknown) => void rows.push(row as ParsedRow),
   })
   const ended = finished(parser.resume()).catch((error: unknown) => error as Error)
   let unparsed = ''
@@ -64,21 +85,33 @@ async function* parsedRows(chunks: Chunks, layout: CsvLayout): AsyncGenerator<st
   if (failure) throw failure
 }
 
-function rowOfCells(
-  cells: readonly string[],
-  { fields, header, isPadded }: CsvLayout,
+/** @param width the most cells that a row may have, empty ones included */
+function loadRowOf(
+  { record, raw }: ParsedRow,
+  width: number,
+  { fields, header, isPadded, delimiter }: CsvLayout,
   options: CsvOptions,
 ): LoadRow | undefined {
-  const used = cells.findLastIndex((cell) => /[^ \t\x1a]/.test(cell)) + 1
+  const cells = record.map((cell) => checkedCell(cell, raw, delimiter))
+  const used = cells.findLastIndex((cell) => CONTENT.test(cell)) + 1
   if (used === 0 || repeatsHeader(cells, header)) return undefined
   const needed = Math.max(fields.indexOf('key'), fields.indexOf('value')) + 1
   if (used > fields.length || cells.length < needed) {
-    const advice = used > fields.length ? ': put a cell that contains the delimiter in quotes' : ''
+    const advice = used > fields.length ? `: ${QUOTE_ADVICE}` : ''
     throw usageError(`expected ${fields.length} columns, found ${used}${advice}`)
+  }
+  // Part of a cell has moved into a column that would otherwise be empty.
+  if (cells.length > width && fields.length > 2) {
+    throw usageError(`expected ${width} columns, found ${cells.length}: ${QUOTE_ADVICE}`)
   }
   const texts: Partial<Record<Field, string>> = {}
   for (const [column, field] of fields.entries()) {
-    if (field === undefined) continue
+    if (field === undefined) {
+      if (options.valueColumn !== undefined || !CONTENT.test(cells[column] ?? '')) continue
+      throw usageError(
+        `column ${column + 1} has no name; with --value-column, other columns are left out`,
+      )
+    }
     const bytes = Buffer.from(cells[column] ?? '', 'latin1')
     const text = textOfBytes(bytes, `the ${field}`, 'save the file as UTF-8')
     texts[field] = isPadded ? text.trimEnd() : text
@@ -88,7 +121,7 @@ function rowOfCells(
 
 /** Files that were joined have their header, and perhaps a byte order mark, in the middle. */
 function repeatsHeader(cells: readonly string[], header: readonly string[]): boolean {
-  const bare = (cell = ''): string => cell.replace(/^\xef\xbb\xbf/, '')
+  const bare = (cell = ''): string => cell.replace(/^\xef\xbb\xbf(?:"(.*)"$)?/, '$1')
   return header.length > 0 && header.every((name, column) => name === bare(cells[column]))
 }
 

@@ -1,6 +1,9 @@
 /** `kvctl load --dry-run`: a target that stores nothing, and shows how the first rows were read. */
+import { systemClock } from '../../../base/clock.ts'
+import { expiryAfter } from '../../../client/api/operations.ts'
 import type { KeyInput, PutOptions } from '../../../client/index.ts'
-import type { Value } from '../../../client/wire/values.ts'
+import { toKey } from '../../../client/wire/keys.ts'
+import { checkTexts, type Value } from '../../../client/wire/values.ts'
 import { printable } from '../../../base/printable.ts'
 import { nameOfKey } from '../key-names.ts'
 import type { PutTarget } from '../loader.ts'
@@ -15,6 +18,9 @@ export function dryRunTarget(output: Output): PutTarget {
   let rows = 0
   return {
     put(key: KeyInput, value: Value, { keyspace, expiry, ttlMs }: PutOptions): Promise<void> {
+      // What the client rejects before it sends a put.
+      checkTexts(value, toKey(key))
+      if (ttlMs !== undefined) expiryAfter(ttlMs, systemClock.wallMicros())
       if (++rows <= ROWS_SHOWN && !output.structured) {
         const parts = [`${nameOfKey(key)} = ${valueCell(value)}`]
         if (keyspace !== undefined) parts.push(`in ${printable(keyspace)}`)

@@ -130,6 +130,11 @@ function dateOf(text: string): number {
 
 function ttlOf(text: string): number {
   if (text === '') return 0
+  if (/^[1-9]\d{0,2}\.\d{3}$/.test(text)) {
+    throw usageError(
+      `"ttl" is ${text}, which is ambiguous: write ${text.replace('.', '')} or ${text}s`,
+    )
+  }
   const ttlMs = durationOf(text, 1000) ?? 0
   if (ttlMs > 0) return ttlMs
   throw usageError(
