@@ -4,7 +4,7 @@
  */
 import { isUtf8 } from 'node:buffer'
 import { readFileSync } from 'node:fs'
-import { REPLACEMENT } from '../../base/text-encoding.ts'
+import { encodingOf, REPLACEMENT } from '../../base/text-encoding.ts'
 import { usageError } from './exit.ts'
 
 const REPLACEMENT_BYTES = Buffer.from(REPLACEMENT)
@@ -19,6 +19,17 @@ export function textOfBytes(bytes: Buffer, what: string, advice: string): string
   const position = firstWrongByte(bytes, text)
   const byte = bytes.toString('hex', position, position + 1)
   throw usageError(`${what} is not UTF-8 text (byte 0x${byte} at position ${position}); ${advice}`)
+}
+
+/** As `textOfBytes`, for a file that an editor has saved: also UTF-16, and without its mark. */
+export function textOfFile(bytes: Buffer, what: string, advice: string): string {
+  const { name, markBytes } = encodingOf(bytes)
+  if (name === 'utf-8') return textOfBytes(bytes.subarray(markBytes), what, advice)
+  try {
+    return new TextDecoder(name, { fatal: true }).decode(bytes)
+  } catch {
+    throw usageError(`${what} begins as ${name.toUpperCase()} but is not valid in it`)
+  }
 }
 
 /** Content of a file, or of standard input for `-`. Throws a usage error if it cannot be read. */

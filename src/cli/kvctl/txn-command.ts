@@ -7,7 +7,7 @@ import { CliError, EXIT_CONFLICT, usageError } from './exit.ts'
 import { nameOfKey } from './key-names.ts'
 import type { Output } from './output.ts'
 import type { RunCommand } from './session.ts'
-import { readInput, textOfBytes } from './strict-text.ts'
+import { readInput, textOfFile } from './strict-text.ts'
 import { parseCondition, parseOperation, parseScript, type Script } from './txn-parser.ts'
 import { displayValue, jsonOfValue } from './values.ts'
 import { describeWrite } from './write-result.ts'
@@ -65,7 +65,7 @@ function scriptOf(lines: readonly string[], flags: TxnFlags): Script {
   }
   if (flags.file !== undefined) {
     const advice = 'write bytes of keys as \\xHH, and values as base64 with --bytes'
-    const fromFile = parseScript(textOfBytes(readInput(flags.file), flags.file, advice))
+    const fromFile = parseScript(textOfFile(readInput(flags.file), flags.file, advice))
     script.compare.push(...fromFile.compare)
     script.then.push(...fromFile.then)
     script.else.push(...fromFile.else)

@@ -112,7 +112,7 @@ export function parseCondition(line: string): Compare {
 /** A whole script, line by line; errors name the line. */
 export function parseScript(text: string): Script {
   const script: Script = { compare: [], then: [], else: [] }
-  text.split('\n').forEach((raw, index) => {
+  text.split(text.includes('\n') ? '\n' : '\r').forEach((raw, index) => {
     const line = trimBlanks(raw)
     if (line === '' || line.startsWith('#')) return
     try {
