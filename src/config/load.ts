@@ -68,9 +68,9 @@ export function settingsOfFile(path: string): Source {
   } catch (error) {
     throw new FatalError('bad-configuration', `cannot read ${path}: ${(error as Error).message}`)
   }
-  const { document, problems, placeAt } = parseYaml(text)
+  const { document, data, problems, placeAt } = parseYaml(text)
   if (problems.length > 0) throw new FatalError('bad-configuration', `${path}:${problems[0]!}`)
-  const settings: unknown = document.toJS() ?? {}
+  const settings: unknown = data ?? {}
   if (typeof settings !== 'object' || settings === null || Array.isArray(settings)) {
     throw new FatalError('bad-configuration', `${path}: expected a mapping of settings`)
   }

@@ -80,6 +80,31 @@ describe('configuration files as people save them', () => {
     assert.throws(() => read('data: d\nclusterId: my cluster'), /without spaces/)
   })
 
+  const topologyWith = (hosts: readonly string[], cluster = '') =>
+    readTopology(
+      `cluster: {name: a, version: 0.4.0${cluster}}\nhosts:\n${hosts.map((host) => `- {${host}}\n`).join('')}`,
+      'cluster.yaml',
+    )
+
+  it('may repeat an anchor for many hosts, and name an alias without one', () => {
+    const others = Array.from({ length: 200 }, (_, index) => `address: h${index}, nodes: *n`)
+    assert.equal(topologyWith(['address: a, nodes: &n [{data: /d}]', ...others]).hosts.length, 201)
+    assert.throws(() => read('data: *x'), /node\.yaml:5:7: no anchor &x/)
+    assert.throws(() => topologyWith(['address: *x']), /cluster\.yaml:3:13: no anchor &x/)
+  })
+
+  it('may quote the numbers of a topology', () => {
+    const host = 'address: a, nodes: [{data: /d, port: "7410", capacity: "1.5"}]'
+    const { port, capacity } = topologyWith([host], ', replicas: "1"').hosts[0]!.nodes[0]!
+    assert.deepEqual([port, capacity], [7410, 1.5])
+    assert.throws(() => topologyWith([host], ', replicas: true'), /expected a whole number/)
+  })
+
+  it('do not count one host twice for its letter case', () => {
+    const hosts = ['db1', 'DB1', 'db2'].map((name) => `address: ${name}, nodes: [{data: /d}]`)
+    assert.throws(() => topologyWith(hosts), /DB1 appears twice/)
+  })
+
   it('are accepted exactly when placement registers the node', () => {
     const many = (count: number) =>
       Object.fromEntries(Array.from({ length: count }, (_, index) => [`l${index}`, 'x']))

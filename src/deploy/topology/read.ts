@@ -20,7 +20,7 @@ export class TopologyError extends Error {
  * @throws TopologyError
  */
 export function readTopology(text: string, file: string): Topology {
-  const { document, problems: unreadable, placeAt } = parseYaml(text)
+  const { document, data: input, problems: unreadable, placeAt } = parseYaml(text)
   if (unreadable.length > 0) fail(unreadable.map((problem) => `${file}:${problem}`))
   const placed = (offset: number, message: string): string =>
     `${file}:${placeAt(offset)}: ${message}`
@@ -28,7 +28,6 @@ export function readTopology(text: string, file: string): Topology {
     const name = path.map(String).join('.')
     return placed(offsetOf(document, path), name === '' ? message : `${name}: ${message}`)
   }
-  const input: unknown = document.toJS()
   const result = topologySchema.safeParse(input)
   if (!result.success) {
     // An unknown key first: it is often the one that is missing elsewhere.

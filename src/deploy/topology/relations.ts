@@ -18,11 +18,13 @@ export function relationProblems(topology: Topology): readonly Problem[] {
   const addresses = new Set<string>()
   for (const [index, host] of hosts.entries()) {
     const path = ['hosts', index]
-    if (addresses.has(host.address)) {
+    // Letter case does not matter in a host name.
+    const address = host.address.toLowerCase()
+    if (addresses.has(address)) {
       const message = `${host.address} appears twice; put its nodes under one host`
       problems.push({ path: [...path, 'address'], message })
     }
-    addresses.add(host.address)
+    addresses.add(address)
     if (cluster.security === 'insecure' && !isLoopback(host.nodes[0]!.address)) {
       const message = `${host.address} is no loopback address, and an insecure cluster serves on no other: leave out "security: insecure"`
       problems.push({ path: [...path, 'address'], message })

@@ -5,7 +5,7 @@
  */
 import { z } from 'zod'
 import { configSchema } from '../../config/config.ts'
-import { oneOf } from '../../config/value-schemas.ts'
+import { numeric, oneOf } from '../../config/value-schemas.ts'
 
 /** Settings of `kvd` that follow from the rest of the file, so nobody sets them by hand. */
 const DERIVED: ReadonlySet<string> = new Set([
@@ -23,7 +23,7 @@ const text = (pattern: RegExp, wanted: string) =>
 
 const whole = (least: number, most: number) => {
   const wanted = `expected a whole number from ${least} to ${most}`
-  return z.int(wanted).min(least, wanted).max(most, wanted)
+  return numeric(wanted).pipe(z.int(wanted).min(least, wanted).max(most, wanted))
 }
 
 const port = whole(1, 65_535)
@@ -33,10 +33,9 @@ const directory = text(
   'an absolute path of letters, digits, ".", "-" and "_", without a "/" at its end',
 ).refine((path) => !/\/\.\.?(\/|$)/.test(path), 'must not contain "." or ".." as a part')
 
-const capacity = z
-  .number('expected a number from 0.001 to 1000')
-  .min(0.001, 'expected at least 0.001')
-  .max(1000, 'expected at most 1000')
+const capacity = numeric('expected a number from 0.001 to 1000').pipe(
+  z.number().min(0.001, 'expected at least 0.001').max(1000, 'expected at most 1000'),
+)
 
 /** As systemd's `CPUAffinity`. One core is a number in YAML. */
 const cores = z.preprocess(
