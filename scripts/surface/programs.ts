@@ -10,7 +10,7 @@ import { buildProgram as buildKvctl } from '../../src/cli/kvctl/program.ts'
 import { buildProgram as buildKvd } from '../../src/cli/kvd/program.ts'
 import { SETTINGS } from '../../src/config/names.ts'
 import { topologySchema } from '../../src/deploy/topology/schema.ts'
-import { Metrics, type NodeMeasures } from '../../src/metrics/definitions.ts'
+import { Metrics, type NodeMeasures, type ProcessCounters } from '../../src/metrics/definitions.ts'
 import { DEFAULT_SETTINGS } from '../../src/placement/settings.ts'
 
 export async function commands(): Promise<string[]> {
@@ -75,16 +75,21 @@ function pathsOf(schema: unknown): string[] {
   })
 }
 
-/** Names and types. Those of the process, which differ between systems, are the library's. */
+/** Names, types and label names. Those of the process, which differ between systems, are the library's. */
 export async function metrics(): Promise<string[]> {
-  const zeros = new Proxy({} as NodeMeasures, { get: () => 0 })
+  const zeros = new Proxy({} as NodeMeasures & ProcessCounters, { get: () => 0 })
   const all = new Metrics(
     () => zeros,
-    () => [],
+    () => [{ name: 'default', keys: 0, bytes: 0, historyBytes: 0 }],
+    () => [{ of: 'node', secondsLeft: 0 }],
   )
+  all.addCounters(() => zeros)
   const text = await all.text()
   all.close()
-  return text.match(/(?<=^# TYPE )(?!process_).*/gm) ?? []
+  const labels = [...text.matchAll(/^(ringkv_\w+)\{(.*)\}/gm)].flatMap(([, metric, pairs]) => {
+    return pairs!.match(/\w+(?==")/g)!.map((label) => `${metric!} label ${label}`)
+  })
+  return [...(text.match(/(?<=^# TYPE )(?!process_).*/gm) ?? []), ...labels]
 }
 
 export function routes(): string[] {
