@@ -75,7 +75,7 @@ function pathsOf(schema: unknown): string[] {
   })
 }
 
-/** Names, types and label names. Those of the process, which differ between systems, are the library's. */
+/** Names, types and labels. Those of the process differ between systems, and are the library's. */
 export async function metrics(): Promise<string[]> {
   const zeros = new Proxy({} as NodeMeasures & ProcessCounters, { get: () => 0 })
   const all = new Metrics(

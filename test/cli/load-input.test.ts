@@ -4,7 +4,7 @@ import { gzipSync } from 'node:zlib'
 import { dryRunTarget } from '../../src/cli/kvctl/load/dry-run.ts'
 import { openInput, type InputOptions } from '../../src/cli/kvctl/load/input.ts'
 import { RECORD_BYTES_MAX } from '../../src/cli/kvctl/load/record.ts'
-import type { Output } from '../../src/cli/kvctl/output.ts'
+import { Output } from '../../src/cli/kvctl/output.ts'
 import { ENCODINGS } from '../text-variants.ts'
 
 const PAIRS = [
@@ -172,7 +172,7 @@ describe('kvctl load: input', () => {
   })
 
   it('rejects in a dry run what the client would reject', () => {
-    const target = dryRunTarget({ structured: true } as Output)
+    const target = dryRunTarget(new Output('json', false, () => undefined))
     assert.throws(() => target.put('k', '\ud800', {}), { code: 'INVALID_ARGUMENT' })
     assert.throws(() => target.put('k', 'v', { ttlMs: 90_000 * 86_400_000 }), /TTL/)
   })

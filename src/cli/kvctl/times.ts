@@ -7,7 +7,7 @@ import { usageError } from './exit.ts'
 import { parseDuration } from './units.ts'
 
 /**
- * A date with an offset, as RFC 3339 or ISO 8601 write it. Without one it would mean different times on
+ * A date with an offset, as ISO 8601 writes it. Without one it would mean different times on
  * different machines.
  */
 const DATE =
