@@ -111,6 +111,16 @@ describe('recovery procedures', () => {
     await growBack(lost)
   })
 
+  it('counts a recovered shard as under-replicated until it has its replicas again', async () => {
+    await found(3)
+    const lost = lose(1, 2)
+    await operator.recoverPlacement(cluster.node(3))
+    await recoverShards()
+    const { shards, underReplicated } = await operator.status()
+    assert.equal(underReplicated, shards)
+    await growBack(lost)
+  })
+
   it('recovers from two survivors of five', async () => {
     await found(5, { replicas: 5 })
     const lost = lose(1, 2, 4)

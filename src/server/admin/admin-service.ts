@@ -13,6 +13,7 @@ import type { ClusterReports } from '../../net/peer/transport.ts'
 import { UndecodableRequest } from '../../net/wire/request-check.ts'
 import { ADMIN_SERVICE, type Handlers } from '../../net/grpc/services.ts'
 import { isResting, type NodeRecord } from '../../placement/nodes.ts'
+import { isVoting } from '../../shard/descriptor.ts'
 import { adoptClock, aheadOf, clockOf, wrongClocks } from './clocks.ts'
 import type { Audit } from './audit.ts'
 import { clusterProblems } from './cluster-problems.ts'
@@ -218,6 +219,8 @@ async function clusterStatus(node: Node): Promise<wire.StatusResponse.$Propertie
   let led = 0
   let unknown = 0
   let underReplicated = 0
+  const members = nodes.filter(({ intent }) => intent === 'member')
+  const wanted = Math.min(reports.replicasWanted, members.length)
   const up = nodes.filter((each) => livenessOf(node, each, reports) === 'up')
   const isUp = new Set(up.map(({ id }) => id))
   for (const slot of view.shards.overlapping({ start: 0, end: 2 ** 32 })) {
@@ -225,7 +228,9 @@ async function clusterStatus(node: Node): Promise<wire.StatusResponse.$Propertie
     const { kind } = node.measures.leadership(descriptor)
     if (kind === 'led') led++
     else if (kind === 'unknown') unknown++
-    if (descriptor.replicas.some((replica) => !isUp.has(replica.node))) underReplicated++
+    const { replicas } = descriptor
+    const isShort = replicas.filter(({ role }) => isVoting(role)).length < wanted
+    if (isShort || replicas.some((replica) => !isUp.has(replica.node))) underReplicated++
   }
   return {
     clusterId: node.config.clusterId,

@@ -18,6 +18,10 @@ export class RigOperator {
     this.cluster = cluster
   }
 
+  status(): Promise<wire.StatusResponse> {
+    return this.call('Status', {}, this.cluster.running[0])
+  }
+
   /** `kvctl doctor`. */
   async doctor(via = this.cluster.running[0]!): Promise<Finding[]> {
     const status = await this.call<wire.StatusResponse>('Status', {}, via)
