@@ -41,6 +41,13 @@ describe('client: arguments', () => {
     assert.equal(await cluster.settled(kv.get('k')), undefined)
   })
 
+  it('reject a range delete that an unknown key would leave without bounds', async () => {
+    await cluster.settled(kv.put('{u}:a', 'v'))
+    const error = await sdk.errorOf(kv.deleteRange({ partitionOf: '{u}', prefx: '{u}:b' } as never))
+    assert.match(error.message, /did you mean "prefix"/)
+    assert.equal(await cluster.settled(kv.getString('{u}:a')), 'v')
+  })
+
   it('warn once about an unknown option, and go on', async () => {
     const warn = sinon.stub(process, 'emitWarning')
     for (const value of ['one', 'two']) {

@@ -199,8 +199,13 @@ export class Client implements AsyncDisposable {
    * atomically and exactly once; more are deleted in pieces of this size. `timeoutMs` is per piece.
    */
   deleteRange(options: DeleteRangeOptions): Promise<DeleteRangeResult> {
-    OPTIONS.deleteRange.warn(options)
-    return guard(() => deleteRange(this.core, options))
+    return guard(() => {
+      // With a misspelled bound the whole partition would be deleted.
+      const isUnbounded = (options.prefix ?? options.start ?? options.end) === undefined
+      if (isUnbounded) OPTIONS.deleteRange.require(options)
+      else OPTIONS.deleteRange.warn(options)
+      return deleteRange(this.core, options)
+    })
   }
 
   /** Adds to the key's int (from 0 if there is none), exactly once. Never conflicts. */
@@ -301,8 +306,8 @@ export class Client implements AsyncDisposable {
   // ---- life -------------------------------------------------------------------------------------
 
   /**
-   * Closes all connections. Calls in flight end at once: with `OUTCOME_UNKNOWN` if a write was sent,
-   * else with `SHUTTING_DOWN`. Nothing is left that keeps the process alive.
+   * Closes all connections. Calls in flight end at once: with `OUTCOME_UNKNOWN` if a write was
+   * sent, else with `SHUTTING_DOWN`. Nothing is left that keeps the process alive.
    */
   close(): Promise<void> {
     this.core.dispatcher.close()
