@@ -5,11 +5,11 @@
 import assert from 'node:assert/strict'
 import { RingKvError } from '../../src/base/errors.ts'
 import { SeededRandom } from '../../src/base/random.ts'
-import { RELEASE, type Release } from '../../src/base/release.ts'
+import { RELEASE, releaseOf, type Release } from '../../src/base/release.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
 import { finalizeVersion } from '../../src/server/admin/cluster-version.ts'
 import { addUser, dropUser } from '../../src/server/admin/users.ts'
-import { BEFORE, FIRST, NEXT } from './rig/releases.ts'
+import { NEXT } from './rig/releases.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
 import type { RigNode } from './rig/rig-node.ts'
 
@@ -17,7 +17,9 @@ const SEEDS = Number(process.env['SEEDS'] ?? 8)
 const STEPS = 40
 const NODES = 3
 const SECURE = { tlsCa: 'ca.crt', tlsCert: 'node.crt', tlsKey: 'node.key', initialShards: 2 }
-const UPGRADES = [FIRST, BEFORE, RELEASE, NEXT]
+/** The software whose newest cluster version is the index plus one. */
+const UPGRADES = NEXT.steps.map((_, index) => releaseOf(NEXT.steps.slice(0, index + 1)))
+const PRESENT = RELEASE.speaks.newest - 1
 
 /** One cluster, and what it has promised. */
 class Upgrades {
@@ -32,7 +34,7 @@ class Upgrades {
 
   constructor(seed: number) {
     this.random = new SeededRandom(seed)
-    const release = UPGRADES[this.random.integer(0, 1)]!
+    const release = UPGRADES[this.random.integer(0, PRESENT - 1)]!
     this.cluster = new RigCluster({ nodes: NODES, seed, settings: SECURE, release })
   }
 
@@ -68,7 +70,10 @@ class Upgrades {
 
   /** Newer software as time goes on, and sometimes older one: as old as the version allows. */
   private async install(id: number, step: number): Promise<void> {
-    const wanted = Math.min(2, Math.floor((step + this.random.integer(0, 9)) / 16))
+    const wanted = Math.min(
+      PRESENT,
+      Math.floor(((step + this.random.integer(0, 9)) * PRESENT) / 32),
+    )
     const release = UPGRADES[Math.max(wanted, this.greatest() - 1)]!
     await this.cluster.install(id, release)
     this.told.push(`node ${id} speaks up to ${newestOf(release)}`)

@@ -106,6 +106,8 @@ describe('a watch after a restart', () => {
     const settings = { initialShards: 2, checkpointInterval: 300 }
     const cluster = await RigCluster.started({ nodes: 3, settings })
     for (const { time } of cluster.running) time.wallOffsetMicros = 60_000_000
+    // An id that is minted before the nodes agree on the new time has expired by it.
+    await cluster.time.pass(5_000)
     for (const key of keysOfShards(cluster).values()) {
       await cluster.settled(cluster.client(1).put(key, 'of a minute ahead'))
     }
