@@ -1,7 +1,7 @@
 /**
  * The keys of JSON output, found in the sources, because many commands need hosts or a damaged
- * cluster to print anything. An entry is the key set of one object that reaches the output. It names
- * no file or function, so code can move freely.
+ * cluster to print anything. An entry is the key set of one object that reaches the output. It
+ * names no file or function, so code can move freely.
  */
 import ts from 'typescript'
 import { isOwn, resolved } from './source-program.ts'

@@ -6,8 +6,9 @@ import ts from 'typescript'
 import { ERROR_TABLE } from '../../src/base/errors.ts'
 import { isOwn, resolved } from './source-program.ts'
 
-const FORMAT =
+const FORMAT: ts.TypeFormatFlags =
   ts.TypeFormatFlags.NoTruncation | ts.TypeFormatFlags.UseAliasDefinedOutsideCurrentScope
+const EXPANDED: ts.TypeFormatFlags = FORMAT | ts.TypeFormatFlags.InTypeAlias
 const LITERALS = /"[\w-]+"(?: \| "[\w-]+")+/g
 const HIDDEN = ts.ModifierFlags.Private | ts.ModifierFlags.Protected
 
@@ -52,9 +53,7 @@ class Flattener {
     for (const part of type.isUnion() ? type.types : [type]) {
       const isNamedElsewhere = part !== type && nameOf(part) !== undefined
       if (isNamedElsewhere || !this.hasOwnMembers(part)) {
-        this.lines.push(
-          `${symbol.name} = ${this.text(part, ts.TypeFormatFlags.InTypeAlias, isNamedElsewhere)}`,
-        )
+        this.lines.push(`${symbol.name} = ${this.text(part, isNamedElsewhere)}`)
       } else this.members(`${symbol.name}${part === type ? '' : this.tagOf(part)}.`, part)
     }
   }
@@ -78,13 +77,13 @@ class Flattener {
     }
     if (signatures.length > 0) return
     if (prefix === 'export ') this.lines.push(name)
-    else this.lines.push(`${name}: ${this.text(type, ts.TypeFormatFlags.None, true)}`)
+    else this.lines.push(`${name}: ${this.text(type, true)}`)
   }
 
   /** The compiler orders a union by when it met each part, so the parts are sorted here. */
-  private text(type: ts.Type, flags: ts.TypeFormatFlags, keepsName: boolean): string {
+  private text(type: ts.Type, keepsName: boolean): string {
     this.follow(type)
-    const text = this.checker.typeToString(type, undefined, keepsName ? FORMAT : FORMAT | flags)
+    const text = this.checker.typeToString(type, undefined, keepsName ? FORMAT : EXPANDED)
     return /[{(<]/.test(text) ? text : text.split(' | ').sort().join(' | ')
   }
 

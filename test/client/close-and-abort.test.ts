@@ -5,6 +5,7 @@ import { RingKvError } from '../../src/base/errors.ts'
 import { AdminClient } from '../../src/client/api/admin.ts'
 import { connect } from '../../src/client/api/connect.ts'
 import { until } from '../net/support.ts'
+import { wire } from '../../src/net/wire/protobuf.ts'
 import { FakeCluster, outcomeOf, type Behaviour } from './fake-cluster.ts'
 import { useGrpcNodes } from './grpc-node.ts'
 
@@ -16,7 +17,8 @@ function track(call: Promise<unknown>): { state: string } {
   const tracked = { state: 'open' }
   call.then(
     () => (tracked.state = 'done'),
-    (error: Error) => (tracked.state = error instanceof RingKvError ? error.code : error.message),
+    (error: unknown) =>
+      (tracked.state = error instanceof RingKvError ? error.code : (error as Error).message),
   )
   return tracked
 }
@@ -143,7 +145,9 @@ describe('client: abort', () => {
     cluster.behaviour = ({ request, refuse, reply }) => {
       if (request.transact) refuse('OUTCOME_UNKNOWN')
       else {
-        reply({ resolve: { outcome: 1, timestamp: 77 } })
+        reply({
+          resolve: { outcome: wire.ResolveResponse.Outcome.OUTCOME_COMMITTED, timestamp: 77 },
+        })
         controller.abort(new Error('stop'))
       }
     }
@@ -174,9 +178,13 @@ describe('client: abort', () => {
 describe('client: 10,000 idle watches', () => {
   it('are all sent, do not hold back a put, and end with their shared signal', async () => {
     const cluster = new FakeCluster(['a:1'])
-    cluster.behaviour = ({ request, reply }) => void (request.put && reply(WRITTEN))
+    cluster.behaviour = ({ request, reply }) => {
+      if (request.put) reply(WRITTEN)
+    }
     // A probe behind the node's writes would be slow, and close the request window.
-    cluster.delayProbe = (answer, { behindCommits }) => void (behindCommits === true || answer())
+    cluster.delayProbe = (answer, { behindCommits }) => {
+      if (behindCommits !== true) answer()
+    }
     const kv = await cluster.client()
     const controller = new AbortController()
     const options = { from: 1, signal: controller.signal }

@@ -119,7 +119,7 @@ describe('client: the vote on the cluster id at first contact', () => {
   const admit = (address: string, id: string | undefined): Promise<string> =>
     pin.admit(address, id).then(
       () => 'admitted',
-      (error: { code: string }) => error.code,
+      (error: unknown) => (error as { code: string }).code,
     )
 
   it('follows the majority although a node of another cluster responds first', async () => {

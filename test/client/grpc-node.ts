@@ -12,6 +12,7 @@ import { ADMIN_SERVICE, KV_SERVICE } from '../../src/net/grpc/services.ts'
 import type { SessionHandler } from '../../src/net/session/request-handler.ts'
 import { serveSession } from '../../src/net/session/session-server.ts'
 import { encodeError, statusOfError } from '../../src/net/wire/error-codec.ts'
+import { wire } from '../../src/net/wire/protobuf.ts'
 
 export interface GrpcNodeOptions {
   /** Default: a free one. */
@@ -114,7 +115,10 @@ export class GrpcNode {
           this.executed.push(body)
           if (this.hangs.has(body)) return
           if (body === 'watch') from.respond(id, { watch: { token: Uint8Array.of(1) } })
-          else if (body === 'put') from.respond(id, { written: { outcome: 1, timestamp } })
+          else if (body === 'put')
+            from.respond(id, {
+              written: { outcome: wire.WriteOutcome.WRITE_OUTCOME_APPLIED, timestamp },
+            })
           else from.respond(id, { batchGet: { rows: [{}], readAt: timestamp } })
         }
       },

@@ -6,6 +6,7 @@ import { TlsServerCredentials } from '../../src/net/grpc/tls.ts'
 import { readCredentials } from '../../src/security/credentials.ts'
 import { until } from '../net/support.ts'
 import { CertificateRoom, DAY_MS } from '../security/support.ts'
+import { wire } from '../../src/net/wire/protobuf.ts'
 import { FakeCluster, outcomeOf } from './fake-cluster.ts'
 import { useGrpcNodes } from './grpc-node.ts'
 
@@ -36,7 +37,8 @@ describe('client: the only seed dies', () => {
 
   it('keeps the addresses when the seed restarts without a map before it dies', async () => {
     const cluster = clusterOfTwo()
-    cluster.behaviour = ({ reply }) => reply({ written: { outcome: 1, timestamp: 77 } })
+    cluster.behaviour = ({ reply }) =>
+      reply({ written: { outcome: wire.WriteOutcome.WRITE_OUTCOME_APPLIED, timestamp: 77 } })
     const kv = await cluster.client()
     cluster.node('a:1').sessions[0]!.events.routes({ full: true })
     cluster.node('a:1').crash()

@@ -1,4 +1,6 @@
-/** An exception in the gateway, the router or a read fails one request, and the node keeps serving. */
+/**
+ * An exception in the gateway, the router or a read fails one request, and the node keeps serving.
+ */
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import { AssertionError } from '../../src/base/assert.ts'

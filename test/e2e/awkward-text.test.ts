@@ -30,7 +30,9 @@ import { Cluster } from './harness/real-cluster.ts'
 const SEED = Number(process.env['FUZZ_SEED'] ?? 33)
 const RUNS = Number(process.env['FUZZ_RUNS'] ?? 8)
 const TIMEOUT_MS = 30_000
-/** For requests without a deadline: random ones may wait for a keyspace or a time that never comes. */
+/**
+ * For requests without a deadline: random ones may wait for a keyspace or a time that never comes.
+ */
 const FLAGS = ['--request-timeout', '300ms']
 
 const KV = methodsOf('Kv').filter(({ name }) => name !== 'Session')

@@ -61,7 +61,8 @@ describe('a node with a low limit on open files', () => {
 
   it('rejects excess clients, and still serves writers, probes, administrators and peers', async () => {
     const writer = newClient()
-    let rejection: unknown = await get(writer).then(() => undefined)
+    await get(writer)
+    let rejection: unknown
     while (rejection === undefined) {
       assert(clients.length < LIMIT)
       rejection = await get(newClient()).then(
@@ -69,7 +70,8 @@ describe('a node with a low limit on open files', () => {
         (error: unknown) => error,
       )
     }
-    assert(rejection instanceof RingKvError && rejection.code === 'OVERLOADED', String(rejection))
+    assert(rejection instanceof RingKvError, rejection as Error)
+    assert.equal(rejection.code, 'OVERLOADED')
 
     // Connections that never say anything, on both ports.
     let closed = 0

@@ -1,4 +1,6 @@
-/** The npm packages as users get them: installed into empty projects, which run the docs' examples. */
+/**
+ * The npm packages as users get them: installed into empty projects, which run the docs' examples.
+ */
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import {

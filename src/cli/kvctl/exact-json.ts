@@ -41,7 +41,9 @@ export function parseExactJson(text: string): unknown {
   return JSON.parse(exact + text.slice(copied))
 }
 
-/** The offset after the closing quote. A regular expression would overflow its stack on long text. */
+/**
+ * The offset after the closing quote. A regular expression would overflow its stack on long text.
+ */
 function endOfString(text: string, from: number): number {
   for (let quote = text.indexOf('"', from); quote >= 0; quote = text.indexOf('"', quote + 1)) {
     let before = quote - 1

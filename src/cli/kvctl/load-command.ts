@@ -1,6 +1,6 @@
 /**
- * `kvctl load`: puts JSON or CSV rows from a file or standard input into the cluster, fast, and goes on
- * where an earlier load stopped.
+ * `kvctl load`: puts JSON or CSV rows from a file or standard input into the cluster, fast, and
+ * goes on where an earlier load stopped.
  */
 import { accessSync, constants, createReadStream, statSync } from 'node:fs'
 import type { Readable } from 'node:stream'

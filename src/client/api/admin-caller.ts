@@ -81,7 +81,8 @@ export class AdminCaller {
     for (const [index, address] of addresses.entries()) {
       const leftMs = deadlineMs - systemClock.monotonicMs()
       if (leftMs <= 0 || connections.isClosed) break
-      // A node that hangs must leave time for the others. Once it has a change, it gets all the time.
+      // A node that hangs must leave time for the others. Once it has a change, it gets all the
+      // time.
       const shareMs = leftMs / Math.min(addresses.length - index, SHARES_MAX)
       try {
         const timeoutMs = isRead ? shareMs : leftMs

@@ -30,7 +30,9 @@ export type AdminAnswer<Name extends AdminMethod> = ReturnType<
  * to log the caller in, or that belongs to another cluster.
  */
 export class Unreachable extends Error {
-  /** The error to report if no node succeeds: one of the right cluster says more than a mismatch. */
+  /**
+   * The error to report if no node succeeds: one of the right cluster says more than a mismatch.
+   */
   preferredTo(earlier: RingKvError | undefined): RingKvError | undefined {
     const cause = this.cause as RingKvError | undefined
     return earlier === undefined || earlier.code === 'WRONG_CLUSTER' ? (cause ?? earlier) : earlier
@@ -184,8 +186,8 @@ export class AdminConnections {
       throw error
     }
     if (this.closed) throw new Unreachable(closedError().message)
-    await this.cluster.admit(address, id).catch((error: RingKvError) => {
-      throw new Unreachable(error.message, { cause: error })
+    await this.cluster.admit(address, id).catch((error: unknown) => {
+      throw new Unreachable((error as Error).message, { cause: error })
     })
   }
 

@@ -3,7 +3,9 @@ import { isUtf8 } from 'node:buffer'
 import { isScalar, parseDocument } from 'yaml'
 import { decodeText, encodingOf } from '../../base/text-encoding.ts'
 
-/** The file with another `cluster.version`. UTF-16 becomes UTF-8; 8-bit comments keep their bytes. */
+/**
+ * The file with another `cluster.version`. UTF-16 becomes UTF-8; 8-bit comments keep their bytes.
+ */
 export function fileWithVersion(file: Buffer, version: string): Buffer {
   const { name, markBytes } = encodingOf(file)
   if (name !== 'utf-8' || isUtf8(file)) return Buffer.from(withVersion(decodeText(file), version))

@@ -1,7 +1,8 @@
 /**
- * Applies `ConnectionSlots` to a gRPC server. A connection is classified by its calls: the Kv service
- * needs a client slot, and the services between nodes give a peer slot. Health checks, logins and
- * administration are served on a pending connection too, so they work while clients fill the node.
+ * Applies `ConnectionSlots` to a gRPC server. A connection is classified by its calls: the Kv
+ * service needs a client slot, and the services between nodes give a peer slot. Health checks,
+ * logins and administration are served on a pending connection too, so they work while clients fill
+ * the node.
  */
 import type { ServerHttp2Session } from 'node:http2'
 import type { Socket } from 'node:net'

@@ -11,7 +11,9 @@ export class Connection extends Client {
   private bytesOfClosedSockets = 0
   private lostSocket = false
 
-  /** `options` must ask for a local subchannel pool: the global one is shared with other clients. */
+  /**
+   * `options` must ask for a local subchannel pool: the global one is shared with other clients.
+   */
   constructor(address: string, credentials: ChannelCredentials, options: ChannelOptions) {
     super(address, credentials, options)
     replaceTcpConnect(this, (target) => this.openSocket(target))

@@ -1,4 +1,6 @@
-/** The scope of one client request: it turns an exception into a log entry and an error response. */
+/**
+ * The scope of one client request: it turns an exception into a log entry and an error response.
+ */
 import { RingKvError } from '../../base/errors.ts'
 import type { OperationId } from '../../base/ids.ts'
 import type { RequestScope } from '../../base/request-scope.ts'

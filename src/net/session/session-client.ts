@@ -86,7 +86,9 @@ export interface SessionDialOptions {
 }
 
 export interface ClientSession {
-  /** Bytes received so far. It also rises while a long message is in transit in either direction. */
+  /**
+   * Bytes received so far. It also rises while a long message is in transit in either direction.
+   */
   readonly receivedBytes?: number
   /**
    * Sends in the frame of this turn, under an id of its own (`request.id` is overwritten). The
@@ -221,7 +223,7 @@ class GrpcSession implements ClientSession {
       .then((id) => (this.ended ? undefined : cluster.admit(this.address, id)))
       .then(
         () => this.opened(),
-        (error: Error) => this.fail(error.message, true),
+        (error: unknown) => this.fail((error as Error).message, true),
       )
   }
 

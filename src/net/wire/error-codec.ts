@@ -3,7 +3,7 @@
  * program needs beside the text. On unary calls the same message travels in the trailers, beside
  * the gRPC status of its code.
  */
-import { Metadata } from '@grpc/grpc-js'
+import { type status, Metadata } from '@grpc/grpc-js'
 import { ERROR_TABLE, errorCodeOfWire, RingKvError } from '../../base/errors.ts'
 import type { OperationId } from '../../base/ids.ts'
 import { truncated, wellFormed } from '../../base/text.ts'
@@ -60,7 +60,7 @@ export function encodeError(
 
 /** The status of a unary call that failed. */
 export interface CallStatus {
-  readonly code: number
+  readonly code: status
   readonly details: string
   readonly metadata: Metadata
 }
@@ -71,7 +71,7 @@ export function statusOfError(error: wire.Error.$Properties): CallStatus {
   metadata.set(ERROR_TRAILER, encodeTrailer(error))
   const code = errorCodeOfWire(error.code ?? 0)
   // The table holds gRPC's numbers without importing gRPC.
-  const grpcStatus: number = ERROR_TABLE[code].grpc
+  const grpcStatus = ERROR_TABLE[code].grpc as unknown as status
   return {
     code: grpcStatus,
     details: statusDetails(`${code}: ${cutText(error.message ?? '')}`),

@@ -27,7 +27,8 @@ const ofKeyspace = {
 const ofHold = {
   check: (may: Demand, { id }: { readonly id: number }, view: ClusterView) => {
     const hold = view.holds.find((each) => each.id === id)
-    // A hold that is gone has no keyspace. The handler reports that it is gone, and changes nothing.
+    // A hold that is gone has no keyspace. The handler reports that it is gone, and changes
+    // nothing.
     if (hold === undefined && may.rights.coversSome('admin')) return
     may.keyspace(hold === undefined ? '' : view.keyspace(keyspaceId(hold.keyspace))?.name)
   },

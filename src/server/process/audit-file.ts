@@ -1,7 +1,7 @@
 /**
  * The file of the audit log. It is opened for each line, so that other programs may move it away,
- * and only its owner can read it. Lines are written synchronously, since an action must be on record
- * before it begins.
+ * and only its owner can read it. Lines are written synchronously, since an action must be on
+ * record before it begins.
  */
 import { closeSync, constants, openSync, renameSync, rmSync, statSync, writeSync } from 'node:fs'
 

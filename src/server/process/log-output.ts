@@ -60,7 +60,9 @@ export function standardErrorOutput(): LogOutput {
   }
 }
 
-/** @throws FatalError `bad-configuration` if the file cannot be opened, and waiting will not help */
+/**
+ * @throws FatalError `bad-configuration` if the file cannot be opened, and waiting will not help
+ */
 export function fileOutput(path: string): LogOutput {
   try {
     return new FileOutput(openSync(path, OPEN_FLAGS), path)

@@ -1,7 +1,7 @@
 /**
  * A bounded queue between the logger and its output, so that logging never delays or ends the node.
- * While the output is slow, lines wait. When the queue is full, or the output returns an error, they
- * are dropped and counted, and a line reports the count once the output works again.
+ * While the output is slow, lines wait. When the queue is full, or the output returns an error,
+ * they are dropped and counted, and a line reports the count once the output works again.
  */
 import type { Scheduler, Timer } from '../../base/clock.ts'
 import { errorCodeOf } from '../../storage/file-system.ts'
@@ -89,7 +89,9 @@ export class LogSink {
     return new Promise((resolve) => this.waiters.push(resolve))
   }
 
-  /** Removes and returns all that is neither written nor being written. For a process that exits. */
+  /**
+   * Removes and returns all that is neither written nor being written. For a process that exits.
+   */
   takeUnwritten(): Buffer {
     const parts = this.isBusy || this.batch === undefined ? [] : [this.batch.bytes]
     if (this.unreported > 0) parts.push(Buffer.from(this.options.droppedLine(this.unreported)))

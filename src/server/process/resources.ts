@@ -55,7 +55,9 @@ export class MeasuredResources {
   }
 }
 
-/** Undefined while the process has no free file descriptor: on Linux the figure is read from /proc. */
+/**
+ * Undefined while the process has no free file descriptor: on Linux the figure is read from /proc.
+ */
 function residentBytes(): number | undefined {
   try {
     return process.memoryUsage.rss()

@@ -1,4 +1,6 @@
-/** Requests for every method of Kv and Admin, with text that is hard to shorten, encode or print. */
+/**
+ * Requests for every method of Kv and Admin, with text that is hard to shorten, encode or print.
+ */
 import { fileURLToPath } from 'node:url'
 import fc from 'fast-check'
 import protobuf from 'protobufjs'
@@ -136,7 +138,9 @@ export const KV_REQUESTS: Readonly<Record<string, WellFormed>> = {
   Delete: (each) => ({ key: b(`${each}3`) }),
 }
 
-/** Well-formed requests that a shard rejects once the key holds a text. Their errors name the key. */
+/**
+ * Well-formed requests that a shard rejects once the key holds a text. Their errors name the key.
+ */
 export const REJECTED_KV_REQUESTS: readonly (readonly [string, WellFormed])[] = [
   ['Put', (each) => ({ ...put(each), value: { string: 'other' }, ifAbsent: true })],
   ['Increment', (each) => ({ key: b(each), by: 1n })],

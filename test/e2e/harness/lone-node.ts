@@ -1,4 +1,6 @@
-/** A cluster of one real node, started through a shell script that sets its limits or its stderr. */
+/**
+ * A cluster of one real node, started through a shell script that sets its limits or its stderr.
+ */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -30,7 +32,9 @@ export class LoneNode {
     return join(this.directory, name)
   }
 
-  /** `setUp` is shell code that runs in the node's directory, in the process that becomes the node. */
+  /**
+   * `setUp` is shell code that runs in the node's directory, in the process that becomes the node.
+   */
   start(setUp: string, flags: readonly string[] = []): Child {
     const own = [
       ...['--listen', this.address, '--http', `127.0.0.1:${this.httpPort}`, '--data', 'data'],
@@ -71,7 +75,7 @@ export class LoneNode {
   async shows(kind: string, isShown = true): Promise<void> {
     await eventually(`status ${isShown ? 'shows' : 'is free of'} "${kind}"`, async () => {
       const { problems } = await this.admin.status()
-      return (problems ?? []).some((problem) => problem.kind === kind) === isShown
+      return problems.some((problem) => problem.kind === kind) === isShown
     })
   }
 

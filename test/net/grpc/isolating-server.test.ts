@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { connect, type ClientHttp2Session, type IncomingHttpHeaders } from 'node:http2'
-import type { sendUnaryData, ServerDuplexStream } from '@grpc/grpc-js'
+import { status, type sendUnaryData, type ServerDuplexStream } from '@grpc/grpc-js'
 import { RingKvError } from '../../../src/base/errors.ts'
 import { SERVER_OPTIONS } from '../../../src/net/grpc/channel.ts'
 import { IsolatingServer } from '../../../src/net/grpc/isolating-server.ts'
@@ -61,7 +61,8 @@ describe('a gRPC server that isolates calls', () => {
 
   it('sends any status text, before and after the response headers', async () => {
     for (const details of AWKWARD) {
-      unary = (callback) => setImmediate(() => callback({ code: 9, details }))
+      unary = (callback) =>
+        setImmediate(() => callback({ code: status.FAILED_PRECONDITION, details }))
       stream = (call) => call.write(Buffer.alloc(1), () => call.emit('error', { code: 9, details }))
       assertReadable(await statusOf('Get'), '9')
       assertReadable(await statusOf('Session'), '9')

@@ -74,10 +74,8 @@ describe('protobuf integers', () => {
   it("leaves the library's own reader, writer and root to the application", () => {
     const bytes = protobuf.Writer.create().uint64('1234567890123456789').sint64(-5).finish()
     const reader = protobuf.Reader.create(bytes)
-    assert.equal(
-      `${reader.uint64().toString()} ${reader.sint64().toString()}`,
-      '1234567890123456789 -5',
-    )
+    const read: unknown[] = [reader.uint64(), reader.sint64()]
+    assert.equal(read.join(' '), '1234567890123456789 -5')
     assert.deepEqual(Object.keys(protobuf.roots), [])
   })
 

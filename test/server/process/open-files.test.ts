@@ -22,7 +22,12 @@ describe('the plan of open files', () => {
     fc.assert(
       fc.property(limits, fc.integer({ min: 16, max: 30 }), (limit, power) => {
         const logFileSize = 2 ** power
-        const { limit: _, logMax, ...shares } = planOpenFiles(limit, { ...DEFAULTS, logFileSize })
+        const {
+          limit: planned,
+          logMax,
+          ...shares
+        } = planOpenFiles(limit, { ...DEFAULTS, logFileSize })
+        assert(planned <= limit)
         const total = Object.values(shares).reduce((sum, count) => sum + count)
         assert(total + logMax / logFileSize < limit - 32)
         assert(shares.clientConnections >= 32)
