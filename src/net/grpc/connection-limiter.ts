@@ -60,7 +60,8 @@ export class ConnectionLimiter {
     if (PEER_PATHS.has(path) && this.options.mayBePeer(socketName(connection.socket))) {
       this.slots.admitPeer(connection)
     } else if (!this.slots.admitClient(connection) && KV_PATHS.has(path)) {
-      this.reject(connection, call)
+      if (path === KV_SERVICE.Session.path) this.admitAtFirstMessage(connection, call)
+      else this.reject(connection, call)
     }
     return call
   }) as unknown as ServerInterceptor
@@ -98,6 +99,20 @@ export class ConnectionLimiter {
       this.options.rejected()
       session.close()
     })
+  }
+
+  /** Admin clients and logins open an empty session to learn the cluster id. It needs no slot. */
+  private admitAtFirstMessage(connection: Connection, call: ServerInterceptingCallInterface): void {
+    const start = call.start.bind(call)
+    call.start = (listener) => {
+      start({
+        ...listener,
+        onReceiveMessage: (message) => {
+          if (this.slots.admitClient(connection)) listener.onReceiveMessage(message)
+          else this.reject(connection, call)
+        },
+      })
+    }
   }
 
   private reject(connection: Connection, call: ServerInterceptingCallInterface): void {

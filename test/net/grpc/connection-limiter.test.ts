@@ -1,13 +1,16 @@
 /** A TLS server whose only client slot is taken. */
 import assert from 'node:assert/strict'
 import { Metadata, status, type Client, type sendUnaryData } from '@grpc/grpc-js'
+import type { ServerDuplexStream } from '@grpc/grpc-js'
 import { systemClock, systemScheduler } from '../../../src/base/clock.ts'
+import { AdminClient } from '../../../src/client/api/admin.ts'
 import { configSchema } from '../../../src/config/config.ts'
 import { dial } from '../../../src/net/grpc/channel.ts'
 import { IsolatingServer } from '../../../src/net/grpc/isolating-server.ts'
 import { Revocations } from '../../../src/net/grpc/revocations.ts'
-import { INTERNAL_SERVICE, KV_SERVICE } from '../../../src/net/grpc/services.ts'
+import { ADMIN_SERVICE, INTERNAL_SERVICE, KV_SERVICE } from '../../../src/net/grpc/services.ts'
 import { channelCredentials, TlsServerCredentials } from '../../../src/net/grpc/tls.ts'
+import { serveSession } from '../../../src/net/session/session-server.ts'
 import { readCredentials } from '../../../src/security/credentials.ts'
 import { DescriptorShortage } from '../../../src/server/process/descriptor-shortage.ts'
 import { guestsOf } from '../../../src/server/process/guests.ts'
@@ -28,7 +31,9 @@ function statusOf(client: Client, { path }: { readonly path: string }): Promise<
 describe('the connection limiter with TLS', () => {
   const clients: Client[] = []
   let room: CertificateRoom
-  let server: IsolatingServer | undefined
+  const servers: IsolatingServer[] = []
+  let served = 0
+  const of = (name: string) => readCredentials(room.files(name), Date.now())
 
   before(async () => {
     room = new CertificateRoom()
@@ -39,11 +44,12 @@ describe('the connection limiter with TLS', () => {
 
   after(() => {
     for (const client of clients) client.close()
-    server?.forceShutdown()
+    for (const server of servers) server.forceShutdown()
     room.remove()
   })
 
-  it('gives a peer slot to the certificate of a node, and not to that of a user', async () => {
+  /** Returns its port. */
+  async function start(): Promise<number> {
     const config = configSchema.parse({ data: 'unused', insecure: true })
     const { guard, limiter, serverOptions } = guestsOf(
       { ...config, nodeId: 1, clusterId: 'test' },
@@ -54,22 +60,49 @@ describe('the connection limiter with TLS', () => {
         shortage: new DescriptorShortage(systemClock, ignore),
       },
     )
-    const own = (server = new IsolatingServer(serverOptions, ignore))
-    let served = 0
+    const own = new IsolatingServer(serverOptions, ignore)
+    servers.push(own)
+    served = 0
     const serve = (_call: unknown, callback: sendUnaryData<object>): void => {
       served++
       callback(null, {})
     }
-    own.addService(KV_SERVICE, { Get: serve })
+    const Session = (call: ServerDuplexStream<Buffer, Buffer>): void => {
+      const handler = { opened: () => void served++, closed: ignore, request: ignore }
+      serveSession(call, handler, {
+        scheduler: systemScheduler,
+        clockReading: () => 1,
+        log: ignore,
+      })
+    }
+    own.addService(KV_SERVICE, { Get: serve, Session })
+    own.addService(ADMIN_SERVICE, { Status: serve })
     own.addService(INTERNAL_SERVICE, { Meet: serve })
-    const of = (name: string) => readCredentials(room.files(name), Date.now())
     const port = await new Promise<number>((resolve) => {
       const credentials = new TlsServerCredentials(of('node-127.0.0.1'))
       own.bindAsync('127.0.0.1:0', credentials, (_error, bound) => resolve(bound))
     })
     guard.watch(own)
     limiter.watch(own)
+    return port
+  }
 
+  it('serves the admin client when clients have every slot, and rejects a session', async () => {
+    const address = `127.0.0.1:${await start()}`
+    const [first, second] = [1, 2].map(() =>
+      dial(address, channelCredentials(of('client-ada')), 1 << 20),
+    )
+    clients.push(first!, second!)
+    assert.equal(await statusOf(first!, KV_SERVICE.Get), status.OK)
+    const admin = new AdminClient([address], { tls: room.files('client-ada'), timeoutMs: 15_000 })
+    await admin.status().finally(() => admin.close())
+    assert.equal(admin.clusterId, 'test')
+    assert.equal(await statusOf(second!, KV_SERVICE.Session), status.RESOURCE_EXHAUSTED)
+    assert.equal(served, 2)
+  })
+
+  it('gives a peer slot to the certificate of a node, and not to that of a user', async () => {
+    const port = await start()
     const statuses: status[] = []
     for (const name of ['client-ada', 'client-ada', 'node-127.0.0.1']) {
       const client = dial(`127.0.0.1:${port}`, channelCredentials(of(name)), 1 << 20)
