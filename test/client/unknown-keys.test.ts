@@ -58,6 +58,30 @@ describe('client: arguments', () => {
     assert.match(String(warn.firstCall.args[0]), /"timeout" .* did you mean "timeoutMs"/)
   })
 
+  it('treat a key of a compare that is undefined as absent', async () => {
+    const { timestamp } = await cluster.settled(kv.put('c', 'v'))
+    const unset = { key: 'c', is: '=', exists: undefined, value: undefined, timestamp: undefined }
+    for (const subject of [{ value: 'v' }, { timestamp }]) {
+      const compare = [{ ...unset, ...subject }]
+      const then = [{ op: 'get', key: 'c' }]
+      const { succeeded } = await cluster.settled(kv.transactOnce({ compare, then } as never))
+      assert.equal(succeeded, true)
+    }
+  })
+
+  it('may share the options of a call with the steps of a transaction', async () => {
+    const warn = sinon.stub(process, 'emitWarning')
+    const options = { keyspace: 'default', timeoutMs: 5000, signal: new AbortController().signal }
+    const run = kv.transact(async (tx) => {
+      await tx.get('s', options)
+      await tx.scan({ ...options, partitionOf: 's' })
+      tx.put('s', 'v', options)
+    })
+    await cluster.settled(run)
+    assert.equal(await cluster.settled(kv.getString('s')), 'v')
+    assert.match(String(warn.firstCall.args[0]), /"timeoutMs" is not a key/)
+  })
+
   it('name the limit of a TTL', async () => {
     const error = await sdk.errorOf(kv.put('t', 'v', { ttlMs: 90_000 * 86_400_000 }))
     assert.match(error.message, /must be above 0 and end by 2255-06-05/)

@@ -211,11 +211,19 @@ export function encodeOperation(
   }
 }
 
+/** The fields of all kinds of compare. One that is undefined counts as absent. */
+type CompareFields = Partial<{
+  exists: boolean
+  is: Relation
+  value: ValueInput
+  timestamp: number
+}>
+
 export function encodeCompare(compare: Compare, defaultKeyspace: string): wire.Compare.$Properties {
   COMPARE_KEYS.require(compare)
   const key = toKey(compare.key, 'the key of a compare')
   const target = { keyspace: keyspaceOr(compare, defaultKeyspace), key: keyBytes(key) }
-  const { exists, is, value, timestamp } = compare as unknown as Record<string, unknown>
+  const { exists, is, value, timestamp } = compare as CompareFields
   const subjects = [exists, value, timestamp].filter((given) => given !== undefined).length
   if (
     subjects !== 1 ||
@@ -223,16 +231,14 @@ export function encodeCompare(compare: Compare, defaultKeyspace: string): wire.C
   ) {
     throw invalid('a compare has either exists: true or false, or "is" with a value or a timestamp')
   }
-  if ('exists' in compare) {
-    return { ...target, relation: RELATIONS['='], exists: compare.exists }
-  }
-  if (!Object.hasOwn(RELATIONS, compare.is)) {
+  if (exists !== undefined) return { ...target, relation: RELATIONS['='], exists }
+  if (!Object.hasOwn(RELATIONS, is!)) {
     throw invalid(`a compare's relation must be one of ${Object.keys(RELATIONS).join(' ')}`)
   }
-  const relation = RELATIONS[compare.is]
-  return 'value' in compare
-    ? { ...target, relation, value: encodeValue(compare.value, key) }
-    : { ...target, relation, timestamp: counted('the timestamp', compare.timestamp) }
+  const relation = RELATIONS[is!]
+  return value !== undefined
+    ? { ...target, relation, value: encodeValue(value, key) }
+    : { ...target, relation, timestamp: counted('the timestamp', timestamp!) }
 }
 
 /** The keyspace's name in its one spelling. */

@@ -22,7 +22,7 @@ import {
 import { boundsOf, shownKeyspace, toKey, type KeyInput, type KeyRange } from '../wire/keys.ts'
 import { KnownKeys, RANGE_KEYS } from './known-keys.ts'
 import { encodeOperation, type WriteOperation } from './operations.ts'
-import { invalid, type OverwriteOptions, type PutOptions } from './options.ts'
+import { invalid, type CallOptions, type OverwriteOptions, type PutOptions } from './options.ts'
 import { isBlind, valueAfter } from './overlay.ts'
 import { decodePartitionRule } from '../dispatch/routes.ts'
 import type { WireRequest, WireResponse } from '../dispatch/session.ts'
@@ -36,6 +36,7 @@ const SCAN_KEYS = new KnownKeys<TransactionScan>('a scan in a transaction', {
   keyspace: 1,
   partitionOf: 1,
 })
+const STEP_KEYS = new KnownKeys<KeyspaceOption>('a step of a transaction', { keyspace: 1 })
 const NO_BYTES = new Uint8Array(0)
 const NO_RULE =
   'the node that answered does not say how the keyspace is partitioned, so a scan cannot show own writes: use a newer server'
@@ -97,7 +98,7 @@ export class Transaction {
    */
   async get(keyInput: KeyInput, options: KeyspaceOption = {}): Promise<Entry | undefined> {
     this.assertOpen()
-    READ_KEYS.require(options)
+    READ_KEYS.require(withoutCallOptions(options))
     const key = toKey(keyInput)
     const keyspace = this.core.keyspaceOf(options)
     const own = this.buffered.get(pointId(keyspace, key))
@@ -141,7 +142,7 @@ export class Transaction {
    */
   async scan(options: TransactionScan): Promise<KeyedEntry[]> {
     this.assertOpen()
-    SCAN_KEYS.require(options)
+    SCAN_KEYS.require(withoutCallOptions(options))
     const keyspace = this.core.keyspaceOf(options)
     const partitionKey = toKey(options.partitionOf, 'partitionOf')
     const { start, end } = boundsOf(options)
@@ -203,8 +204,9 @@ export class Transaction {
 
   // ---- details ----------------------------------------------------------------------------------
 
-  private write(operation: WriteOperation): void {
+  private write(given: WriteOperation): void {
     this.assertOpen()
+    const operation = withoutCallOptions(given)
     const { defaults, dispatcher } = this.core
     // Encoding checks the arguments; commit encodes again.
     encodeOperation(operation, defaults.keyspace, dispatcher.clusterClock)
@@ -363,4 +365,15 @@ function overlay(
   const value = valueAfter(keyText(key), base?.value, operations)
   if (value === undefined) return undefined
   return { value, context: NO_BYTES, timestamp: 0, author: '', expiry: 0 }
+}
+
+/**
+ * Programs pass one options object to plain calls and to the steps of a transaction. Its timeout and
+ * signal do not change what a step reads or writes, so they cause only a warning.
+ */
+function withoutCallOptions<Options extends object>(options: Options): Options {
+  if (!('timeoutMs' in options || 'signal' in options)) return options
+  const { timeoutMs, signal, ...rest } = options as CallOptions
+  STEP_KEYS.warn({ timeoutMs, signal })
+  return rest as Options
 }
