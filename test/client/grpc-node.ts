@@ -35,6 +35,11 @@ export class GrpcNode {
   accepts: (shown: Shown) => boolean = () => true
   /** The token that `Login` returns; undefined = the password is wrong. */
   token: string | undefined = 'first'
+  /** The response of `WhoAmI`. */
+  caller: object = {}
+  identityChecks = 0
+  /** `DropKeyspace` and `Login` fail with this error. */
+  failure: RingKvError | undefined
   nodeListings = 0
   port = 0
   private readonly server: Server
@@ -57,6 +62,10 @@ export class GrpcNode {
       ListNodes: (_: unknown, reply: sendUnaryData<object>) => {
         this.nodeListings++
         reply(null, { nodes: this.members() })
+      },
+      WhoAmI: (_: unknown, reply: sendUnaryData<object>) => {
+        this.identityChecks++
+        reply(null, this.caller)
       },
       DropKeyspace: (call: ServerUnaryCall<unknown, object>, reply: sendUnaryData<object>) =>
         this.unary('DropKeyspace', reply, this.accepts(shownBy(call)) ? {} : undefined),
@@ -95,8 +104,8 @@ export class GrpcNode {
   }
 
   private unary(name: string, reply: sendUnaryData<object>, response: object | undefined): void {
-    if (response === undefined) {
-      reply({ ...statusOfError(encodeError(REJECTED)), name: '', message: '' })
+    if (response === undefined || this.failure !== undefined) {
+      reply({ ...statusOfError(encodeError(this.failure ?? REJECTED)), name: '', message: '' })
       return
     }
     this.executed.push(name)

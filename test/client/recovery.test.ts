@@ -1,5 +1,6 @@
 /** The client outlives its seed addresses, its token and its certificate. */
 import assert from 'node:assert/strict'
+import { RingKvError } from '../../src/base/errors.ts'
 import { AdminClient } from '../../src/client/api/admin.ts'
 import { connect } from '../../src/client/api/connect.ts'
 import { TlsServerCredentials } from '../../src/net/grpc/tls.ts'
@@ -98,6 +99,34 @@ describe('client: recovery over gRPC', () => {
     await until(() => node.executed.length > 0)
     node.kill()
     await assert.rejects(drop, { code: 'OUTCOME_UNKNOWN' })
+  })
+
+  it('keeps that outcome unknown when the next node cannot execute the change', async () => {
+    const [first, second] = [await start('own'), await start('own')]
+    first.hangs.add('DropKeyspace')
+    second.failure = new RingKvError('NO_QUORUM', 'placement has no leader')
+    const admin = closing(new AdminClient([first.address, second.address], { timeoutMs }))
+    const drop = admin.dropKeyspace('a')
+    await until(() => first.executed.length > 0)
+    first.kill()
+    await assert.rejects(drop, { code: 'OUTCOME_UNKNOWN', message: /placement has no leader/ })
+  })
+
+  it('lists the nodes only for a user with the permission', async () => {
+    const callers: [object, number][] = [
+      [{ user: 'ada', roles: ['own'], rights: [{ name: 'admin', keyspace: 'a' }] }, 0],
+      [{ user: 'ada', roles: ['own'], rights: [{ name: 'observe' }] }, 1],
+      [{ user: 'ada', roles: ['root'] }, 1],
+    ]
+    for (const [caller, listings] of callers) {
+      const node = await start('own')
+      node.caller = caller
+      const admin = closing(new AdminClient([node.address], { timeoutMs, discover: true }))
+      while (node.identityChecks + node.nodeListings === 0) await admin.dropKeyspace('a')
+      // Responses arrive in order, so a listing would be sent before the second of these.
+      for (let round = 0; round < 3; round++) await admin.dropKeyspace('a')
+      assert.equal(node.nodeListings, listings)
+    }
   })
 
   it('switches to a renewed certificate when the old one is rejected, and only then', async () => {

@@ -27,6 +27,8 @@ export interface AdminOptions extends LoginOptions {
 
 /** Methods that change nothing. */
 const READS = /^(List|Show|Status$|WhoAmI$|CheckRemoval$)/
+/** The role that has every permission without listing any. */
+const ROOT = 'root'
 /** A call's time is divided among at most this many nodes, so that each has enough. */
 const SHARES_MAX = 3
 /** A client younger than this does not list the nodes: most make one call. Milliseconds. */
@@ -100,7 +102,8 @@ export class AdminCaller {
         // In the middle of an upgrade another node may know what this one does not.
         if (error instanceof RingKvError && error.code === 'UNIMPLEMENTED') refusal = error
         else if (error instanceof Unreachable) refusal = error.preferredTo(refusal)
-        else throw error
+        // Such an error says that nothing happened, which holds only for this node.
+        else if (!mayHaveHappened || !isTransient(error)) throw error
         mayHaveHappened ||= !isRead && error instanceof Unanswered
         failures.push(`${address}: ${error.message}`)
       }
@@ -129,17 +132,37 @@ export class AdminCaller {
     this.discoverAtMs ??= nowMs + DISCOVER_AFTER_MS
     if (discover !== true || nowMs < this.discoverAtMs) return
     this.discoverAtMs = nowMs + DISCOVER_EVERY_MS
-    connections.call(address, 'ListNodes', {}, timeoutMs, timeoutMs).then(
-      ({ nodes }) => {
+    listNodes(connections, address, timeoutMs).then(
+      (nodes) => {
         const members = nodes.filter(({ intent }) => intent !== 'removed')
         if (members.length > 0) this.discovered = members.flatMap((node) => node.address ?? [])
       },
-      (error: unknown) => {
-        const isDenied = error instanceof RingKvError && error.code === 'PERMISSION_DENIED'
-        this.discoverAtMs = isDenied ? Infinity : undefined
-      },
+      () => (this.discoverAtMs = undefined),
     )
   }
+}
+
+/** None for a user without the permission: a denied call would appear in the audit log. */
+async function listNodes(
+  connections: AdminConnections,
+  address: string,
+  timeoutMs: number,
+): Promise<AdminAnswer<'ListNodes'>['nodes']> {
+  const { user, roles, rights } = await connections.call(
+    address,
+    'WhoAmI',
+    {},
+    timeoutMs,
+    timeoutMs,
+  )
+  const isInsecure = user === ''
+  if (!isInsecure && !roles.includes(ROOT) && !rights.some(({ name }) => name === 'observe'))
+    return []
+  return (await connections.call(address, 'ListNodes', {}, timeoutMs, timeoutMs)).nodes
+}
+
+function isTransient(error: unknown): error is RingKvError {
+  return error instanceof RingKvError && (error.retry === 'same-id' || error.retry === 'route')
 }
 
 /** Whether the second try would be refused for what the first one has done. */
