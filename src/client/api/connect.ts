@@ -1,4 +1,5 @@
 /** Connecting: the composition root of the client. */
+import { uptime } from 'node:os'
 import { addressProblem } from '../../base/address.ts'
 import { systemClock, systemScheduler } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
@@ -14,6 +15,7 @@ import { diallingWith } from './tls.ts'
 import { explained } from './tls-diagnosis.ts'
 import { ClusterPin } from '../dispatch/cluster-pin.ts'
 import { Dispatcher } from '../dispatch/dispatcher.ts'
+import { ElapsedClock } from '../dispatch/elapsed-clock.ts'
 import {
   invalid,
   resolveConnectOptions,
@@ -49,6 +51,7 @@ export async function connect(
   cluster.beginVote(seeds.length)
   const dispatcher = new Dispatcher({
     clock: systemClock,
+    elapsed: new ElapsedClock(systemClock, () => uptime() * 1000),
     scheduler: systemScheduler,
     random: randomJitter(),
     openSession: sessionDialer({
@@ -82,7 +85,6 @@ export async function connect(
   return new Client(dispatcher, defaults)
 }
 
-/** Throws `INVALID_ARGUMENT` unless these are addresses. */
 /** Returns an admin client. It connects at its first call. */
 export function connectAdmin(
   addresses: readonly string[],
@@ -95,6 +97,7 @@ export function connectAdmin(
   return new Admin(new AdminClient(addresses, { ...options, timeoutMs, discover: true }))
 }
 
+/** Throws `INVALID_ARGUMENT` unless these are addresses. */
 function checkAddresses(addresses: unknown): void {
   if (!Array.isArray(addresses) || addresses.length === 0) {
     throw invalid('give an array of addresses (host:port) to connect to, at least one')

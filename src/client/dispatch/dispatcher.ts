@@ -59,6 +59,8 @@ const NOT_FINAL_IF_UNCERTAIN: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
 
 export interface DispatcherOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
+  /** Carries the cluster's time forward between readings. Default `clock`. */
+  readonly elapsed?: Pick<Clock, 'monotonicMs'>
   readonly scheduler: Scheduler
   readonly random: Random
   readonly openSession: OpenSession
@@ -103,7 +105,7 @@ export class Dispatcher implements CallOwner {
     this.scheduler = options.scheduler
     this.random = options.random
     this.cluster = options.cluster
-    this.clusterClock = new ClusterClock(options.clock)
+    this.clusterClock = new ClusterClock(options.elapsed ?? options.clock)
     this.ids = new OperationIds(options.clientId, options.clock, () => this.clusterClock.now())
     const hello = { client: options.clientId, actor: options.actor }
     this.pool = new SessionPool(
