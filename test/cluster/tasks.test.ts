@@ -220,6 +220,20 @@ describe('the tasks of a cluster', () => {
     assert.deepEqual(nodes.map(({ node }) => node).sort(), [1, 2, 3])
   })
 
+  it('report an unknown outcome for a leader transfer that may still finish', async () => {
+    const before = cluster.leader(shard).node.id
+    const heir = holders().find((id) => id !== before)!
+    const asker = [1, 2, 3, 4].find((id) => id !== before && id !== heir)!
+    let hasLed = false
+    cluster.network.tap = ({ kind, to }) => {
+      hasLed ||= cluster.node(heir).node.router.leaderOf(shard)?.node === heir
+      return kind === 'answer' && to === asker ? 'drop' : 'pass'
+    }
+    const request = new wire.TransferLeaderRequest({ shard, to: heir })
+    await refused(settled(transferLeader(gateway(asker), request)), 'OUTCOME_UNKNOWN', /may still/)
+    assert.ok(hasLed)
+  })
+
   it('do not hang where the new leader is dead', async () => {
     const before = cluster.leader(shard).node.id
     const heir = holders().find((id) => id !== before && id !== 4)!

@@ -389,6 +389,9 @@ export interface MembersRequest {
     | { readonly kind: 'lead'; readonly replica: ReplicaId; readonly forBalance: boolean }
 }
 
+/** The `note` of a leader that has begun to hand over. Nodes of earlier releases send it too. */
+export const TRANSFER_BEGUN = 'the new leader is not elected yet'
+
 export interface MembersAnswer {
   /** The node does not lead the shard, or does not serve yet. */
   readonly notLeader: boolean

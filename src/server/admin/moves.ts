@@ -1,7 +1,7 @@
 /** Single shards that get another place or another leader, in the Admin service. */
 import { RingKvError } from '../../base/errors.ts'
 import { nodeId, shardId, type NodeId, type ShardId } from '../../base/ids.ts'
-import type { MembersAnswer } from '../../net/peer/transport.ts'
+import { TRANSFER_BEGUN, type MembersAnswer } from '../../net/peer/transport.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { Hosts } from '../../placement/decide/hosts.ts'
 import type { RemovalInput } from '../../placement/decide/removal.ts'
@@ -67,7 +67,8 @@ function obstacleOf(
 
 /**
  * Answers when the shard is led by that node.
- * @throws RingKvError NOT_FOUND, CONFLICT if that node cannot lead it, NO_QUORUM
+ * @throws RingKvError NOT_FOUND, CONFLICT if that node cannot lead it, NO_QUORUM if no transfer
+ *   has begun, OUTCOME_UNKNOWN if one may have
  */
 export async function transferLeader(
   node: Node,
@@ -77,6 +78,7 @@ export async function transferLeader(
   nodeNamed(node.cluster, heir)
   const from = node.router.leaderOf(shard)?.node ?? 0
   const untilMs = node.time.monotonicMs() + TRANSFER_WITHIN_MS
+  let mayHaveBegun = false
   for (;;) {
     const descriptor = shardNamed(node.cluster, shard)
     if (replicaOn(descriptor, heir)?.role !== 'voter') {
@@ -84,22 +86,28 @@ export async function transferLeader(
     }
     if (plan) return { from }
     const answer = await askLeader(node, shard, descriptor, heir)
-    if (answer?.done === true) return { from }
+    const response = answer === 'lost' ? undefined : answer
+    if (response?.done === true) return { from }
+    mayHaveBegun ||= answer === 'lost' || response?.note === TRANSFER_BEGUN
     if (node.time.monotonicMs() >= untilMs) {
-      const why = answer === undefined ? 'it has no leader that answers' : answer.note
+      const why = response?.note ?? 'it has no leader that answers'
+      if (mayHaveBegun) {
+        const message = `the transfer of shard ${shard} to node ${to} is not confirmed, and may still finish: ${why}`
+        throw new RingKvError('OUTCOME_UNKNOWN', message)
+      }
       throw new RingKvError('NO_QUORUM', `node ${to} does not lead shard ${shard}: ${why}`)
     }
     await node.placement.heard(() => false, ASK_EVERY_MS)
   }
 }
 
-/** Undefined: nobody who leads the shard has answered. */
+/** Undefined: no leader was found. `lost`: the request may have reached one, and no response came. */
 async function askLeader(
   node: Node,
   shard: ShardId,
   descriptor: Descriptor,
   heir: NodeId,
-): Promise<MembersAnswer | undefined> {
+): Promise<MembersAnswer | 'lost' | undefined> {
   const leader = node.router.leaderOf(shard)?.node
   if (leader === undefined) return undefined
   const { replica } = replicaOn(descriptor, heir)!
@@ -112,5 +120,6 @@ async function askLeader(
     leader === node.self
       ? node.host.changeMembers(request)
       : await node.transport.changeMembers(leader, request).catch(() => undefined)
-  return answer?.notLeader === true ? undefined : answer
+  if (answer === undefined) return 'lost'
+  return answer.notLeader ? undefined : answer
 }

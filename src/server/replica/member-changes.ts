@@ -7,7 +7,11 @@
  * entry that left the earlier ones.
  */
 import type { NodeId, ReplicaId } from '../../base/ids.ts'
-import type { MembersAnswer, MembersRequest } from '../../net/peer/transport.ts'
+import {
+  TRANSFER_BEGUN,
+  type MembersAnswer,
+  type MembersRequest,
+} from '../../net/peer/transport.ts'
 import type { ProgressView } from '../../raft/index.ts'
 import {
   isJointMembership,
@@ -109,7 +113,7 @@ export class MemberChanges {
       return waits('it has not caught up')
     }
     node.transferLeader(id)
-    return waits('the new leader is not elected yet')
+    return waits(TRANSFER_BEGUN)
   }
 
   private catchUp(id: ReplicaId): MembersAnswer {
