@@ -219,7 +219,7 @@ async function startIn(
   }
   const guests = guestsOf(config, netLog, links, descriptors)
   const server = new IsolatingServer(guests.serverOptions, netLog)
-  const revoked = new RevokedFile(fileSystem, config.data, (error) => {
+  const revoked = new RevokedFile(fileSystem, systemScheduler, config.data, (error) => {
     log('error', 'cannot keep the list of revoked certificates', { reason: fileErrorText(error) })
   })
   const resources = new MeasuredResources(config.data)

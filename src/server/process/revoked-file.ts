@@ -2,6 +2,7 @@
  * `revoked.json` in the data directory: the certificates of whose revocation this node has ever
  * heard. A node that starts must know them before it has talked to anybody.
  */
+import type { Scheduler, Timer } from '../../base/clock.ts'
 import { timestamp } from '../../base/ids.ts'
 import type { RevokedSerial } from '../../net/grpc/revocations.ts'
 import { joinPath, readSmallFile, replaceSmallFile } from '../../storage/file-system.ts'
@@ -9,6 +10,7 @@ import type { FileSystem } from '../../storage/file-system.ts'
 
 const FORMAT_VERSION = 1
 const REVOKED_FILE = 'revoked.json'
+const RETRY_MS = 5_000
 
 /**
  * Those that have not expired. A file that is missing or damaged is as good as an empty one.
@@ -36,39 +38,62 @@ export async function readRevoked(
   }
 }
 
-/** Writes one after the other; the last one stays. */
+/** Writes one after the other; the last one stays. A write that fails is retried. */
 export class RevokedFile {
   private readonly fileSystem: FileSystem
+  private readonly scheduler: Pick<Scheduler, 'after'>
   private readonly directory: string
   private readonly failed: (error: unknown) => void
   private next: readonly RevokedSerial[] | undefined
   private writing: Promise<void> | undefined
+  /** The list of the last write, if that failed. */
+  private unwritten: readonly RevokedSerial[] | undefined
+  private retry: Timer | undefined
 
-  /** @param failed the file is as before; the node goes on */
-  constructor(fileSystem: FileSystem, directory: string, failed: (error: unknown) => void) {
+  /** @param failed called once for each list; the file is as before, and the node goes on */
+  constructor(
+    fileSystem: FileSystem,
+    scheduler: Pick<Scheduler, 'after'>,
+    directory: string,
+    failed: (error: unknown) => void,
+  ) {
     this.fileSystem = fileSystem
+    this.scheduler = scheduler
     this.directory = directory
     this.failed = failed
   }
 
   keep(certificates: readonly RevokedSerial[]): void {
+    this.retry?.cancel()
     this.next = certificates
     this.writing ??= this.write()
   }
 
-  /** Resolves when everything is written. */
+  /** Resolves when everything is written, or a last attempt has failed. */
   async close(): Promise<void> {
     await this.writing
+    if (this.unwritten !== undefined) this.keep(this.unwritten)
+    await this.writing
+    this.retry?.cancel()
   }
 
   private async write(): Promise<void> {
     while (this.next !== undefined) {
-      const fields = { formatVersion: FORMAT_VERSION, certificates: this.next }
+      const certificates = this.next
       this.next = undefined
+      const fields = { formatVersion: FORMAT_VERSION, certificates }
       const content = Buffer.from(`${JSON.stringify(fields)}\n`)
-      const path = joinPath(this.directory, REVOKED_FILE)
-      await replaceSmallFile(this.fileSystem, path, content).catch(this.failed)
+      try {
+        await replaceSmallFile(this.fileSystem, joinPath(this.directory, REVOKED_FILE), content)
+        this.unwritten = undefined
+      } catch (error) {
+        if (certificates !== this.unwritten) this.failed(error)
+        this.unwritten = certificates
+      }
     }
     this.writing = undefined
+    const { unwritten } = this
+    if (unwritten !== undefined)
+      this.retry = this.scheduler.after(RETRY_MS, () => this.keep(unwritten))
   }
 }

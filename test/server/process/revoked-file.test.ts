@@ -1,13 +1,16 @@
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { timestamp } from '../../../src/base/ids.ts'
 import { readRevoked, RevokedFile } from '../../../src/server/process/revoked-file.ts'
 import type { FileSystem } from '../../../src/storage/file-system.ts'
 import { nodeFileSystem } from '../../../src/storage/node-files.ts'
+import { FakeTime } from '../../client/fake-time.ts'
+import { until } from '../../net/support.ts'
 
 describe('the list of revoked certificates', () => {
+  const time = new FakeTime()
   let data: string
   beforeEach(() => (data = mkdtempSync(join(tmpdir(), 'ringkv-revoked-'))))
   afterEach(() => rmSync(data, { recursive: true }))
@@ -19,7 +22,7 @@ describe('the list of revoked certificates', () => {
 
   it('is known at the next start, as it was last, without those that have expired', async () => {
     assert.deepEqual(await read(), [])
-    const file = new RevokedFile(nodeFileSystem, data, (error) => assert.ifError(error))
+    const file = new RevokedFile(nodeFileSystem, time, data, (error) => assert.ifError(error))
     for (const each of [revoked('AB01'), revoked('AB01', 'AB02')]) file.keep(each)
     await file.close()
     assert.deepEqual(await read(), revoked('AB01', 'AB02'))
@@ -30,16 +33,35 @@ describe('the list of revoked certificates', () => {
 
   it('preserves the fingerprint of a revocation', async () => {
     const exact = [{ serial: 'AB01', fingerprint: 'f'.repeat(64), until: timestamp(100) }]
-    const file = new RevokedFile(nodeFileSystem, data, (error) => assert.ifError(error))
+    const file = new RevokedFile(nodeFileSystem, time, data, (error) => assert.ifError(error))
     file.keep(exact)
     await file.close()
     assert.deepEqual(await read(), exact)
   })
 
+  for (const trigger of ['a timer', 'the stop']) {
+    it(`is written by ${trigger} after a failure, without a further revocation`, async () => {
+      let failures = 0
+      const full = Object.create(nodeFileSystem) as FileSystem
+      full.open = () => Promise.reject(new Error('no space left'))
+      const file = new RevokedFile(full, time, data, () => failures++)
+      file.keep(revoked('AB01'))
+      await time.pass(60_000)
+      assert.equal(failures, 1)
+      full.open = (...all) => nodeFileSystem.open(...all)
+      if (trigger === 'the stop') await file.close()
+      else await time.pass(5_000)
+      await until(() => existsSync(join(data, 'revoked.json')))
+      await file.close()
+      assert.deepEqual(await read(), revoked('AB01'))
+      assert.equal(time.planned, 0)
+    })
+  }
+
   it('stays as it is when the disk is full, and is written when there is room', async () => {
     const failures: unknown[] = []
     const full = Object.create(nodeFileSystem) as FileSystem
-    const file = new RevokedFile(full, data, (error) => failures.push(error))
+    const file = new RevokedFile(full, time, data, (error) => failures.push(error))
     file.keep(revoked('AB01'))
     await file.close()
     full.open = () => Promise.reject(new Error('no space left'))
