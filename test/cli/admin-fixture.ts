@@ -154,6 +154,7 @@ const ANSWERS: Partial<Record<keyof typeof ADMIN_SERVICE, object>> = {
       { id: '9d0e61b2c3a4', hosts: ['db5.example'], until: ASKED_AT, taken: true },
     ],
   },
+  RevokeCertificates: {},
   ListRevoked: {
     certificates: [
       { serial: '4F019C22', name: 'node db1.example', endsAt: ASKED_AT },

@@ -7,6 +7,7 @@ import { RingKvError } from '../../src/base/errors.ts'
 import { timestamp } from '../../src/base/ids.ts'
 import { buildProgram as buildDeploy } from '../../src/cli/deploy/program.ts'
 import { deployHints } from '../../src/cli/deploy/session.ts'
+import { configuredUser } from '../../src/cli/kvctl/configured-user.ts'
 import { describeError } from '../../src/cli/kvctl/describe-error.ts'
 import { findingsOf, printFindings } from '../../src/cli/kvctl/doctor-command.ts'
 import { CliError, exitCodeOf, Failures } from '../../src/cli/kvctl/exit.ts'
@@ -16,6 +17,7 @@ import { Output } from '../../src/cli/kvctl/output.ts'
 import { printPlanned } from '../../src/cli/kvctl/planned.ts'
 import { buildProgram } from '../../src/cli/kvctl/program.ts'
 import { outcomeUnknown } from '../../src/client/wire/errors.ts'
+import { CertificateRoom, DAY_MS } from '../security/support.ts'
 import { NODES, SHARDS, STATUS } from './admin-fixture.ts'
 
 const CONTEXT = {
@@ -96,6 +98,29 @@ describe('commands that are printed for copying', () => {
       assert.equal(options['keyspace'], 'bank')
       const named = operands.slice(1).map((each) => Buffer.from(bytesOfName(each)))
       assert.deepEqual(named, keys)
+    }
+  })
+
+  it('resolve names the user, who may have come from the environment', async () => {
+    const room = new CertificateRoom()
+    try {
+      await room.store().createAuthority('test', DAY_MS)
+      await room.store().create({ user: 'ada' }, DAY_MS)
+      const { ca, certificate, key } = room.files('client-ada')
+      const files = { RINGKV_TLS_CA: ca, RINGKV_TLS_CERT: certificate, RINGKV_TLS_KEY: key }
+      const cases: [Record<string, string>, string | undefined][] = [
+        [files, 'ada'],
+        [{ ...files, RINGKV_USER: 'bob', RINGKV_PASSWORD: 'secret' }, 'bob'],
+        [{ ...files, RINGKV_TOKEN: 'of somebody' }, undefined],
+        [{ RINGKV_ENDPOINTS: 'a:1' }, undefined],
+      ]
+      for (const [variables, user] of cases) {
+        const text = describeError(unknown(KEYS[0]!), HINTS, await configuredUser({}, variables))
+        const { options } = await parsedWithContext(/find out with: (.*)$/.exec(text)?.[1])
+        assert.equal(options['user'], user)
+      }
+    } finally {
+      room.remove()
     }
   })
 

@@ -61,6 +61,16 @@ describe('kvctl: what is shown', () => {
     })
   }
 
+  it('says that a revoked serial number was not checked against any certificate', async () => {
+    const printed = await kvctl(['cert', 'revoke', '--serial', '4f:01'])
+    assert.match(printed, /^OK revoked 4F01\nnot checked: whether a certificate has/)
+  })
+
+  it('does not resolve the write of another user', async () => {
+    const words = ['resolve', `${'ab'.repeat(16)}/7/99`, 'k', '--user', 'bob']
+    await assert.rejects(kvctl(words), { message: /made as user bob, and you are ada/ })
+  })
+
   it('says what is not there, with exit code 3', async () => {
     await assert.rejects(kvctl(['node', 'show', '9']), (error) => exitCodeOf(error) === 3)
     await assert.rejects(kvctl(['shard', 'show', '9']), /there is no shard 9/)

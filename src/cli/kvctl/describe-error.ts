@@ -14,14 +14,15 @@ const RIGHTS_ADVICE =
 /**
  * The text to print for an error: harmless on a terminal and without a stack; empty = print
  * nothing.
+ * @param user who ran the command, if known
  */
-export function describeError(error: unknown, hints = kvctlHints()): string {
-  return printableLines(textOf(error, hints))
+export function describeError(error: unknown, hints = kvctlHints(), user?: string): string {
+  return printableLines(textOf(error, hints, user))
 }
 
-function textOf(error: unknown, hints: Hints): string {
+function textOf(error: unknown, hints: Hints, user: string | undefined): string {
   if (error instanceof Failures) {
-    return [...new Set(error.errors.map((each) => textOf(each, hints)))].join('\n')
+    return [...new Set(error.errors.map((each) => textOf(each, hints, user)))].join('\n')
   }
   if (isConflict(error)) {
     const explained = error.details!.conflicts.map((conflict) => explainConflict(conflict, hints))
@@ -32,7 +33,7 @@ function textOf(error: unknown, hints: Hints): string {
     const names = new Set(keys.map(({ key }) => nameOfKey(key)))
     // All keys of one kvctl command are in one keyspace.
     const keyspace = keyspaceFlag(keys[0]?.keyspace)
-    const resolve = hints.command('resolve', [formatOperationId(id), ...names], { keyspace })
+    const resolve = hints.command('resolve', [formatOperationId(id), ...names], { keyspace, user })
     return `error: ${error.message.split('; the operation')[0]!}; it may or may not have happened (OUTCOME_UNKNOWN)\n  find out with: ${resolve}`
   }
   if (error instanceof RingKvError) {

@@ -2,6 +2,7 @@
 import type { Command } from 'commander'
 import { VERSION } from '../../base/version.ts'
 import { ask } from './ask.ts'
+import { configuredUser } from './configured-user.ts'
 import { EXIT_FAILED, EXIT_OK } from './exit.ts'
 import { endWith } from './failure.ts'
 import { kvctlHints } from './hints.ts'
@@ -34,7 +35,11 @@ export async function main(): Promise<void> {
     checkArguments(process.argv)
     await program.parseAsync()
   } catch (error) {
-    await endWith(error, kvctlHints(program.opts()))
+    await endWith(
+      error,
+      kvctlHints(program.opts()),
+      await configuredUser(program.opts(), process.env),
+    )
   }
 
   // A connection to a node that hangs would keep this process alive after its work is done. What is

@@ -4,12 +4,13 @@ import { quotedWord } from '../../base/hints.ts'
 import { timestamp, type OperationId } from '../../base/ids.ts'
 import { CliError, EXIT_CONFLICT, usageError } from './exit.ts'
 import { bytesOfName } from './key-names.ts'
-import type { RunCommand } from './session.ts'
+import type { CliSession, RunCommand } from './session.ts'
 
 export function addResolveCommand(program: Command, run: RunCommand): void {
   program
     .command('resolve <operation> <key...>')
     .description('find out what became of a write whose answer was lost')
+    .option('--user <name>', 'who made the write; fails if you are another user')
     .addHelpText(
       'after',
       `
@@ -19,9 +20,10 @@ Only the shards of the given keys are asked: with another key, keyspace, cluster
 Example:
   kvctl resolve 0f5c…/17/1763856000000000 'user:1'`,
     )
-    .action((operation: string, keys: string[], _flags: object, self: Command) =>
+    .action((operation: string, keys: string[], flags: { readonly user?: string }, self: Command) =>
       run(self, async (session) => {
         const id = parseOperationId(operation)
+        if (flags.user !== undefined) await checkUser(session, flags.user)
         const kv = await session.kv()
         const { keyspace } = self.optsWithGlobals<{ keyspace?: string }>()
         const resolution = await kv.resolve({
@@ -38,6 +40,16 @@ Example:
         if (resolution.outcome === 'aborted') throw new CliError(EXIT_CONFLICT, '')
       }),
     )
+}
+
+/** Each user has separate operation ids, so anybody else would be told "aborted". */
+async function checkUser(session: CliSession, expected: string): Promise<void> {
+  const { user } = await session.admin().whoAmI()
+  // An insecure cluster has no users.
+  if (user === expected || user === '') return
+  throw usageError(
+    `the write was made as user ${quotedWord(expected)}, and you are ${user}: only its user can resolve it. Use the same RINGKV_USER and RINGKV_PASSWORD, or certificate`,
+  )
 }
 
 /** A shard that has no record of an operation cannot tell that it was asked by mistake. */

@@ -17,6 +17,9 @@ interface RevokeFlags extends StoreFlags {
   readonly force?: boolean
 }
 
+const NOT_CHECKED =
+  'not checked: whether a certificate has such a serial number. The cluster keeps no list of issued certificates, so a mistyped number revokes nothing: compare it with "openssl x509 -noout -serial"'
+
 export function addRevokeCommands(cert: Command, run: RunCommand): void {
   addRevoke(cert, run)
   addRevoked(cert, run)
@@ -63,6 +66,7 @@ Examples:
         for (const { serial, name } of certificates) {
           output.line(`${output.paint('green', 'OK')} revoked ${[name, serial].join(' ').trim()}`)
         }
+        if (flags.serial.length > 0) output.line(NOT_CHECKED)
       }),
     )
 }
