@@ -368,8 +368,8 @@ function overlay(
 }
 
 /**
- * Programs pass one options object to plain calls and to the steps of a transaction. Its timeout and
- * signal do not change what a step reads or writes, so they cause only a warning.
+ * Programs pass one options object to plain calls and to the steps of a transaction. Its timeout
+ * and signal do not change what a step reads or writes, so they cause only a warning.
  */
 function withoutCallOptions<Options extends object>(options: Options): Options {
   if (!('timeoutMs' in options || 'signal' in options)) return options

@@ -1,5 +1,5 @@
 /**
- * A monotonic clock that also counts the time in which the machine was suspended. A suspend advances
+ * A monotonic clock that also counts the time that the machine was suspended. A suspend advances
  * both the wall clock and the system's uptime beyond the monotonic clock; setting the wall clock
  * advances only the former. The uptime is slow to read, so it is read only after such a step.
  */

@@ -101,7 +101,7 @@ export async function transferLeader(
   }
 }
 
-/** Undefined: no leader was found. `lost`: the request may have reached one, and no response came. */
+/** Undefined: no leader was found. `lost`: the request may have reached one, without a response. */
 async function askLeader(
   node: Node,
   shard: ShardId,

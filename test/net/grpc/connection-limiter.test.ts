@@ -68,7 +68,7 @@ describe('the connection limiter with TLS', () => {
       callback(null, {})
     }
     const Session = (call: ServerDuplexStream<Buffer, Buffer>): void => {
-      const handler = { opened: () => void served++, closed: ignore, request: ignore }
+      const handler = { opened: () => served++, closed: ignore, request: ignore }
       serveSession(call, handler, {
         scheduler: systemScheduler,
         clockReading: () => 1,
