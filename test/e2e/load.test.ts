@@ -61,6 +61,18 @@ describe('loading real data', () => {
     assert.ok(stored.expiry > stored.timestamp)
   })
 
+  it('fails at the end of a resumed load whose first run rejected lines', async () => {
+    const { current } = cluster
+    const file = join(current.directory, 'resumed.jsonl')
+    writeFileSync(file, `nonsense\n${rowOf('resumed', 1)}`)
+    const load = ['load', file, '--max-errors', '0']
+    assert.match((await current.kvctl(load)).stderr, /stored through line 1;/)
+    const { exit, stdout, stderr } = await current.kvctl(load)
+    assert.match(stdout, /loaded 1 rows/)
+    assert.match(stderr, /an earlier run of this load reported as wrong/)
+    assert.equal(exit.code, 1)
+  })
+
   async function scanned(prefix = 'line:'): Promise<Map<string, unknown>> {
     const { exit, stdout, stderr } = await cluster.current.kvctl(['scan', prefix, '-o', 'json'])
     assert.equal(exit.code, 0, stderr)

@@ -11,6 +11,8 @@ import type { UnresolvedOperation } from '../../client/wire/errors.ts'
 export interface LoadStanding {
   /** Every line up to this one is stored. */
   readonly line: number
+  /** Whether lines before it were rejected, so that the whole load must not end as a success. */
+  readonly hadBadLines?: boolean
   /** Puts that may still happen. */
   readonly unresolved: readonly UnresolvedOperation[]
   /**
@@ -39,6 +41,7 @@ const standing = z.object({
   modifiedMs: z.number(),
   target: z.string().default(''),
   line: count,
+  hadBadLines: z.boolean().default(false),
   unresolved: z.array(operation).default([]),
   untilMs: count.default(0),
 })
@@ -69,12 +72,17 @@ export class LoadCheckpoint {
     } catch {
       return NOTHING
     }
-    const { size, modifiedMs, target, line, unresolved, untilMs } = found
+    const { size, modifiedMs, target, line, hadBadLines, unresolved, untilMs } = found
     const isSame = size === this.size && modifiedMs === this.modifiedMs && target === this.target
-    return { line: isSame ? line : 0, unresolved, untilMs }
+    return {
+      line: isSame ? line : 0,
+      ...(isSame && hadBadLines && { hadBadLines }),
+      unresolved,
+      untilMs,
+    }
   }
 
-  save({ line, unresolved, untilMs }: LoadStanding): void {
+  save({ line, hadBadLines, unresolved, untilMs }: LoadStanding): void {
     const { size, modifiedMs, target } = this
     const operations = unresolved.map(({ id, keys }) => ({
       ...id,
@@ -83,7 +91,7 @@ export class LoadCheckpoint {
         key: Buffer.from(key).toString('base64'),
       })),
     }))
-    const kept = { size, modifiedMs, target, line, unresolved: operations, untilMs }
+    const kept = { size, modifiedMs, target, line, hadBadLines, unresolved: operations, untilMs }
     writeFileSync(`${this.path}.new`, JSON.stringify(kept))
     renameSync(`${this.path}.new`, this.path)
   }

@@ -115,6 +115,7 @@ async function load(
   )
   const position = (): string =>
     kv === undefined ? 'dry run: nothing was stored' : whereItStands(keeper, loader, unit)
+  keeper.hadBadLines = skip > 0 && skip === earlier?.line && earlier.hadBadLines === true
   try {
     await runLoader(loader, keeper, stream, records)
   } catch (error) {
@@ -126,12 +127,20 @@ async function load(
   }
   keeper.drop()
   report(output, loader, progress.elapsedMs, kv === undefined)
+  if (keeper.hadBadLines) {
+    throw new CliError(
+      EXIT_FAILED,
+      'lines that an earlier run of this load reported as wrong are not stored',
+    )
+  }
 }
 
 /** Writes the progress of the load beside its file, again and again. */
 class ProgressKeeper {
   /** Whether the same command, when it is run again, goes on where this load ends. */
   goesOn: boolean
+  /** Whether an earlier run of this load rejected lines. */
+  hadBadLines = false
   private readonly loader: Loader
   private readonly checkpoint: LoadCheckpoint | undefined
   private readonly timeoutMs: number
@@ -171,8 +180,9 @@ class ProgressKeeper {
   private save(untilMs: number): void {
     if (!this.goesOn) return
     const { doneThrough, unresolved } = this.loader
+    const hadBadLines = this.hadBadLines || this.loader.counts.bad > 0
     try {
-      this.checkpoint!.save({ line: doneThrough, unresolved, untilMs })
+      this.checkpoint!.save({ line: doneThrough, hadBadLines, unresolved, untilMs })
     } catch (error) {
       this.goesOn = false
       const why = error instanceof Error ? error.message : String(error)
@@ -287,7 +297,7 @@ function report(output: Output, { counts }: Loader, elapsedMs: number, isDryRun:
   if (bad > 0)
     throw new CliError(
       EXIT_FAILED,
-      `${bad} ${bad === 1 ? 'line was' : 'lines were'} wrong and not stored`,
+      `${bad} ${bad === 1 ? 'line was' : 'lines were'} wrong${isDryRun ? '' : ' and not stored'}`,
     )
 }
 
