@@ -158,6 +158,18 @@ describe('a suspended machine', () => {
     })
   }
 
+  it('expires values after a suspend of all nodes that is too short to put the map in doubt', async () => {
+    await start(3)
+    const client = cluster.client(leader.id)
+    const expiry = leader.time.wallMicros() + 2_000_000
+    const put = { header: client.header(), key: KEY, value: { string: 'x' }, expiry }
+    await cluster.settled(client.ask({ put }))
+    for (const { time } of cluster.running) time.suspend()
+    await cluster.time.pass(4_000)
+    for (const { time } of cluster.running) time.wake()
+    assert.equal(await cluster.settled(client.get('key')), undefined)
+  })
+
   for (const stepMs of [100, -100, 3_600_000]) {
     it(`causes no election when it was only a step of all wall clocks by ${stepMs} ms`, async () => {
       await start(3)
