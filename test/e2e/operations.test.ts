@@ -66,6 +66,7 @@ describe('the runbook', function () {
       const member = nodes.findLast(({ intent }) => intent === 'member')!
       return [what, verb, `${member.id}`, ...words.slice(3)]
     }
+    if (words[2] === '$shard') return words.with(2, '1')
     if (what !== 'shard' || (verb !== 'move' && verb !== 'transfer-leader')) return [...words]
     const { admin } = cluster.nodes[0]!
     const members = (await admin.listNodes()).filter(({ intent }) => intent === 'member')
