@@ -109,7 +109,10 @@ export const STORAGE: MutantGroup = {
       where: 'src/storage/batch-sequence.ts',
       find: '    if (first > this.next) return false\n',
       put: '',
-      caughtBy: { sim: { faults: ['crash', 'crash-all'] } },
+      caughtBy: {
+        sim: { faults: ['crash-all'], seconds: 20, seeds: 30 },
+        tests: ['test/storage/memory/memory-engine.test.ts'],
+      },
     },
     {
       name: 'write-ahead-files-not-repaired',
