@@ -12,7 +12,10 @@ import { flipBitInTheMiddle } from '../e2e/harness/wal-damage.ts'
 import { commandsOf, DATA, RunbookCluster, STEP_MS, type Machine } from './runbook-cluster.ts'
 
 const [JOIN, REMOVE] = commandsOf('Replace a node that lost its data') as [string[], string[]]
-const SHARD_RECOVERY = commandsOf('A shard has lost most of its replicas')
+/** Without doctor, which fails while a shard is lost: `recoverShards` takes the shards from it. */
+const SHARD_RECOVERY = commandsOf('A shard has lost most of its replicas').filter(
+  ([, command]) => command !== 'doctor',
+)
 const PLACEMENT_RECOVERY = commandsOf('Placement has lost most of its nodes')
 /** Enough keys for both shards to have some. */
 const KEYS = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h']
@@ -24,7 +27,7 @@ interface Shard {
 }
 
 const withId = (words: readonly string[], id: number): string[] =>
-  words.map((word) => (/^\d+$/.test(word) ? `${id}` : word))
+  words.map((word) => (/^(\d+|\$shard)$/.test(word) ? `${id}` : word))
 const withData = (words: readonly string[], { data }: Machine): string[] =>
   words.map((word) => (word === DATA ? data : word))
 
