@@ -185,24 +185,24 @@ function encodeRules({
   }
 }
 
-// Decoded messages have every field set.
+/** A decoded message has every scalar field set. */
+type Decoded<Message> = { [Field in keyof Message]-?: Exclude<Message[Field], null> }
 
 function keyspaceOf(info: wire.KeyspaceInfo.$Properties): Keyspace {
-  const { id, name, partition, policy, retentionMs, quotaBytes, createdAt } =
-    info as wire.KeyspaceInfo
+  const { id, name, policy, retentionMs, quotaBytes, createdAt } = info as Decoded<typeof info>
   const rules = {
-    partition: decodePartitionRule(partition),
+    partition: decodePartitionRule(info.partition),
     policy: POLICIES[policy - 1] ?? 'auto',
   }
   return { id, name, ...rules, retentionMs, quotaBytes, createdAt }
 }
 
 function usageOf(info: wire.KeyspaceInfo.$Properties): KeyspaceUsage {
-  const { keys, bytes, historyBytes, full } = info as wire.KeyspaceInfo
+  const { keys, bytes, historyBytes, full } = info as Decoded<typeof info>
   return { ...keyspaceOf(info), keys, bytes, historyBytes, full }
 }
 
 function holdOf(info: wire.HoldInfo.$Properties): Hold {
-  const { id, keyspace, purpose, readAt, expiresAt } = info as wire.HoldInfo
+  const { id, keyspace, purpose, readAt, expiresAt } = info as Decoded<typeof info>
   return { id, keyspace: keyspace || undefined, purpose, at: readAt, expiresAt }
 }

@@ -85,15 +85,18 @@ function raftHandlers(services: NodeServices): Handlers<typeof RAFT_SERVICE> {
 
 type Unary<Request, Response> = ServerUnaryCall<Request, Response>
 
+/** For an exception in a handler's promise, which nothing else would catch. */
+function failed({ log }: ForwardServerOptions, where: string, callback: sendUnaryData<never>) {
+  return (error: unknown): void => {
+    log({ kind: 'handler-failed', where, error })
+    callback(statusOfError(encodeError(asRingKvError(error))))
+  }
+}
+
 function internalHandlers(services: NodeServices): Handlers<typeof INTERNAL_SERVICE> {
   const { options, handlers } = services
   const stranger = (call: { getPeer(): string; readonly request: Introduction }) =>
     refuseStranger(options, call.request, call.getPeer(), options.log) ?? null
-  /** For an exception in a handler's promise, which nothing else would catch. */
-  const failed = (where: string, callback: sendUnaryData<never>) => (error: unknown) => {
-    options.log({ kind: 'handler-failed', where, error })
-    callback(statusOfError(encodeError(asRingKvError(error))))
-  }
   return {
     Forward: (call: ServerDuplexStream<Buffer, Buffer>) => {
       new ForwardServer(call, options, handlers)
@@ -132,7 +135,7 @@ function internalHandlers(services: NodeServices): Handlers<typeof INTERNAL_SERV
             callback({ code: status.UNAVAILABLE, details })
           },
         )
-        .catch(failed('ProposePlacement', callback))
+        .catch(failed(options, 'ProposePlacement', callback))
     },
     Reports: (
       call: Unary<wire.ReportsRequest, wire.ReportsResponse>,
@@ -167,7 +170,7 @@ function internalHandlers(services: NodeServices): Handlers<typeof INTERNAL_SERV
       handlers
         .join(decodeJoin(call.request))
         .then((answer) => callback(null, encodeJoinAnswer(answer)))
-        .catch(failed('Join', callback))
+        .catch(failed(options, 'Join', callback))
     },
     Meet: (
       call: Unary<wire.MeetRequest, wire.MeetResponse>,
