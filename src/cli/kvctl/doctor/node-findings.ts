@@ -64,7 +64,7 @@ function silentNodes(cluster: Cluster): Finding[] {
     const how = state === 'down' ? 'is down' : 'does not answer'
     return finding(state === 'down' ? 'error' : 'warning', `node-${state}`, {
       nodes: [id ?? 0],
-      problem: `node ${id ?? 0} at ${node.address ?? ''} ${how}: ${counted(missing, 'shard')} lack a replica`,
+      problem: `node ${id ?? 0} at ${node.address ?? ''} ${how}: ${counted(missing, 'shard')} ${missing === 1 ? 'lacks' : 'lack'} a replica`,
       advice: silentNodeAdvice(cluster, id ?? 0),
       next: `kvctl node show ${id ?? 0} --watch`,
     })
