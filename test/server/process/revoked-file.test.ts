@@ -43,6 +43,8 @@ describe('the list of revoked certificates', () => {
     it(`is written by ${trigger} after a failure, without a further revocation`, async () => {
       let failures = 0
       const full = Object.create(nodeFileSystem) as FileSystem
+      // Failing attempts must not touch the disk: fake time does not wait for it.
+      full.exists = () => Promise.resolve(false)
       full.open = () => Promise.reject(new Error('no space left'))
       const file = new RevokedFile(full, time, data, () => failures++)
       file.keep(revoked('AB01'))
