@@ -3,11 +3,13 @@
 import { execFileSync } from 'node:child_process'
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { dirname, join, relative, resolve } from 'node:path'
+import { dirname, join, posix, relative, resolve } from 'node:path'
 import { build } from 'esbuild'
 import { CLIENT_BUNDLE, CLIENT_DEPENDENCIES } from './client-bundle.mjs'
 
 const RELATIVE_IMPORT = /(?:from |import\()['"](\.[^'"]+)\.[jt]s['"]/g
+const RELATIVE_LINK = /(?<=\]\()(?![a-z]+:|#)[^)]+/g
+const GUIDE = 'docs/guide/client.md'
 const FORMATS = { esm: 'module', cjs: 'commonjs' }
 
 const { version, license, engines, dependencies } = JSON.parse(readFileSync('package.json', 'utf8'))
@@ -30,8 +32,11 @@ for (const [format, type] of Object.entries(FORMATS)) {
   writeJson(`${format}/package.json`, { type })
 }
 
-cpSync('LICENSE', join(root, 'LICENSE'))
-cpSync('docs/CLIENT.md', join(root, 'README.md'))
+// The README is the client guide. The manual is packed too, so that the guide's links resolve.
+for (const path of ['LICENSE', 'NOTICE', 'docs'])
+  cpSync(path, join(root, path), { recursive: true })
+const fromRoot = (link) => posix.join(posix.dirname(GUIDE), link)
+writeFileSync(join(root, 'README.md'), readFileSync(GUIDE, 'utf8').replace(RELATIVE_LINK, fromRoot))
 writeFileSync(join(root, 'THIRD-PARTY-LICENSES'), [...bundled].sort().map(licenseOf).join('\n'))
 writeJson('package.json', {
   name: 'ringkv-client',
@@ -49,7 +54,7 @@ execFileSync('npm', ['pack', '--silent', '--pack-destination', destination], {
   stdio: 'inherit',
 })
 
-/** The file and all that it imports. */
+/** Returns `entry` and every declaration file that it imports, transitively. */
 function declarationsFrom(entry) {
   const files = new Set([entry])
   for (const file of files) {

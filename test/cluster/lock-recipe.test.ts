@@ -1,4 +1,4 @@
-/** The lock of docs/recipes/lock.md, as it stands there, against a whole cluster. */
+/** Runs examples/lock.ts, the recipe of docs/guide/locks.md, against a simulated cluster. */
 import assert from 'node:assert/strict'
 import {
   acquire,
@@ -31,7 +31,7 @@ describe('the lock recipe', () => {
 
   afterEach(() => cluster.assertHealthy())
 
-  it('refuses the late writes of a holder that was paused, in the store and elsewhere', async () => {
+  it('rejects the late writes of a paused holder, in RingKV and in an external resource', async () => {
     const said: string[] = []
     const pause = (ms: number) =>
       new Promise<void>((resolve) => void cluster.time.after(ms, resolve))
@@ -41,7 +41,7 @@ describe('the lock recipe', () => {
     assert.equal(said.at(-1), '        the report was written by the second')
   })
 
-  it('has one holder at a time, and greater tokens for later ones', async () => {
+  it('has one holder at a time, and gives later holders greater tokens', async () => {
     const one = await take(first, 'a')
     assert.equal(await take(second, 'b'), undefined)
     await settled(release(first, one!))
@@ -51,7 +51,7 @@ describe('the lock recipe', () => {
     assert.equal(await take(first, 'a'), undefined, 'a late release freed another holder’s lock')
   })
 
-  it('is kept by renewing, with a new token each time, and comes free without', async () => {
+  it('stays held while it is renewed, with a new token each time, and expires otherwise', async () => {
     let lease = (await take(first, 'a'))!
     for (let round = 0; round < 4; round++) {
       await cluster.time.pass(3_000)
@@ -65,7 +65,7 @@ describe('the lock recipe', () => {
     await assert.rejects(settled(renew(first, lease, 5_000)), Fenced)
   })
 
-  it('protects nothing any more from its expiry on, though nobody took it over', async () => {
+  it('rejects fenced writes after its expiry, even if no other client acquired it', async () => {
     const lease = (await take(first, 'a'))!
     await settled(putFenced(first, lease, 'job', 'in time'))
     await cluster.time.pass(6_000)
@@ -73,12 +73,12 @@ describe('the lock recipe', () => {
     assert.equal((await settled(second.get('job')))?.value, 'in time')
   })
 
-  it('outlives the node that took it', async () => {
+  it('stays held when the leader of its shard crashes', async () => {
     const lease = (await take(first, 'a'))!
     const { id } = cluster.leader(cluster.node(1).shardOf('lock:job')).node
     cluster.crash(id)
     assert.equal(await settled(acquire(second, 'lock:job', 60_000, 'b')), undefined)
-    await settled(putFenced(second, lease, 'job', 'whoever has the token'))
+    await settled(putFenced(second, lease, 'job', 'written with the token'))
     await cluster.start(id)
   })
 })

@@ -1,7 +1,6 @@
 /**
- * Command lines as texts show them, and whether the programs of this repository would take them: by
- * the parsers of kvctl, kvd and kvbench themselves, with nothing behind them, and by the scripts of
- * package.json.
+ * Extracts command lines from text and validates them without running them: with the real parsers
+ * of kvctl, kvd and kvbench, and against the scripts of package.json.
  */
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -12,10 +11,10 @@ import { buildProgram as buildKvd } from '../../src/cli/kvd/program.ts'
 
 export const PROJECT = join(import.meta.dirname, '..', '..')
 
-/** Not a part of a name, a path or an address. */
+/** The start of a command, unless it is part of a name, a path or an address. */
 const BEGINNING =
   /(?<![\w./$-]|-c )(?:(?:npx )?(?:kvctl|kvbench|kvd)|npx tsx|npm run)(?= +[\w<[-])/g
-/** Ends a command that stands in a sentence or before another one. */
+/** Words that end a command in a sentence or a pipeline. */
 const OPERATORS = new Set(['|', '||', '&&', '&', '>', '>>', '<', ';', '#', '—', '–'])
 
 /** The words of every command line in `text`, quotes removed. */
@@ -29,8 +28,8 @@ export function commandsIn(text: string): string[][] {
 }
 
 /**
- * The words up to an operator, an explanation (behind two blanks), or punctuation. A quote or
- * bracket that closes without having been opened was opened before the command.
+ * The words up to a shell operator, an explanation (after two spaces), or punctuation. An unmatched
+ * closing quote or bracket belongs to the surrounding text, and also ends the command.
  */
 function wordsOf(line: string): string[] {
   const words: string[] = []
@@ -68,13 +67,13 @@ for (const program of Object.values(PROGRAMS)) onlyParse(program)
 
 function onlyParse(command: Command): void {
   command.exitOverride().configureOutput({ writeOut: () => {}, writeErr: () => {} })
-  // Commander does not say whether a command with commands below it does something itself.
+  // Commander has no public way to tell whether a command with subcommands has its own action.
   const { _actionHandler: action } = command as unknown as { _actionHandler: unknown }
   if (action !== null) command.action(() => {})
   for (const child of command.commands) onlyParse(child)
 }
 
-/** What is wrong with a command line; undefined = nothing. */
+/** Returns why a command line is invalid, or undefined if it is valid. */
 export function problemOf([name = '', ...words]: readonly string[]): string | undefined {
   if (name === 'npm') {
     return scripts[words[1]!] === undefined ? `package.json has no script ${words[1]}` : undefined

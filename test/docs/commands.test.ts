@@ -1,4 +1,4 @@
-/** Every command that documents, help texts and messages name is one that the programs take. */
+/** Checks that every command in the manual, in help texts and in messages is valid. */
 import assert from 'node:assert/strict'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -11,21 +11,15 @@ function filesBelow(directory: string, ending: string): string[] {
   return found.filter((name) => name.endsWith(ending)).map((name) => join(directory, name))
 }
 
-/** Decisions say what was true when they were taken. */
-const DOCUMENTS = [
-  'README.md',
-  ...filesBelow('docs', '.md').filter((path) => !path.startsWith(join('docs', 'decisions'))),
-]
+const DOCUMENTS = ['README.md', ...filesBelow('docs', '.md')]
 
-/** Fenced blocks, and code within a line. */
+/** The fenced blocks, including those indented in lists, and the inline code of a page. */
 function codeOf(markdown: string): string {
-  const [...codes] = markdown.matchAll(/^```\w*\n([^]*?)^```$|`([^`\n]+)`/gm)
+  const [...codes] = markdown.matchAll(/^ *```\w*\n([^]*?)^ *```$|`([^`\n]+)`/gm)
   return codes.map(([, block, inline]) => block ?? inline ?? '').join('\n')
 }
 
-/**
- * Texts of a source: literals, joined where they are added up; X stands for what is put into them.
- */
+/** The string literals of a source file, with concatenations joined and X for interpolations. */
 function textsOf(path: string): string[] {
   const source = ts.createSourceFile(
     path,
@@ -60,7 +54,7 @@ function helpOf(command: Command): string {
   return [help, ...command.commands.map(helpOf)].join('\n')
 }
 
-function assertAllTaken(commands: readonly string[][]): void {
+function assertAllValid(commands: readonly string[][]): void {
   const problems = commands.flatMap((words) => {
     const problem = problemOf(words)
     return problem === undefined ? [] : [`${words.join(' ')}: ${problem}`]
@@ -68,29 +62,29 @@ function assertAllTaken(commands: readonly string[][]): void {
   assert.deepEqual(problems, [])
 }
 
-describe('commands named', () => {
+describe('commands', () => {
   for (const path of DOCUMENTS) {
-    it(`in ${path} are taken`, () => {
-      assertAllTaken(commandsIn(codeOf(readFileSync(join(PROJECT, path), 'utf8'))))
+    it(`in ${path} are valid`, () => {
+      assertAllValid(commandsIn(codeOf(readFileSync(join(PROJECT, path), 'utf8'))))
     })
   }
 
   for (const [name, program] of Object.entries(PROGRAMS)) {
-    it(`in the help of ${name} are taken`, () => {
+    it(`in the help of ${name} are valid`, () => {
       const help = helpOf(program)
       assert.match(help, new RegExp(`Usage: ${name}`))
-      assertAllTaken(commandsIn(help.replaceAll(/^Usage: .*$/gm, '')))
+      assertAllValid(commandsIn(help.replaceAll(/^Usage: .*$/gm, '')))
     })
   }
 
-  it('in messages are taken', () => {
+  it('in messages are valid', () => {
     const sources = filesBelow('src', '.ts').filter((path) => !path.startsWith('src/gen'))
     const named = sources.filter((path) =>
       /kvctl|kvbench|npm run/.test(readFileSync(join(PROJECT, path), 'utf8')),
     )
     const commands = named.flatMap(textsOf).flatMap(commandsIn)
     assert.ok(commands.length > 10)
-    // A command whose name is put in is in the help, where it is whole.
-    assertAllTaken(commands.filter((words) => !words.slice(1, 3).includes('X')))
+    // Skip commands with an interpolated name: the help texts have them in full.
+    assertAllValid(commands.filter((words) => !words.slice(1, 3).includes('X')))
   })
 })

@@ -1,28 +1,27 @@
 /**
- * Every reference can be followed: what a comment or a document names is in the repository.
+ * Checks that every page, heading and file that a comment or a document refers to exists.
  *
- * A comment names a page and its heading as `docs/design/05-transactions.md "Commit"`. More
- * headings of that page may follow, each in quotes. Quotes behind a colon hold words of the page
- * itself. A decision is named as `docs/decisions/0012`. The short form
- * `(docs/design/05-transactions.md "Commit")` means the design page of that number. It is
- * understood, but new comments use the long one.
+ * A comment refers to a whole page by its path, as in `docs/guide/watch.md`, and never to a
+ * decision by its number. If quoted headings do follow the path, the page must have them; quotes
+ * after a colon must occur in its text. Headings are compared case-insensitively.
  *
- * A file may be named by the end of its path. Headings are compared without their case.
+ * A file may be named by a suffix of its path.
  */
 import assert from 'node:assert/strict'
 import { readdirSync, readFileSync } from 'node:fs'
-import { dirname, join, normalize } from 'node:path'
+import { basename, dirname, join, normalize } from 'node:path'
 
 const PROJECT = join(import.meta.dirname, '..', '..')
 const FOLDERS = ['src', 'test', 'bench', 'deploy', 'proto', 'scripts', 'examples', 'docs', '.ci']
-/** Comes with the recorded scripts (test/conformance/README.md). */
+const DECISIONS = 'docs/internals/decisions'
+/** Not in the repository: it is distributed with the scripts (test/conformance/README.md). */
 const FORMAT_OF_SCRIPTS = 'FORMAT.md'
 
 const FILES = FOLDERS.flatMap((folder) => {
   const names = readdirSync(join(PROJECT, folder), { recursive: true, encoding: 'utf8' })
   return names.map((name) => `${folder}/${name}`)
-}).concat(readdirSync(PROJECT).filter((name) => name.includes('.') && name !== '.git'))
-/** Every path, and every end of one that begins with a whole name. */
+}).concat(readdirSync(PROJECT).filter((name) => /\.|^[A-Z]+$/.test(name) && name !== '.git'))
+/** Every path, and every suffix of one that starts at a path segment. */
 const ENDS = new Set([...FILES.flatMap(endsOf), ...FOLDERS, FORMAT_OF_SCRIPTS])
 const SOURCES = FILES.filter((path) => /^(?!src\/gen\/|docs\/).*\/.*\.(ts|mjs|proto)$/.test(path))
 const PAGES = new Map(
@@ -59,7 +58,7 @@ function plain(text: string): string {
   return text.replaceAll(/[`*_]/g, '').replaceAll(/\s+/g, ' ').trim()
 }
 
-/** The comments of a file; one that goes on over several lines is one text. */
+/** The comments of a file; consecutive comment lines are joined into one string. */
 function commentsOf(source: string): string[] {
   const comments = ['']
   for (const line of source.split('\n')) {
@@ -86,10 +85,8 @@ function problemsOfComment(comment: string): string[] {
       if (isThere === false) problems.push(`${path} has no "${quote}"`)
     }
   }
-  for (const [decision] of comment.matchAll(/docs\/decisions\/\d{4}/g)) {
-    if (![...PAGES.keys()].some((path) => path.startsWith(decision))) {
-      problems.push(`there is no ${decision}`)
-    }
+  for (const [decision] of comment.matchAll(/\bdecisions?[/ ]\d{4}\b/g)) {
+    problems.push(`${decision} is cited by number: state the reason in place`)
   }
   const files = comment.matchAll(/(?<![\w./*{}-])[\w-][\w./-]*\.(?:ts|mjs|proto|md)\b/g)
   for (const [file] of files) if (!ENDS.has(file)) problems.push(`there is no file ${file}`)
@@ -117,14 +114,14 @@ function trimmed(path: string): string {
   return path.replace(/\/$/, '')
 }
 
-/** Headings as links name them. */
+/** The link anchors of a page's headings. */
 function anchorsOf(path: string): string[] {
   const headings = [...(PAGES.get(path)?.headings ?? [])]
   return headings.map((text) => text.replaceAll(/[^\w\s-]/g, '').replaceAll(' ', '-'))
 }
 
 describe('references', () => {
-  it('of comments lead to pages, headings, words and files that are there', () => {
+  it('in comments point to existing pages, headings and files', () => {
     const problems = SOURCES.flatMap((path) => {
       const found = commentsOf(read(path)).flatMap(problemsOfComment)
       return found.map((problem) => `${path}: ${problem}`)
@@ -132,17 +129,21 @@ describe('references', () => {
     assert.deepEqual(problems, [])
   })
 
-  it('of documents lead to files and headings that are there', () => {
+  it('in documents point to existing files and headings', () => {
     const problems = [...PAGES].flatMap(([path, page]) =>
       problemsOfDocument(path, page).map((problem) => `${path}: ${problem}`),
     )
     assert.deepEqual(problems, [])
   })
 
-  it('of docs/decisions name every page there', () => {
-    const { markdown } = PAGES.get('docs/decisions/README.md')!
-    const pages = [...PAGES.keys()].filter((path) => /^docs\/decisions\/\d/.test(path))
-    const missing = pages.filter((path) => !markdown.includes(`(${path.slice(15)}): `))
+  it('in the index of decisions cover every decision record', () => {
+    const { markdown } = PAGES.get(`${DECISIONS}/README.md`)!
+    const records = [...PAGES.keys()]
+      .filter((path) => dirname(path) === DECISIONS)
+      .map((path) => basename(path))
+    const missing = records.filter(
+      (name) => name !== 'README.md' && !markdown.includes(`(${name})`),
+    )
     assert.deepEqual(missing, [])
   })
 })

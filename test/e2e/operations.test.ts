@@ -1,4 +1,8 @@
-/** Every command of the runbook is run, in its order, against a cluster of real processes. */
+/**
+ * Runs the kvctl and kvd commands in the code blocks of the operations pages, in order, against one
+ * cluster of real processes. The security page needs a secure cluster, so its commands are only
+ * parsed, by test/docs/commands.test.ts.
+ */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -6,31 +10,33 @@ import { commandsIn } from '../docs/command-lines.ts'
 import { Cluster } from './harness/cluster.ts'
 
 const PROJECT = join(import.meta.dirname, '..', '..')
-const RUNBOOK = readFileSync(join(PROJECT, 'docs', 'OPERATIONS.md'), 'utf8')
+const RUNBOOK = ['deploy.md', 'manage.md', 'recovery.md']
+  .map((page) => readFileSync(join(PROJECT, 'docs', 'operations', page), 'utf8'))
+  .join('\n')
 
-/** What the text around a command says has happened before, and how the command ends. */
+/** The setup that the surrounding text assumes for a command, and its expected exit code. */
 interface Scene {
   readonly command: RegExp
   readonly before?: readonly string[]
-  /** Another node has joined since: it has nothing yet. */
+  /** Whether an empty node joins the cluster first. */
   readonly joined?: boolean
   readonly exit?: number
 }
 
 const SCENES: readonly Scene[] = [
-  // As `ringkv-deploy` has made it.
+  // The CA that `ringkv-deploy` would have created.
   {
     command: /^cert create-client/,
     before: ['cert create-ca --certs NAME-tls/certs --ca-key NAME-tls/ca/ca.key'],
   },
   { command: /^keyspace alter users/, before: ['keyspace create users'] },
-  // Where replicas are spread evenly, there is nothing to plan.
+  // A balanced cluster would have an empty plan.
   { command: /^rebalance --plan/, joined: true },
-  // The shard is well: shard-recovery.test.ts has one that is not.
+  // The shard is healthy. shard-recovery.test.ts covers one that has lost its quorum.
   { command: /^shard recover/, exit: 4 },
 ]
 
-/** These need a node that does not run, or a secure cluster: other tests run them. */
+/** Commands that need a stopped node or a secure cluster, and the tests that run them. */
 const ELSEWHERE = [
   { command: /^kvd placement-recover/, test: 'test/operations/placement-recovery.test.ts' },
   {
@@ -47,7 +53,7 @@ const COMMANDS = [...RUNBOOK.matchAll(/^ *```\w*\n([^]*?)^ *```$/gm)]
 describe('the runbook', function () {
   this.timeout(300_000)
   let cluster: Cluster
-  /** What `kvctl rebalance --plan` named last. */
+  /** The id of the last plan that `kvctl rebalance --plan` printed. */
   let plan = ''
 
   before(async () => {
@@ -58,7 +64,7 @@ describe('the runbook', function () {
     if (this.currentTest?.state === 'failed') cluster.showLogs()
   })
 
-  /** The example names any shard, and any two nodes of which one has it. */
+  /** Replaces the example's shard and node ids with ones that are valid in this cluster. */
   async function existing(words: readonly string[]): Promise<string[]> {
     const [what, verb] = words
     if (what === 'node' && verb === 'drain') {
@@ -85,7 +91,7 @@ describe('the runbook', function () {
   for (const [program, ...words] of COMMANDS) {
     const line = [program, ...words].join(' ')
     const other = ELSEWHERE.find(({ command }) => command.test(line))
-    it(`works: ${line}`, async () => {
+    it(`runs ${line}`, async () => {
       if (other !== undefined) {
         const test = readFileSync(join(PROJECT, other.test), 'utf8')
         for (const word of words.filter((each) => each.startsWith('--apply'))) {
@@ -103,7 +109,7 @@ describe('the runbook', function () {
       }
       if (scene?.joined === true) await cluster.join()
       const now = (await existing(words))
-        // Else it goes on until somebody ends it.
+        // With --watch, the command would never exit.
         .filter((word) => word !== '--watch')
         .map((word) => (/^[0-9a-f]{16}$/.test(word) ? plan : word))
       const { exit, stdout, stderr } = await cluster.kvctl(now)

@@ -1,39 +1,45 @@
 /**
- * The README shows what people will see: its console blocks are run in order against a cluster, and
- * print what stands below each command. Times, versions, contexts and widths of columns may differ.
+ * Runs the console blocks and example programs of the README and the guides against one cluster,
+ * and compares their output with the page. Times, versions, contexts and column widths may differ.
  */
 import assert from 'node:assert/strict'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import type { Command } from 'commander'
+import { transform } from 'esbuild'
 import { describeError } from '../../src/cli/kvctl/describe-error.ts'
 import { exitCodeOf } from '../../src/cli/kvctl/exit.ts'
 import { buildProgram } from '../../src/cli/kvctl/program.ts'
 import { splitWords } from '../../src/cli/kvctl/shell-words.ts'
+import { PROJECT } from '../docs/command-lines.ts'
 import { Child } from './harness/child.ts'
 import { eventually } from './harness/eventually.ts'
 import { freeBasePort } from './harness/ports.ts'
 import { kvctlProgram } from './harness/program.ts'
 
-const README = readFileSync(join(import.meta.dirname, '..', '..', 'README.md'), 'utf8')
+const GUIDES = ['data-model', 'transactions', 'conflicts', 'watch', 'locks']
+/** In the order in which they run: later pages use keys that earlier ones wrote. */
+const PAGES = ['README.md', ...GUIDES.map((name) => `docs/guide/${name}.md`)].map((path) => {
+  return { path, markdown: readFileSync(join(PROJECT, path), 'utf8') }
+})
+const SDK = pathToFileURL(join(PROJECT, 'dist', 'client', 'index.js')).href
 
 interface Step {
   readonly command: string
-  /** Empty = the README shows nothing. */
+  /** The output on the page; empty if the page shows none. */
   readonly shown: string
 }
 
-/**
- * What the text around a command says has happened before, and how it ends where that is not well.
- */
+/** The setup that the surrounding text assumes for a command, and its expected exit code. */
 interface Scene {
   readonly command: RegExp
   readonly before?: readonly string[]
   readonly exit?: number
-  /** Added to the command, so that it ends with what is shown, or soon after. */
+  /** Arguments that make the command exit after the output shown, or soon after. */
   readonly more?: string
-  /** Lines about different keys may come in another order. */
+  /** Lines about different keys may be printed in any order. */
   readonly anyOrder?: boolean
 }
 
@@ -59,7 +65,7 @@ const SCENES: readonly Scene[] = [
     ],
     more: ' --limit 4',
   },
-  // There was no cluster yet.
+  // The cluster did not exist ten minutes ago.
   { command: /^get greeting --at -10m/, exit: 3 },
 ]
 
@@ -77,9 +83,13 @@ function stepsOf(markdown: string): Step[] {
   )
 }
 
-/**
- * What must be equal: the same words in the same lines, of things that are the same in every run.
- */
+/** The complete programs of a page, each with the output block that must follow it. */
+function examplesOf(markdown: string): { code: string; shown: string | undefined }[] {
+  const blocks = markdown.matchAll(/^```ts\n(import [^]*?)^```$(?:\n\n```text\n([^]*?)^```$)?/gm)
+  return [...blocks].map(([, code, shown]) => ({ code: code!, shown }))
+}
+
+/** Normalizes the parts of an output that differ between runs. */
 function shapeOf(text: string): string {
   return text
     .replaceAll(/\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(\.\d+)?Z?/g, 'TIME')
@@ -104,14 +114,15 @@ function assertShown(printed: string, shown: string, scene: Scene | undefined): 
   assert.deepEqual(lines, expected)
 }
 
-describe('the README', () => {
+describe('the README and the guides', () => {
   const home = process.cwd()
   let directory = ''
+  let basePort = 0
   let dev: Child
 
   before(async () => {
     directory = mkdtempSync(join(tmpdir(), 'ringkv-readme-'))
-    const basePort = await freeBasePort()
+    basePort = await freeBasePort()
     dev = new Child(kvctlProgram(), ['dev', '--base-port', String(basePort)], {
       cwd: directory,
       ownGroup: true,
@@ -119,7 +130,7 @@ describe('the README', () => {
     await dev.says('RingKV is running')
     writeFileSync(join(directory, 'things.jsonl'), '{"key": "thing", "value": 1}\n')
     writeFileSync(join(directory, 'me.jpg'), Buffer.of(0xff, 0xd8, 0xff, 0xe0))
-    // Where kvctl finds the cluster.
+    // kvctl finds the cluster through the working directory.
     process.chdir(directory)
   })
 
@@ -133,7 +144,7 @@ describe('the README', () => {
   async function kvctl(line: string): Promise<{ exit: number; printed: string }> {
     let printed = ''
     const write = (content: string | Uint8Array) => (printed += String(content)) !== ''
-    // The one question is for the name of a keyspace.
+    // The only prompt asks to confirm the name of a keyspace.
     const ask = () => Promise.resolve(line.split(' ').at(-1))
     const program = await buildProgram(
       { variables: {}, isTerminal: false, isColored: false, write, ask },
@@ -151,14 +162,14 @@ describe('the README', () => {
     }
   }
 
-  /** A context that is cut off in the text is that of the first version. */
+  /** The key's current context, which replaces the abbreviated one on the page. */
   async function contextOf(key: string): Promise<string> {
     const { printed } = await kvctl(`get ${key} -o json`)
     return (JSON.parse(printed) as { context: string }).context
   }
 
-  for (const { command, shown } of stepsOf(README)) {
-    it(`shows what happens: kvctl ${command}`, async () => {
+  for (const { command, shown } of PAGES.flatMap(({ markdown }) => stepsOf(markdown))) {
+    it(`show the output of kvctl ${command}`, async () => {
       const scene = SCENES.find((each) => each.command.test(command))
       let context = ''
       for (const line of scene?.before ?? []) {
@@ -166,9 +177,9 @@ describe('the README', () => {
         context ||= command.includes('…') ? await contextOf(command.split(' ')[1]!) : ''
       }
       const line = command.replace(/(?<=--context )\S+…/, context) + (scene?.more ?? '')
-      // What keyspaces have is a second or so old.
+      // Status and keyspace usage lag by about a second.
       await eventually(
-        'it prints what is shown',
+        'the output matches the page',
         async () => {
           const { exit, printed } = await kvctl(line)
           assert.equal(exit, scene?.exit ?? 0, printed)
@@ -178,6 +189,21 @@ describe('the README', () => {
         / (show|status)\b/.test(` ${command}`) ? 10_000 : 0,
       )
     })
+  }
+
+  for (const { path, markdown } of PAGES) {
+    for (const [index, { code, shown }] of examplesOf(markdown).entries()) {
+      it(`show the output of example ${index + 1} in ${path}`, async () => {
+        const source = code
+          .replace("'ringkv-client'", `'${SDK}'`)
+          .replaceAll(/(?<=127\.0\.0\.1:)740(\d)/g, (_, node) => `${basePort + Number(node)}`)
+        const file = join(directory, 'example.mjs')
+        writeFileSync(file, (await transform(source, { loader: 'ts' })).code)
+        const example = new Child(file, [])
+        assert.equal((await example.exit()).code, 0, example.stderr)
+        assert.equal(example.stdout, shown)
+      })
+    }
   }
 })
 

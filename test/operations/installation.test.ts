@@ -1,5 +1,5 @@
 /**
- * The npm packages as users get them: installed into empty projects, which run the docs' examples.
+ * The npm packages as users get them: installed into empty projects that run the manual's examples.
  */
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
@@ -45,7 +45,7 @@ describe('installing the npm packages', () => {
     return project
   }
 
-  /** The first code block of a page that connects, for this cluster and this package. */
+  /** The first example program of a page, adapted to this cluster and the package `name`. */
   function exampleOf(page: string, name: string): string {
     const [, code] = /^```[jt]s\n(import \{ RingKv \}[^]*?)^```$/m.exec(
       readFileSync(join(ROOT, page), 'utf8'),
@@ -68,7 +68,7 @@ describe('installing the npm packages', () => {
       project = await projectWith('client', join(directory, `ringkv-client-${VERSION}.tgz`))
     })
 
-    it('is small, and has no native code and no restriction to an OS', () => {
+    it('is small, has no native code, and installs on any OS', () => {
       const modules = join(project, 'node_modules')
       const files = readdirSync(modules, { recursive: true, encoding: 'utf8' })
       const bytes = files.reduce((sum, file) => sum + statSync(join(modules, file)).size, 0)
@@ -80,13 +80,20 @@ describe('installing the npm packages', () => {
       assert.doesNotMatch(readFileSync(join(project, 'package-lock.json'), 'utf8'), /"(os|cpu)":/)
     })
 
-    it('runs the examples of the README and of its own page', async () => {
+    it('runs the examples of the README and the client guide', async () => {
       await assertReadmeRuns(project, 'ringkv-client')
-      writeFileSync(join(project, 'own.mjs'), exampleOf('docs/CLIENT.md', 'ringkv-client'))
+      writeFileSync(join(project, 'own.mjs'), exampleOf('docs/guide/client.md', 'ringkv-client'))
       assert.equal(await run(project, process.execPath, 'own.mjs'), 'ada signed in\n')
     })
 
-    it('works as two copies in one bundle, away from node_modules', async () => {
+    it('contains every page that its README links to', () => {
+      const root = join(project, 'node_modules', 'ringkv-client')
+      const links = [...readFileSync(join(root, 'README.md'), 'utf8').matchAll(/\]\(([^)#]+)/g)]
+      assert.ok(links.length > 0)
+      for (const [, link] of links) assert.ok(existsSync(join(root, link!)), link)
+    })
+
+    it('works as two copies in one bundle, without node_modules', async () => {
       const contents = `async function use({ RingKv, OfflineSession }) {
           const kv = await RingKv.connect(${JSON.stringify(cluster.current.endpoints)})
           OfflineSession.import(new OfflineSession({ actor: 'a' }).export())
@@ -136,6 +143,7 @@ describe('installing the npm packages', () => {
       'dist',
       'proto',
       'LICENSE',
+      'NOTICE',
       'README.md',
       'package.json',
       copy,

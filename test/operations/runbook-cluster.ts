@@ -1,4 +1,4 @@
-/** Real nodes, and an administrator who types the commands of docs/OPERATIONS.md as printed. */
+/** A cluster of real processes that runs the commands of docs/operations/recovery.md verbatim. */
 import assert from 'node:assert/strict'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -10,7 +10,7 @@ import { eventually } from '../e2e/harness/eventually.ts'
 import { freePorts } from '../e2e/harness/ports.ts'
 import { kvctlProgram, kvdProgram } from '../e2e/harness/program.ts'
 
-const RUNBOOK = readFileSync(join(PROJECT, 'docs', 'OPERATIONS.md'), 'utf8')
+const RUNBOOK = readFileSync(join(PROJECT, 'docs', 'operations', 'recovery.md'), 'utf8')
 /** The data directory in the runbook's commands. */
 export const DATA = '/var/lib/ringkv'
 export const STEP_MS = 120_000
@@ -28,7 +28,7 @@ export function commandsOf(title: string): string[][] {
 export interface Machine {
   readonly address: string
   readonly data: string
-  /** The id of the node that the machine has now. */
+  /** The id of the node that currently runs on the machine. */
   id: number
   process: Child
 }
@@ -43,7 +43,7 @@ export class RunbookCluster {
   readonly machines: Machine[] = []
   private readonly directory = mkdtempSync(join(tmpdir(), 'ringkv-runbook-'))
 
-  async found(size: number): Promise<void> {
+  async bootstrap(size: number): Promise<void> {
     const addresses = (await freePorts(size)).map((port) => `127.0.0.1:${port}`)
     const members = addresses.map((address, i) => `${i + 1}=${address}`).join(',')
     const shape = ['--initial-shards', '2', '--replicas', `${Math.min(3, size)}`]
@@ -68,7 +68,7 @@ export class RunbookCluster {
     return new Child(kvdProgram(), args, { environment: ENVIRONMENT })
   }
 
-  /** A later start, which needs only the directory and the address. */
+  /** Restarts a node, which needs only its data directory and address. */
   start(machine: Machine): void {
     machine.process = this.kvd(['--data', machine.data, '--listen', machine.address, '--insecure'])
   }
@@ -78,7 +78,7 @@ export class RunbookCluster {
     assert.equal((await process.exit()).code, 0, process.stderr)
   }
 
-  /** Runs a command to its end. */
+  /** Runs a command and waits for it to exit. */
   async run([program, ...args]: readonly string[], via = this.endpoints): Promise<Result> {
     const child =
       program === 'kvd'
@@ -88,7 +88,7 @@ export class RunbookCluster {
     return { code, stdout: child.stdout, text: child.stdout + child.stderr }
   }
 
-  /** Repeats a command until it succeeds, as while a node does not count as lost yet. */
+  /** Repeats a command until it succeeds, for example once a lost node counts as down. */
   succeeds(words: readonly string[], via?: string): Promise<Result> {
     const attempt = async (): Promise<Result> => {
       const result = await this.run(words, via)

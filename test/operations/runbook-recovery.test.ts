@@ -1,6 +1,6 @@
 /**
- * Every recovery procedure of docs/OPERATIONS.md on real processes, with the commands taken from
- * the page. Only ids, addresses and the data directory are substituted.
+ * Runs every procedure of docs/operations/recovery.md on real processes, with the commands taken
+ * from the page. Only ids, addresses and the data directory are substituted.
  */
 import assert from 'node:assert/strict'
 import { chownSync, readdirSync, rmSync, statSync } from 'node:fs'
@@ -13,10 +13,8 @@ import { commandsOf, DATA, RunbookCluster, STEP_MS, type Machine } from './runbo
 
 const [JOIN, REMOVE] = commandsOf('Replace a node that lost its data') as [string[], string[]]
 /** Without doctor, which fails while a shard is lost: `recoverShards` takes the shards from it. */
-const SHARD_RECOVERY = commandsOf('A shard has lost most of its replicas').filter(
-  ([, command]) => command !== 'doctor',
-)
-const PLACEMENT_RECOVERY = commandsOf('Placement has lost most of its nodes')
+const SHARD_RECOVERY = commandsOf('Recover a shard').filter(([, command]) => command !== 'doctor')
+const PLACEMENT_RECOVERY = commandsOf('Recover the placement group')
 /** Enough keys for both shards to have some. */
 const KEYS = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h']
 /** User and group id of `nobody`. */
@@ -47,8 +45,8 @@ describe('the recovery procedures of the runbook', function () {
     await cluster.destroy()
   })
 
-  async function found(size: number): Promise<Machine[]> {
-    await cluster.found(size)
+  async function bootstrap(size: number): Promise<Machine[]> {
+    await cluster.bootstrap(size)
     await cluster.succeeds(['kvctl', 'txn', ...KEYS.map((key) => `put ${key} kept`)])
     return cluster.machines
   }
@@ -122,7 +120,7 @@ describe('the recovery procedures of the runbook', function () {
   }
 
   it('one node: placement-recover changes nothing, and a corrupt log stops the start', async () => {
-    const [only] = (await found(1)) as [Machine]
+    const [only] = (await bootstrap(1)) as [Machine]
     await cluster.stop(only)
     for (const words of PLACEMENT_RECOVERY) {
       const { code, text } = await cluster.run(withData(words, only))
@@ -135,7 +133,7 @@ describe('the recovery procedures of the runbook', function () {
   })
 
   it('two nodes: the second can be replaced, also after a restart of the first', async () => {
-    const [first, second] = (await found(2)) as [Machine, Machine]
+    const [first, second] = (await bootstrap(2)) as [Machine, Machine]
     await corruptLog(second)
     await cluster.stop(first)
     cluster.start(first)
@@ -145,13 +143,13 @@ describe('the recovery procedures of the runbook', function () {
   })
 
   it('two nodes: doctor advises a backup when the first is lost', async () => {
-    const [first] = (await found(2)) as [Machine]
+    const [first] = (await bootstrap(2)) as [Machine]
     await loseDisks(first)
     await cluster.advised('no-placement-leader', /no copy of placement is left/)
   })
 
   it('three nodes: a lost disk, a corrupt log, then the loss of two nodes', async () => {
-    const [first, second, third] = (await found(3)) as [Machine, Machine, Machine]
+    const [first, second, third] = (await bootstrap(3)) as [Machine, Machine, Machine]
     await loseDisks(first)
     await replace(first)
     await corruptLog(second)
@@ -164,7 +162,7 @@ describe('the recovery procedures of the runbook', function () {
   })
 
   it('five nodes: a shard loses its majority, then placement does', async () => {
-    const machines = await found(5)
+    const machines = await bootstrap(5)
     // Replicas must stay where this test has seen them.
     await cluster.succeeds(['kvctl', 'config', 'set', 'balance=0'])
     const [, corrupt, wiped] = (await holdersOfShards())[0] as [Machine, Machine, Machine]
@@ -186,7 +184,7 @@ describe('the recovery procedures of the runbook', function () {
 
   it('placement-recover run as root leaves all files to the owner of the data', async function () {
     if (process.getuid?.() !== 0) this.skip()
-    const [survivor] = (await found(3)) as [Machine]
+    const [survivor] = (await bootstrap(3)) as [Machine]
     await killAll(cluster.machines.map(({ process }) => process))
     const files = (): string[] =>
       readdirSync(survivor.data, { recursive: true, encoding: 'utf8' }).map((name) => {

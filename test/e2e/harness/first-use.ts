@@ -1,6 +1,6 @@
 /**
- * A newcomer's first half hour: a cluster by one command, the commands of the README, ctrl-C, and
- * starting it again.
+ * A new user's first steps: start a cluster with one command, run the basic kvctl commands, stop it
+ * with Ctrl-C, and start it again.
  */
 import assert from 'node:assert/strict'
 import { execFileSync, spawnSync, type StdioOptions } from 'node:child_process'
@@ -17,7 +17,7 @@ const EXIT_NOT_FOUND = 3
 const FULL_DISK = '/dev/full'
 const EXIT_CONFLICT = 4
 
-/** @param findNode gives the program that runs all others */
+/** @param findNode returns the Node.js executable that runs the programs */
 export function firstUse(findNode: () => string): void {
   let node = ''
   let directory = ''
@@ -53,7 +53,7 @@ export function firstUse(findNode: () => string): void {
     return child
   }
 
-  /** As ctrl-C does: to all processes of the group. */
+  /** Sends SIGINT to the whole process group, as Ctrl-C does. */
   async function stopDev(): Promise<void> {
     dev.signal('SIGINT')
     const { code } = await dev.exit()
@@ -80,7 +80,7 @@ export function firstUse(findNode: () => string): void {
     return [...dev.stdout.matchAll(/^ {2}node \d .* pid (\d+)$/gm)].map((match) => Number(match[1]))
   }
 
-  it('says where the nodes are and what to type next', () => {
+  it('prints the nodes and suggests a first command', () => {
     assert.equal(nodePids().length, 3)
     assert.match(dev.stdout, /kvctl put greeting hello/)
     assert.equal(dev.stderr, '')
@@ -94,7 +94,7 @@ export function firstUse(findNode: () => string): void {
     assert.match(missing.stderr, /^[^\n]*"nothing" has no value\n$/)
   })
 
-  it('counts', async () => {
+  it('increments a counter', async () => {
     assert.equal(await kvctl('incr', 'hits'), '1\n')
     assert.equal(await kvctl('incr', 'hits', '41'), '42\n')
     assert.equal(await kvctl('incr', 'hits', '--', '-2'), '40\n')
@@ -107,14 +107,14 @@ export function firstUse(findNode: () => string): void {
     assert.equal(await kvctl('list', 'show', 'todo'), 'eggs\nbread\n')
   })
 
-  it('does several things at once, or nothing', async () => {
+  it('runs a transaction, and changes nothing if its condition fails', async () => {
     assert.match(
       await kvctl('txn', 'put a 1 --int', 'incr b 5', 'get greeting'),
       /^committed at \d+/,
     )
     assert.equal(await kvctl('get', 'b'), '5\n')
-    const refused = await run(['txn', 'incr b 5', '--if', 'a > 1 --int'])
-    assert.equal(refused.code, EXIT_CONFLICT)
+    const rejected = await run(['txn', 'incr b 5', '--if', 'a > 1 --int'])
+    assert.equal(rejected.code, EXIT_CONFLICT)
     assert.equal(await kvctl('get', 'b'), '5\n')
   })
 
@@ -122,20 +122,20 @@ export function firstUse(findNode: () => string): void {
     await kvctl('put', 'doc', 'first')
     const { context } = JSON.parse(await kvctl('get', 'doc', '-o', 'json')) as { context: string }
     await kvctl('put', 'doc', 'second')
-    const refused = await run(['put', 'doc', 'third', '--context', context])
-    assert.equal(refused.code, EXIT_CONFLICT)
-    assert.match(refused.stderr, /second/)
-    assert.match(refused.stderr, /third/)
+    const rejected = await run(['put', 'doc', 'third', '--context', context])
+    assert.equal(rejected.code, EXIT_CONFLICT)
+    assert.match(rejected.stderr, /second/)
+    assert.match(rejected.stderr, /third/)
     assert.equal(await kvctl('get', 'doc'), 'second\n')
   })
 
-  it('gives back every byte of keys and values', async () => {
+  it('round-trips binary keys and values', async () => {
     const photo = join(directory, 'photo')
     const bytes = Buffer.from(Array.from({ length: 3000 }, (_, at) => (at * 7) % 256))
     writeFileSync(photo, bytes)
-    const refused = await run(['put', 'photo', '--from-file', photo])
-    assert.equal(refused.code, 2)
-    assert.match(refused.stderr, /not UTF-8 text \(byte 0x\w\w at position \d+\); add --bytes/)
+    const rejected = await run(['put', 'photo', '--from-file', photo])
+    assert.equal(rejected.code, 2)
+    assert.match(rejected.stderr, /not UTF-8 text \(byte 0x\w\w at position \d+\); add --bytes/)
     await kvctl('put', 'photo', '--from-file', photo, '--bytes')
     const get = [kvctlProgram(), 'get', 'photo', '--raw']
     assert.deepEqual(execFileSync(node, get, { cwd: directory }), bytes)
@@ -149,7 +149,7 @@ export function firstUse(findNode: () => string): void {
     assert.equal(await kvctl('get', name), 'a\u2028b\n')
   })
 
-  it('names each version by its time', async () => {
+  it('reads each version at the time that history prints', async () => {
     const puts = Array.from({ length: 20 }, (_, at) => JSON.stringify({ key: 'often', value: at }))
     assert.equal((await run(['load'], puts.join('\n'))).code, 0)
     const table = await kvctl('history', 'often', '--limit', '3')
@@ -160,7 +160,7 @@ export function firstUse(findNode: () => string): void {
     }
   })
 
-  it('lists as many large versions as were asked for, and cuts their values', async () => {
+  it('lists the requested number of large versions, and truncates their values', async () => {
     const put = JSON.stringify({ key: 'large', value: 'v'.repeat(1_000_000) })
     assert.equal((await run(['load'], Array<string>(5).fill(put).join('\n'))).code, 0)
     const table = await kvctl('history', 'large', '--limit', '4')
@@ -177,7 +177,7 @@ export function firstUse(findNode: () => string): void {
     ])
   })
 
-  it('fails, and says so, where its output does not fit on the disk', function () {
+  it('fails with an error if its output goes to a full disk', function () {
     if (!existsSync(FULL_DISK)) this.skip()
     const output = openSync(FULL_DISK, 'w')
     const stdio: StdioOptions = ['ignore', output, 'pipe']
@@ -188,7 +188,7 @@ export function firstUse(findNode: () => string): void {
     assert.match(stderr.toString(), /^error: the output cannot be written: ENOSPC/)
   })
 
-  it('shows the cluster', async () => {
+  it('shows the status, shards and nodes', async () => {
     const status = await kvctl('status')
     assert.match(status, /healthy/)
     assert.match(status, /nodes +3 of 3 up/)
@@ -198,13 +198,13 @@ export function firstUse(findNode: () => string): void {
     assert.equal((await kvctl('node', 'list', '-o', 'name')).trim(), '1\n2\n3')
   })
 
-  it('lets a node be killed and started again by one key', async () => {
+  it('keeps serving when a node is killed, and restarts it on a key press', async () => {
     const [pid] = nodePids()
     process.kill(pid!, 'SIGKILL')
     await dev.says('node 1 died: killed by SIGKILL')
     assert.equal(await kvctl('get', 'greeting'), 'hello\n')
     dev.type('r\n')
-    await eventually('it is back', async () => {
+    await eventually('the node is back', async () => {
       const { nodesUp } = JSON.parse(await kvctl('status', '-o', 'json')) as { nodesUp: number }
       return nodesUp === 3 && dev.stdout.includes('node 1 started again')
     })
@@ -216,14 +216,14 @@ export function firstUse(findNode: () => string): void {
     assert.match(twice.stderr, /running already|in use/)
   })
 
-  it('stops everything at ctrl-C, and finds the data when it starts again', async () => {
+  it('stops all nodes on Ctrl-C, and keeps the data across a restart', async () => {
     const pids = nodePids()
     await stopDev()
     assert.match(dev.stdout, /stopped\n$/)
     assert.deepEqual(pids.filter(isAlive), [])
-    const nobody = await run(['get', 'greeting'])
-    assert.notEqual(nobody.code, 0)
-    assert.match(nobody.stderr, /^error: [^\n]*Is the cluster running/)
+    const unreachable = await run(['get', 'greeting'])
+    assert.notEqual(unreachable.code, 0)
+    assert.match(unreachable.stderr, /^error: [^\n]*Is the cluster running/)
     dev = await startDev()
     assert.equal(await kvctl('get', 'greeting'), 'hello\n')
     assert.equal(await kvctl('get', 'hits'), '40\n')
