@@ -5,7 +5,7 @@
  *
  *   npm run bench:compare -- --help
  */
-import { mkdirSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { Command } from 'commander'
 import { startEtcd } from './compare/etcd.ts'
@@ -50,11 +50,14 @@ const program = new Command('npm run bench:compare --')
   .option('--against <checkout>', 'beside another built checkout, in the place of other stores')
   .option('--reads <how>', 'read-index: without leases, as etcd reads')
   .option('--html <file>', 'also write a report with plots')
-  .option('--write', 'also write docs/BENCHMARKS.md')
+  .option('--write', 'also update the comparison in docs/performance.md')
 const values = program.parse().opts<Flags>()
 const ROUNDS = Number(values.rounds)
 const BLOCK_MS = Number(values.seconds) * 1000
 const COLD_MS = 10_000
+const PAGE = 'docs/performance.md'
+const START_MARKER = '<!-- bench:compare start -->'
+const END_MARKER = '<!-- bench:compare end -->'
 const LOAD: Measure = { workload: 'put', inFlight: 256 }
 const ALL: readonly Measure[] = [
   { workload: 'put', inFlight: 1 },
@@ -157,68 +160,47 @@ function report(
   console.log(`\nPuts to a store that has just started, 256 in flight:\n\n${starts}`)
   const goals = goalsTable(found, cold.get('RingKV')!.rate)
   console.log(`\nGoals:\n\n${goals}`)
-  const tables = { ratios, starts, goals }
+  const results = resultsOf(about, found, ratios, starts)
   if (values.html !== undefined) {
     const figures = found.flatMap((one) => [latencyFigure(one), timeFigure(one)])
-    const text = documentOf(about, found, tables, '')
+    const text = `# Benchmarks\n\n${results}\n### Goals\n\n${goals}\n`
     mkdirSync(dirname(values.html), { recursive: true })
     writeFileSync(values.html, htmlPage(text, [...figures, startFigure(cold)]))
   }
-  if (values.write) {
-    const figure = 'figures/put-latency.svg'
-    const by = `Written by \`npm run bench:compare -- --write\`. ${about}`
-    const picture = `![Latency of puts by percentile](${figure})`
-    writeFileSync(`docs/${figure}`, latencyFigure(warm!))
-    writeFileSync('docs/BENCHMARKS.md', documentOf(by, found, tables, picture))
-  }
+  if (values.write) writeResults(results)
 }
 
-/** In Markdown. */
-function documentOf(
-  about: string,
-  found: readonly Found[],
-  { ratios, starts, goals }: Readonly<Record<'ratios' | 'starts' | 'goals', string>>,
-  picture: string,
-): string {
-  return `# Benchmarks
+/** Replaces the text between the two markers of the performance page. */
+function writeResults(results: string): void {
+  const page = readFileSync(PAGE, 'utf8')
+  const [start, end] = [page.indexOf(START_MARKER), page.indexOf(END_MARKER)]
+  if (start < 0 || end < start) throw new Error(`${PAGE} lacks ${START_MARKER} or ${END_MARKER}`)
+  writeFileSync(PAGE, `${page.slice(0, start)}${START_MARKER}\n\n${results}\n${page.slice(end)}`)
+  console.log(`\nUpdated ${PAGE}. Run npm run format before committing it.`)
+}
 
-${about}.
-
-All stores ran on this one machine, with the client, in turns. Values have 256 bytes, and there are
-10 000 keys. RingKV and etcd have three nodes and answer a put when most of them have it on disk;
-gets are linearizable, and go to the leader. RingKV's leader has a lease, and answers alone; etcd's
-asks a majority first. [Page 16](design/16-price-of-a-write.md) has figures of RingKV without leases. Both keep all old versions
-during a run. Redis is one server that syncs every write: no cluster, but a scale.
-With fewer processors than nodes, one node of RingKV leads all busy shards, as one member leads etcd
-([why](decisions/0045-leaders-gather-on-a-crowded-machine.md)).
-
-_Servers_ and _client_ are processor time. _Waited_ is how long threads of the servers were ready to
-run, but all processors were busy. _txn_ reads two keys and writes them, in one request
-to one shard; _txn2_ writes one key in each of two shards.
+/** The results of a run, in Markdown. */
+function resultsOf(about: string, found: readonly Found[], ratios: string, starts: string): string {
+  return `${about}.
 
 ${ratesTable(found)}
 
-## How many times better RingKV was
+_Servers_ and _client_ are CPU time. _Waited_ is the time for which server threads were runnable but
+had no core. _txn_ reads and writes two keys of one shard in a single request; _txn2_ writes one key
+in each of two shards.
 
-In rate, and in latency; below 1 the other one was better. In brackets the least and the most of all
-rounds. Each is the median of the ratios within a round, so it may differ from the table above.
+### Ratios
+
+A ratio above 1 means that RingKV was better. Each is the median of the per-round ratios, with their
+range in parentheses, so it can differ from the table above.
 
 ${ratios}
 
-${picture}
+### Cold start
 
-## A store that has just started
-
-Puts, 256 in flight.
+Puts with 256 in flight, immediately after startup.
 
 ${starts}
-
-## Goals
-
-[Page 16](design/16-price-of-a-write.md) has all goals, and explains those that are not met. A
-_floor_ is the worst that is acceptable.
-
-${goals}
 `
 }
 

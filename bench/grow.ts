@@ -2,7 +2,7 @@
  * What clients notice when a cluster grows and shrinks. Real nodes under a constant load through
  * the SDK: three, then six, then four. Replicas move by themselves.
  *
- *   npm run bench:grow -- --rate 500 --figure docs/figures/grow.svg
+ *   npm run bench:grow -- --rate 500 --figure grow.svg
  *
  * Exit code 1 when a target is missed: no request fails; replicas end within 15 % of their mean;
  * the p99 while replicas move is at most three times that before; and the replicas that were copied

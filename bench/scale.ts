@@ -1,5 +1,5 @@
 /**
- * What one node of a thousand costs when nothing happens (docs/SCALE.md). A thousand processes do
+ * What an idle node costs in a cluster of a thousand (docs/performance.md). A thousand processes do
  * not fit on one machine, so this measures prices and multiplies them: what a node spends alone,
  * and what its transport spends on each thing that it exchanges with another node. The other nodes
  * are real transports, too, all in a second process, whose costs do not count.

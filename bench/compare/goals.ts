@@ -1,4 +1,4 @@
-/** What `bench:compare` found, beside the goals of docs/design/16-price-of-a-write.md. */
+/** Compares the results of `bench:compare` with the project's performance goals. */
 import { p99Of } from '../lateness.ts'
 import type { Block } from './measure.ts'
 import { advantage, spreadOf, table, type Found } from './report.ts'
