@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-/** kvbench: puts load on a cluster and says how fast it answers. */
+/** kvbench: generates load on a cluster and reports throughput and latency. */
 import { fileURLToPath } from 'node:url'
 import { planOf, workersOf, type Flags } from './kvbench/flags.ts'
 import type { BenchPlan, BenchResult, Progress, Workload } from './kvbench/plan.ts'
@@ -21,13 +21,13 @@ import { ProgressLine, renderProgress } from './kvctl/progress.ts'
 async function fill(plan: BenchPlan): Promise<void> {
   let rows = 0
   const line = new ProgressLine(process.stderr, (elapsedMs) => {
-    return `putting keys ${renderProgress({ rows, fraction: rows / plan.keys }, elapsedMs)}`
+    return `loading keys ${renderProgress({ rows, fraction: rows / plan.keys }, elapsedMs)}`
   })
-  line.note(`putting the ${plan.keys.toLocaleString('en-US')} keys to read; --no-fill skips this`)
+  line.note(`loading ${plan.keys.toLocaleString('en-US')} keys to read; use --no-fill to skip this`)
   try {
     await fillKeys(plan, () => rows++)
   } catch (error) {
-    line.note(`nothing was measured: ${rows} of the ${plan.keys} keys to read could be put`)
+    line.note(`nothing was measured: only ${rows} of ${plan.keys} keys could be loaded`)
     throw error
   } finally {
     line.end()
@@ -42,7 +42,7 @@ function measure(plan: BenchPlan, workers: number): Promise<BenchResult[]> {
   }).finally(() => line.end())
 }
 
-/** What all workers did in their last second. */
+/** Summarizes the last second of all workers. */
 function progressText({ durationMs }: BenchPlan, all: readonly Progress[]): string {
   if (all.length === 0) return 'starting'
   const operations = all.reduce((sum, one) => sum + one.operations, 0)
@@ -57,7 +57,7 @@ async function main(): Promise<void> {
   const flags = program.opts<Flags>()
   const plan = planOf(program.args[0] as Workload, flags)
   const workers = workersOf(plan, flags)
-  // Before the run: a bad path shall not cost its results.
+  // Check the output path before the run, so that a bad path does not lose the results.
   if (flags.out !== undefined) prepareOut(flags.out)
   const reads = ['get', 'mixed', 'scan', 'txn'].includes(plan.workload) || isYcsb(plan.workload)
   if (flags.fill && reads) await fill(plan)
@@ -67,8 +67,9 @@ async function main(): Promise<void> {
   process.stdout.write(`${describe(plan, workers, report.summary)}\n`)
   if (flags.out !== undefined) writeReport(flags.out, plan, workers, report)
   const failure = results.find(({ firstError }) => firstError !== undefined)?.firstError
-  if (failure !== undefined) throw new CliError(EXIT_FAILED, `the first that failed: ${failure}`)
-  if (report.summary.operations === 0) throw new CliError(EXIT_FAILED, 'no operation ended in time')
+  if (failure !== undefined) throw new CliError(EXIT_FAILED, `first error: ${failure}`)
+  if (report.summary.operations === 0)
+    throw new CliError(EXIT_FAILED, 'no operation completed within the measured time')
 }
 
 if (isWorkerProcess()) serveAsWorker()

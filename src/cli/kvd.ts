@@ -1,12 +1,12 @@
 #!/usr/bin/env node
 /**
- * kvd: a node of RingKV. This file does what must come before the other modules are loaded. It sets
- * V8 up, and has Node.js keep compiled code from run to run, where it can (from 22.1 on).
+ * kvd: the RingKV server. This file does the setup that must precede loading other modules: it
+ * configures V8 and enables the compile cache where Node.js has one (22.1 and later).
  */
 import * as module from 'node:module'
 import { setUpCollector } from '../server/process/collector.ts'
 
-// SIGHUP asks for files to be read or opened again. By default it would end the process.
+// SIGHUP reloads or reopens files. Without a handler it would terminate the process.
 process.on('SIGHUP', () => undefined)
 setUpCollector()
 const { enableCompileCache } = module as { readonly enableCompileCache?: () => unknown }

@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-/** `ringkv-deploy`: installs and runs a cluster on hosts that are reached by ssh. */
+/** `ringkv-deploy`: installs and manages a cluster over SSH. */
 import { userInfo } from 'node:os'
 import { buildProgram } from './deploy/program.ts'
 import { endWith } from './kvctl/failure.ts'

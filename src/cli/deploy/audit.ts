@@ -1,17 +1,22 @@
-/** What was done to a cluster, by whom, how it ended: lines of JSON beside the topology file. */
+/**
+ * The audit log of `ringkv-deploy`: JSON lines next to the topology file that record each change,
+ * its user and its result.
+ */
 import { appendFileSync } from 'node:fs'
 
 export class Audit {
   private readonly file: string
   private readonly user: string
 
-  /** @param topology `cluster.yaml` is followed by `cluster.yaml.audit` */
+  /**
+   * @param topology path of the topology file; the log of `cluster.yaml` is `cluster.yaml.audit`
+   */
   constructor(topology: string, user: string) {
     this.file = `${topology}.audit`
     this.user = user
   }
 
-  /** Written at once, so that it also tells of what was interrupted. */
+  /** Appends synchronously, so that the log also covers interrupted commands. */
   note(entry: Readonly<Record<string, unknown>>): void {
     const line = { time: new Date().toISOString(), user: this.user, ...entry }
     appendFileSync(this.file, `${JSON.stringify(line)}\n`, { mode: 0o640 })

@@ -1,4 +1,4 @@
-/** `ringkv-deploy certs`: the certificates of a cluster on hosts. Nothing of it needs a restart. */
+/** `ringkv-deploy certs`: lists, renews and rotates mTLS certificates without restarting nodes. */
 import type { Command } from 'commander'
 import { awaitShown } from '../../deploy/certificates/shown.ts'
 import { planCertificates, type CertificateOf } from '../../deploy/plan/certificate-plan.ts'
@@ -18,17 +18,19 @@ import {
 
 const TAKEN_WITHIN_MS = 30_000
 
-/** What a person does before the next step. */
+/** What the administrator must do after each rotation step. */
 const ADVICE: Readonly<Record<RotationStep, string>> = {
-  1: 'hosts trust two CAs now. Give ca.crt to all users; then run this again for step 2',
-  2: 'the new CA signs everything now. Give all users their new files; then run this again for step 3',
-  3: 'the old CA is trusted no longer. Give ca.crt to all users once more',
+  1: 'hosts now trust both CAs. Distribute ca.crt to all users, then run this command again for step 2',
+  2:
+    'all certificates are now signed by the new CA. Distribute the new files to all users, ' +
+    'then run this command again for step 3',
+  3: 'the old CA is no longer trusted. Distribute ca.crt to all users again',
 }
 
 export function addCertsCommands(program: Command, environment: Environment): void {
   const certs = program
     .command('certs')
-    .description('certificates of the cluster: how long they last, new ones, another CA')
+    .description('list and renew the certificates of the cluster, or rotate its CA')
   addList(certs, environment)
   addRenew(certs, environment)
   addRotate(certs, environment)
@@ -36,16 +38,19 @@ export function addCertsCommands(program: Command, environment: Environment): vo
 
 function addList(certs: Command, environment: Environment): void {
   const list = withHosts(certs.command('list', { isDefault: true })).description(
-    'all certificates, and how long they last',
+    'list all certificates and their expiry dates',
   )
   list.action(() => withSecure(list, environment, show))
 }
 
 function addRenew(certs: Command, environment: Environment): void {
   const renew = withChanges(certs.command('renew'))
-    .description('renew what ends within 30 days, and bring it to the hosts')
-    .option('--all', 'also what lasts longer')
-    .addHelpText('after', `\nUsers get their new files from you: they are in NAME-tls/certs.`)
+    .description('renew certificates that expire within 30 days and install them on the hosts')
+    .option('--all', 'renew all certificates, regardless of expiry')
+    .addHelpText(
+      'after',
+      `\nUser certificates are written to NAME-tls/certs; distribute them to the users yourself.`,
+    )
   renew.action(() =>
     withSecure(renew, environment, async (session) => {
       const { certificates } = session
@@ -58,7 +63,7 @@ function addRenew(certs: Command, environment: Environment): void {
         return
       }
       if (which === 'ending' && (await certificates.due(which)).length === 0) {
-        session.tell('no certificate ends within 30 days; --all renews them all the same')
+        session.tell('no certificate expires within 30 days; use --all to renew them anyway')
       }
       await session.audited('certs renew', async () => {
         await certificates.renew(which)
@@ -71,19 +76,21 @@ function addRenew(certs: Command, environment: Environment): void {
 
 function addRotate(certs: Command, environment: Environment): void {
   const rotate = withChanges(certs.command('rotate-ca'))
-    .description('change to another CA, in three steps: each call does the next one')
+    .description('rotate to a new CA in three steps; each run performs the next step')
     .addHelpText(
       'after',
       `
-The cluster serves meanwhile. Between the steps you give users their new files. A step that was interrupted is done again.`,
+The cluster stays available. Between the steps, distribute the new files to your users. An
+interrupted step is repeated by the next run.`,
     )
   rotate.action(() =>
     withSecure(rotate, environment, async (session) => {
       const { topology, certificates, output } = session
-      if (session.isLimited) throw usageError('all hosts change their CA together: no --limit')
+      if (session.isLimited)
+        throw usageError('--limit cannot be used: the CA must be rotated on all hosts together')
       const step = nextStep(topology, certificates, await look(session))
       if (session.isDryRun) {
-        const title = `step ${step} of 3: bring new files`
+        const title = `step ${step} of 3: install new certificate files`
         session.showPlan([topology.hosts.map((host) => ({ host, title }))])
         return
       }
@@ -104,7 +111,8 @@ function withSecure(
   work: (session: DeploySession) => Promise<void>,
 ): Promise<void> {
   return withSession(command, environment, async (session) => {
-    if (!session.isSecure) throw usageError('the topology says "security: insecure"')
+    if (!session.isSecure)
+      throw usageError('the cluster has no certificates: the topology sets "security: insecure"')
     session.certificates.demand()
     await work(session)
   })
@@ -123,7 +131,7 @@ function planOf({ topology, hosts }: DeploySession, states: States, certificateO
   return planCertificates({ ...topology, hosts }, states, certificateOf)
 }
 
-/** Resolves when the hosts have these certificates, and all nodes that run use them. */
+/** Installs the certificates on the hosts and waits until every running node presents them. */
 async function distribute(session: DeploySession, certificateOf: CertificateOf): Promise<void> {
   const { remote, hosts, parallel, certificates } = session
   const states = await lookAtHosts(remote, hosts, parallel)

@@ -1,4 +1,4 @@
-/** `ringkv-deploy check`: could these hosts carry the cluster? */
+/** `ringkv-deploy check`: preflight checks of the hosts. */
 import type { Command } from 'commander'
 import { checkHosts } from '../../deploy/check/run.ts'
 import { planMending } from '../../deploy/plan/mend-plan.ts'
@@ -13,13 +13,13 @@ interface Flags {
 
 export function addCheckCommand(program: Command, environment: Environment): void {
   const check = withChanges(program.command('check'))
-    .description('measure what the hosts are like; nothing is changed unless --apply says so')
-    .option('--all', 'also what is well')
-    .option('--apply', 'mend limits of the system and install missing packages')
+    .description('check that the hosts meet the requirements; changes nothing without --apply')
+    .option('--all', 'also show checks that passed')
+    .option('--apply', 'fix system limits and install missing packages')
     .addHelpText(
       'after',
       `
-Exits with ${EXIT_UNWELL} if anything fails; warnings alone are no failure.`,
+Exits with code ${EXIT_UNWELL} if any check fails. Warnings do not affect the exit code.`,
     )
   check.action(() =>
     withSession(check, environment, (session) => run(session, check.opts<Flags>())),

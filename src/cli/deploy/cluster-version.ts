@@ -1,4 +1,6 @@
-/** An upgrade and the version of the cluster (docs/design/14-versions.md). */
+/**
+ * Pins the cluster version during an upgrade, so that rollback stays possible, and finalizes it.
+ */
 import { systemClock } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
 import type { AdminClient } from '../../client/api/admin.ts'
@@ -6,22 +8,22 @@ import { patiently } from '../../deploy/cluster/admin.ts'
 import { until } from '../../deploy/cluster/waiting.ts'
 import type { DeploySession } from './session.ts'
 
-/** By heartbeats: they come every second. */
+/** Time for all nodes to report their supported versions. Status reports arrive every second. */
 const HEARD_WITHIN_MS = 30_000
 
-/** Keeps the cluster's version as it is, so that nodes can go back to the software of before. */
+/** Pins the cluster version, so that nodes can roll back to the previous release. */
 export async function holdVersion(session: DeploySession): Promise<void> {
   await withAdmin(session, async (admin) => {
     try {
       await patiently(() => admin.finalizeVersion({ hold: true }))
     } catch (error) {
-      // A cluster that knows no versions is held from the start.
+      // A cluster without version support cannot raise its version, so there is nothing to pin.
       if (!(error instanceof RingKvError) || error.code !== 'UNIMPLEMENTED') throw error
     }
   })
 }
 
-/** When all nodes run the new software: raises the version for good, or says how that is done. */
+/** Call after all nodes are upgraded. Finalizes the cluster version, or prints how to do so. */
 export async function endUpgrade(session: DeploySession, finalize: boolean): Promise<void> {
   await withAdmin(session, async (admin) => {
     if (finalize) {
@@ -29,16 +31,17 @@ export async function endUpgrade(session: DeploySession, finalize: boolean): Pro
       await until(session, async () => {
         const { holders } = await patiently(() => admin.showVersion())
         const isOver = holders.length === 0 || systemClock.monotonicMs() > giveUpAt
-        return isOver ? '' : 'nodes have to say which versions they speak'
+        return isOver ? '' : 'waiting for nodes to report their supported versions'
       })
       const { version } = await patiently(() => admin.finalizeVersion({ hold: false }))
-      session.tell(`the cluster has version ${version} for good`)
+      session.tell(`cluster version ${version} is finalized`)
       return
     }
     const { version, held } = await patiently(() => admin.showVersion())
     if (!held) return
     session.tell(
-      `the cluster keeps version ${version}, so nodes can go back; when all is well, end that by "${session.kvctlHints.command('cluster finalize')}"`,
+      `the cluster version stays at ${version}, so rollback is still possible; ` +
+        `after verifying the upgrade, run "${session.kvctlHints.command('cluster finalize')}"`,
     )
   })
 }

@@ -1,4 +1,4 @@
-/** `ringkv-deploy config`: brings the settings of the topology to nodes that run. */
+/** `ringkv-deploy config`: applies the topology's node settings with a rolling restart. */
 import type { Command } from 'commander'
 import { birthOf, configureStep } from '../../deploy/plan/deploy-plan.ts'
 import { differences } from '../../deploy/plan/differences.ts'
@@ -13,13 +13,16 @@ import { withChanges, withSession, type DeploySession, type Environment } from '
 
 export function addConfigCommand(program: Command, environment: Environment): void {
   const config = withChanges(program.command('config'))
-    .description('show which settings differ from the topology, and change them node by node')
+    .description(
+      'show node settings that differ from the topology and apply them one node at a time',
+    )
     .option(...BACK_OPTION)
     .addHelpText(
       'after',
       `
-A node takes its settings when it starts. So nodes are restarted as "rolling-restart" does, and each gets its settings at its turn. With
---dry-run it only shows the difference. Limits of the whole cluster are changed by "kvctl config set".`,
+Nodes read their settings at startup, so this command restarts them like "rolling-restart" and
+writes each node's settings just before its restart. With --dry-run it only shows the
+differences. To change cluster-wide settings, use "kvctl config set".`,
     )
   config.action(() =>
     withSession(config, environment, (session) =>

@@ -1,4 +1,4 @@
-/** `ringkv-deploy deploy`: from hosts to a cluster that serves. */
+/** `ringkv-deploy deploy`: installs and bootstraps a cluster. The command is idempotent. */
 import type { Command } from 'commander'
 import { isFounded, planDeploy, planSettling, type Package } from '../../deploy/plan/deploy-plan.ts'
 import { lookAtHosts } from '../../deploy/plan/execute.ts'
@@ -16,14 +16,16 @@ interface Flags extends PackageFlags, FitnessFlags {
 
 export function addDeployCommand(program: Command, environment: Environment): void {
   const deploy = withFitness(withPackage(withChanges(program.command('deploy'))))
-    .description('install, configure and start all nodes, and wait until the cluster serves')
-    .option('--wait <duration>', 'how long the cluster may take until it serves', '2m')
+    .description('install, configure and start all nodes, and wait until the cluster is available')
+    .option('--wait <duration>', 'maximum time to wait for the cluster to become available', '2m')
     .addHelpText(
       'after',
       `
-The cluster is secure unless the topology says otherwise: its CA, and the certificates of hosts and of the user "admin", are made in the
-folder NAME-tls beside the topology file. What is done already is left alone: run it again after an interruption.
-What changes in the settings of a running node holds from its next start on; "ringkv-deploy config" restarts such nodes one by one.`,
+The cluster uses mTLS unless the topology disables it. The CA, the host certificates and the
+certificate of the user "admin" are created in the directory NAME-tls next to the topology file.
+Completed steps are skipped, so the command can be run again after an interruption. Changed
+settings of a running node take effect at its next start; "ringkv-deploy config" restarts such
+nodes one at a time.`,
     )
   deploy.action(() =>
     withSession(deploy, environment, async (session) => {
@@ -44,12 +46,12 @@ async function run(
   const look = () => lookAtHosts(remote, topology.hosts, parallel)
   const states = await look()
   if (session.isLimited && !isFounded(states)) {
-    throw usageError('the first deployment needs all hosts of the topology: no --limit')
+    throw usageError('--limit cannot be used: the first deployment needs all hosts of the topology')
   }
   const certificateOf = certificates.of.bind(certificates)
   const deployment = { topology, hosts, states, program, certificateOf }
   const plan = () => planDeploy({ ...deployment, isFounded: isFounded(states) })
-  // Made before anything else, as it refuses what would do harm.
+  // Plan first: planning rejects unsafe deployments before anything is changed.
   const first = plan()
   if (session.isDryRun) {
     session.showPlan(first)
@@ -59,7 +61,7 @@ async function run(
   await session.audited('deploy', async () => {
     if (session.isSecure) await certificates.complete(topology)
     await session.execute(plan())
-    session.tell('waiting until the cluster serves')
+    session.tell('waiting for the cluster to become available')
     const wanted = session.isLimited ? 0 : endpoints.length
     await awaitServing(endpoints, wanted, waitMs, session.tls)
     await session.execute(planSettling(topology, hosts, await look()))
@@ -69,7 +71,8 @@ async function run(
   })
   if (waiting.length > 0) {
     session.tell(
-      `${waiting.length} nodes run with settings of before: "ringkv-deploy config" restarts them one by one`,
+      `${waiting.length} nodes are running with outdated settings; ` +
+        'run "ringkv-deploy config" to restart them one at a time',
     )
   }
   printEnvironment(session)

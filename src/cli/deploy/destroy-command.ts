@@ -1,4 +1,4 @@
-/** `ringkv-deploy destroy`: the end of a cluster and its data. */
+/** `ringkv-deploy destroy`: removes a cluster and all its data. */
 import type { Command } from 'commander'
 import { planErasure } from '../../deploy/plan/erase-plan.ts'
 import { lookAtHosts } from '../../deploy/plan/execute.ts'
@@ -8,8 +8,10 @@ import { withChanges, withSession, type DeploySession, type Environment } from '
 
 export function addDestroyCommand(program: Command, environment: Environment): void {
   const destroy = withChanges(program.command('destroy'))
-    .description('stop all nodes and delete their data, the program and the certificates')
-    .option('--yes <name>', 'the name of the cluster, for scripts; unless given it is asked for')
+    .description(
+      'stop all nodes and delete their data, the installed software and the certificates',
+    )
+    .option('--yes <name>', 'confirm with the name of the cluster instead of being prompted')
   destroy.action(() =>
     withSession(destroy, environment, (session) =>
       run(session, destroy.opts<{ yes?: string }>().yes),
@@ -26,17 +28,20 @@ async function run(session: DeploySession, yes: string | undefined): Promise<voi
     session.showPlan(plan)
     return
   }
-  const question = `This deletes all data of the cluster ${name} on ${hosts.length} hosts. Its name, to go on: `
+  const question = `This deletes all data of cluster ${name} on ${hosts.length} hosts. Type its name to confirm: `
   const answer = yes ?? (await ask(question))
   if (answer?.trim() !== name) {
-    const advice = answer === undefined ? `: give --yes ${name}` : ''
-    throw new CliError(EXIT_CONFLICT, `nothing is deleted, as ${name} was not named${advice}`)
+    const advice = answer === undefined ? `; pass --yes ${name}` : ''
+    throw new CliError(
+      EXIT_CONFLICT,
+      `nothing was deleted: the cluster name ${name} was not confirmed${advice}`,
+    )
   }
   await session.audited('destroy', async () => {
     await session.execute(plan)
-    // The last thing: until here a command that was interrupted needs the rest of the cluster.
+    // Delete the certificates last: rerunning an interrupted command still needs them.
     if (!session.isLimited) certificates.remove()
   })
   if (output.structured) output.data({ destroyed: hosts.map(({ address }) => address) })
-  else output.line(`OK nothing of the cluster ${name} is left on ${hosts.length} hosts`)
+  else output.line(`OK removed cluster ${name} from ${hosts.length} hosts`)
 }

@@ -1,9 +1,9 @@
-/** What a shell needs so that `kvctl` and programs find the cluster. */
+/** The environment variables with which `kvctl` and applications connect to the cluster. */
 import { quotedWord } from '../../base/hints.ts'
 import type { DeploySession } from './session.ts'
 
 /**
- * Prints it as commands for a shell, and nothing else: `eval "$(ringkv-deploy deploy)"` works.
+ * Prints only shell commands to standard output, so that `eval "$(ringkv-deploy deploy)"` works.
  */
 export function printEnvironment({ endpoints, tls, output, tell }: DeploySession): void {
   const variables = {
@@ -20,7 +20,7 @@ export function printEnvironment({ endpoints, tls, output, tell }: DeploySession
     output.data({ endpoints, environment: variables })
     return
   }
-  tell('the cluster serves; these variables are for "kvctl status" and all programs:')
+  tell('the cluster is available; set these variables for "kvctl status" and other clients:')
   for (const [name, value] of Object.entries(variables)) {
     output.line(`export ${name}=${quotedWord(value)}`)
   }

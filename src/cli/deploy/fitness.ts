@@ -1,4 +1,4 @@
-/** New nodes begin only on hosts that can carry them. */
+/** Preflight checks that keep new nodes from starting on unsuitable hosts. */
 import type { Command } from 'commander'
 import { checkHosts } from '../../deploy/check/run.ts'
 import { PlanError } from '../../deploy/plan/deploy-plan.ts'
@@ -12,17 +12,20 @@ export interface FitnessFlags {
   readonly check: boolean
 }
 
-/** One such write shows whether a disk takes any; `ringkv-deploy check` measures how fast it is. */
+/** One probe write shows that the disk is writable; `ringkv-deploy check` also measures latency. */
 const WRITES = 1
 
 export function withFitness(command: Command): Command {
-  return command.option('--no-check', 'go on although "ringkv-deploy check" fails for a new node')
+  return command.option(
+    '--no-check',
+    'continue even if the checks of "ringkv-deploy check" fail for a new node',
+  )
 }
 
 /**
- * Call before anything is changed. Warnings do not count.
- * @param hosts each with those of its nodes that are to run
- * @throws PlanError naming host, problem and what helps, a line for each
+ * Checks the hosts of new nodes. Call before changing anything. Warnings are ignored.
+ * @param hosts the hosts, each with only the nodes that are to be started
+ * @throws PlanError with one line per failure: host, problem and remedy
  */
 export async function demandFit(
   { remote, topology, parallel }: DeploySession,
@@ -36,16 +39,16 @@ export async function demandFit(
   const running = new Set<string>(states.flatMap(([node, state]) => (isRunning(state) ? node : [])))
   const fresh = hostsWith(hosts, (address) => !running.has(address))
   if (fresh.length === 0) return
-  // Clocks are compared with those of the others.
+  // The other hosts are included so that clocks can be compared.
   const others = topology.hosts.filter(({ address }) => fresh.every((it) => it.address !== address))
   const findings = await checkHosts(remote, topology, [...fresh, ...others], parallel, WRITES)
   const isFresh = (host: string): boolean => fresh.some(({ address }) => address === host)
-  // A firewall of the others may know the new hosts no more than their own does them.
+  // Also count failures on existing hosts whose firewall blocks a new host.
   const failures = findings.filter(({ host, verdict, callers = [] }) => {
     return verdict === 'fail' && [host, ...callers].some(isFresh)
   })
   if (failures.length === 0) return
   const lines = failures.map(({ host, check, text }) => `${host}: ${check}: ${text}`)
-  const advice = 'nothing was changed; mend that, and give the same command again'
-  throw new PlanError(['these hosts cannot carry a node', ...lines, advice].join('\n'))
+  const advice = 'nothing was changed; fix these problems and run the command again'
+  throw new PlanError(['preflight checks failed on these hosts', ...lines, advice].join('\n'))
 }

@@ -1,4 +1,4 @@
-/** New nodes for a cluster that serves: what `scale-out` and `replace` have in common. */
+/** Adds nodes to a running cluster. Shared by `scale-out` and `replace`. */
 import type { ClusterAdmin } from '../../deploy/cluster/admin.ts'
 import { awaitUp } from '../../deploy/cluster/waiting.ts'
 import { membersOf, type Member } from '../../deploy/cluster/members.ts'
@@ -16,7 +16,7 @@ import { inParallel } from '../../deploy/remote/parallel.ts'
 import type { Host } from '../../deploy/topology/topology.ts'
 import type { DeploySession } from './session.ts'
 
-/** The members of the cluster. Throws `PlanError` if new nodes would run another version. */
+/** Returns the cluster's members. Throws `PlanError` if new nodes would run a different version. */
 export async function servingMembers(
   session: DeploySession,
   admin: ClusterAdmin,
@@ -26,18 +26,19 @@ export async function servingMembers(
   const other = members.find((member) => member.isUp && member.version !== version)
   if (other === undefined) return members
   throw new PlanError(
-    `the cluster runs version ${other.version}, and the topology says ${version}; put ${other.version} there`,
+    `the cluster runs version ${other.version}, but the topology specifies ${version}; ` +
+      `set it to ${other.version}`,
   )
 }
 
-/** The plan by which these nodes join, from what their hosts report now. */
+/** Plans the join of these nodes from the current state of their hosts. */
 export async function planJoining(
   session: DeploySession,
   hosts: readonly Host[],
   program: Package,
 ): Promise<Plan> {
   const { topology, remote, parallel, certificates } = session
-  // All nodes of a host are looked at, as the others say which version runs there.
+  // Inspect all nodes of each host: the existing ones determine the version that runs there.
   const whole = topology.hosts.filter(({ address }) =>
     hosts.some((each) => each.address === address),
   )
@@ -50,8 +51,7 @@ export async function planJoining(
 }
 
 /**
- * Has nodes join, and resolves when the others see them up. Members with ids in `gone` do not
- * count.
+ * Joins the nodes and waits until the cluster reports them up. Ignores members with ids in `gone`.
  */
 export async function join(
   session: DeploySession,
@@ -68,13 +68,13 @@ export async function join(
   }
   await session.execute(await planJoining(session, hosts, program))
   const addresses = hosts.flatMap(({ nodes }) => nodes.map(({ address }) => address))
-  session.tell(`waiting until these have joined: ${addresses.join(', ')}`)
+  session.tell(`waiting for nodes to join: ${addresses.join(', ')}`)
   await awaitUp(admin, addresses, gone, session, waitMs)
 }
 
 /**
- * Tells all nodes where the others are now, should one of them lose its disk. A host that does not
- * answer is left out: the next `deploy` tells it.
+ * Writes the current peer addresses into every node's configuration, so that a node can rejoin
+ * after losing its disk. Unreachable hosts are skipped; the next `deploy` updates them.
  */
 export async function settle(session: DeploySession): Promise<void> {
   const { topology, remote, parallel } = session

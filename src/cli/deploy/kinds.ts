@@ -1,4 +1,4 @@
-/** How the things of `ringkv-deploy` are shown. */
+/** Table and JSON layouts for the output of `ringkv-deploy`. */
 import type { Finding } from '../../deploy/check/judge.ts'
 import type { Difference } from '../../deploy/plan/differences.ts'
 import type { Host } from '../../deploy/topology/topology.ts'
@@ -9,21 +9,21 @@ export const FINDINGS: Kind<Finding> = {
     { title: 'host', text: ({ host }) => host },
     { title: 'check', text: ({ check }) => check },
     { title: 'result', text: ({ verdict }) => verdict },
-    { title: 'found', text: ({ text }) => text },
+    { title: 'details', text: ({ text }) => text },
   ],
   data: (finding) => finding,
   name: ({ host, check, verdict }) => `${host} ${check}: ${verdict}`,
-  empty: 'nothing was checked',
+  empty: 'no checks were run',
 }
 
-/** What is to be done on a host, or by the cluster with its nodes. */
+/** One step of a plan, performed on a host or by the cluster. */
 export interface ShownStep {
   readonly host: Pick<Host, 'address'>
   readonly title: string
 }
 
 export interface NumberedStep {
-  /** Steps of a stage run at the same time on different hosts. */
+  /** The steps of one stage run in parallel on different hosts. */
   readonly stage: number
   readonly step: ShownStep
 }
@@ -32,14 +32,14 @@ export const STEPS: Kind<NumberedStep> = {
   columns: [
     { title: 'stage', text: ({ stage }) => `${stage}`, right: true },
     { title: 'host', text: ({ step }) => step.host.address },
-    { title: 'what', text: ({ step }) => step.title },
+    { title: 'action', text: ({ step }) => step.title },
   ],
   data: ({ stage, step }) => ({ stage, host: step.host.address, what: step.title }),
   name: ({ step }) => `${step.host.address} ${step.title}`,
-  empty: 'there is nothing to do',
+  empty: 'nothing to do',
 }
 
-/** A setting of a node that is not as the topology has it. */
+/** A node setting that differs from the topology. */
 export interface ChangedSetting extends Difference {
   readonly node: string
 }
@@ -48,12 +48,12 @@ export const CHANGED_SETTINGS: Kind<ChangedSetting> = {
   columns: [
     { title: 'node', text: ({ node }) => node },
     { title: 'setting', text: ({ setting }) => setting },
-    { title: 'now', text: ({ now }) => shown(now) },
-    { title: 'wanted', text: ({ wanted }) => shown(wanted) },
+    { title: 'current', text: ({ now }) => shown(now) },
+    { title: 'desired', text: ({ wanted }) => shown(wanted) },
   ],
   data: (changed) => changed,
   name: ({ node, setting }) => `${node} ${setting}`,
-  empty: 'all nodes have the settings of the topology',
+  empty: 'all node settings match the topology',
 }
 
 function shown(value: unknown): string {
@@ -61,12 +61,14 @@ function shown(value: unknown): string {
   return typeof value === 'string' ? value : JSON.stringify(value)
 }
 
-/** A node as its host and as the cluster see it. */
+/** The state of a node as reported by its host and by the cluster. */
 export interface NodeStatus {
   readonly node: string
-  /** systemd's: `active`, `failed`, …; `unreachable` if the host does not answer. */
+  /**
+   * The systemd unit state (`active`, `failed`, …), or `unreachable` if the host does not respond.
+   */
   readonly unit: string
-  /** The cluster's: `up`, …; empty if it does not know the node. */
+  /** The state in the cluster (`up`, …), or empty if the node is not a member. */
   readonly cluster: string
   readonly id: number | undefined
   readonly version: string
@@ -82,5 +84,5 @@ export const NODE_STATES: Kind<NodeStatus> = {
   ],
   data: (status) => status,
   name: ({ node }) => node,
-  empty: 'there is no node',
+  empty: 'no nodes',
 }

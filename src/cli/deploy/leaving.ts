@@ -1,13 +1,13 @@
-/** Nodes that leave a cluster for good: what `scale-in` and `replace` have in common. */
+/** Decommissions nodes. Shared by `scale-in` and `replace`. */
 import { patiently, type ClusterAdmin } from '../../deploy/cluster/admin.ts'
 import type { Member } from '../../deploy/cluster/members.ts'
 import { awaitTask } from '../../deploy/cluster/waiting.ts'
 import type { DeploySession } from './session.ts'
 
 /**
- * Has the cluster move everything off these nodes and forget them. All of them are told first, so
- * that no replica moves to one that leaves as well.
- * @param lost their data is gone, so nothing is waited for
+ * Drains the nodes and removes them from the cluster. All drains are started before any is awaited,
+ * so that no replica moves to a node that is also leaving.
+ * @param lost whether the nodes' data is gone, in which case the cluster does not wait for them
  */
 export async function leave(
   session: DeploySession,
@@ -18,9 +18,9 @@ export async function leave(
   const tasks: number[] = []
   for (const { id, address } of members) {
     const request = { node: id, remove: true, lost, by: session.user }
-    // Asked again, the cluster finds the task that runs already.
+    // Safe to retry: a repeated request returns the task that is already running.
     const { task } = await patiently(() => admin.drainNode(request))
-    session.tell(`${address}: node ${id} ${lost ? 'is declared lost' : 'moves its replicas away'}`)
+    session.tell(`${address}: node ${id} ${lost ? 'is declared lost' : 'is draining'}`)
     if (task?.id != null) tasks.push(task.id)
   }
   for (const task of tasks) await awaitTask(admin, task, session)

@@ -1,22 +1,26 @@
 /**
- * The lock of a command that has ended while a host was away. That host keeps it for a minute, and
- * would refuse the next command when it is back. So that one goes on with the same lock.
+ * Saves the lock token of a command that could not release its lock on an unreachable host. That
+ * host keeps the lock for a minute and would reject the next command, so the next command reuses
+ * the token.
  */
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 
 export class LeftLock {
   private readonly path: string
 
-  /** @param topology `cluster.yaml` is followed by `cluster.yaml.lock` */
+  /**
+   * @param topology path of the topology file; the token of `cluster.yaml` is in
+   *   `cluster.yaml.lock`
+   */
   constructor(topology: string) {
     this.path = `${topology}.lock`
   }
 
-  /** Its token, for one command only; undefined = all hosts have let go. */
+  /** Takes the saved token, at most once. Returns undefined if no token was saved. */
   take(): string | undefined {
     const own = `${this.path}.${process.pid}`
     try {
-      // Of two commands that begin at the same time, one finds the file.
+      // The rename is atomic, so only one of two concurrent commands gets the token.
       renameSync(this.path, own)
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined

@@ -1,13 +1,13 @@
-/** Lines of a node's log, which pino writes as JSON, for people and for scripts. */
+/** Parses and formats the lines of a node's log, which pino writes as JSON. */
 import { levels } from 'pino'
 
-/** What pino gives every line, besides `self`, the id of the node. */
+/** Fields present in every line: pino's own, and `self`, the node id. */
 const COMMON = ['level', 'time', 'self', 'msg']
 
 export interface LogLine {
   /** The address of the node. */
   readonly node: string
-  /** ISO 8601; undefined for what was not logged but written, as by a crash. */
+  /** ISO 8601. Undefined for unstructured output, such as a crash report. */
   readonly time?: string
   /** `info`, `warn`, … */
   readonly level?: string
@@ -53,7 +53,7 @@ function entryIn(text: string): Entry | undefined {
   }
 }
 
-/** Text that has spaces or says nothing is quoted, so that fields can be told apart. */
+/** Quotes strings that are empty or contain spaces, so that field boundaries stay unambiguous. */
 function valueText(value: unknown): string {
   return typeof value === 'string' && /^[^\s"=]+$/.test(value) ? value : JSON.stringify(value)
 }

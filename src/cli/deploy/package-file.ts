@@ -1,4 +1,4 @@
-/** What is installed on hosts: the package of a version. */
+/** Locates and verifies the release package that is installed on the hosts. */
 import { createHash } from 'node:crypto'
 import { createReadStream, existsSync, readFileSync } from 'node:fs'
 import { pipeline } from 'node:stream/promises'
@@ -14,31 +14,31 @@ export interface PackageFlags {
 export function withPackage(command: Command): Command {
   return command.option(
     '--package <file>',
-    'what to install (default: ringkv-VERSION-linux-x64.tar.gz)',
+    'release package to install (default: ringkv-VERSION-linux-x64.tar.gz)',
   )
 }
 
-/** What `npm run package` calls it. */
+/** The file name that `npm run package` produces. */
 export function packageName(version: string): string {
   return `ringkv-${version}-linux-x64.tar.gz`
 }
 
-/** The one for the version of the topology. Throws as `packageIn`. */
+/** Returns the package for the topology's version. Throws like `packageIn`. */
 export function packageOf({ topology }: DeploySession, flags: PackageFlags): Promise<Package> {
   return packageIn(flags.package ?? packageName(topology.cluster.version))
 }
 
-/** Throws if it is not there, or not what the file with its SHA-256 beside it says. */
+/** Throws if the file is missing or does not match the `.sha256` file next to it. */
 export async function packageIn(file: string): Promise<Package> {
   if (!existsSync(file)) {
-    throw usageError(`there is no ${file}; name the package to install by --package`)
+    throw usageError(`package ${file} not found; specify the package with --package`)
   }
   const hash = createHash('sha256')
   await pipeline(createReadStream(file), hash)
   const sha256 = hash.digest('hex')
   const note = `${file}.sha256`
   if (existsSync(note) && !readFileSync(note, 'utf8').startsWith(sha256)) {
-    throw usageError(`${file} is damaged: it is not what ${note} says; get it again`)
+    throw usageError(`${file} is corrupt: its checksum does not match ${note}; download it again`)
   }
   return { file, sha256 }
 }

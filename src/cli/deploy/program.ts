@@ -1,4 +1,6 @@
-/** The commands of `ringkv-deploy`, without side effects: nothing runs before `parseAsync`. */
+/**
+ * Defines the commands of `ringkv-deploy`. Has no side effects: nothing runs before `parseAsync`.
+ */
 import { Command } from 'commander'
 import { VERSION } from '../../base/version.ts'
 import { addCertsCommands } from './certs-commands.ts'
@@ -19,17 +21,17 @@ import { addUpgradeCommand } from './upgrade-command.ts'
 
 export function buildProgram(environment: Environment): Command {
   const program = new Command('ringkv-deploy')
-    .description('Installs and runs a RingKV cluster on hosts that are reached by ssh.')
+    .description('Installs and manages a RingKV cluster over SSH.')
     .version(VERSION, '-V, --version')
     .enablePositionalOptions()
     .showSuggestionAfterError(true)
     .addHelpText(
       'after',
       `
-First steps:
-  ringkv-deploy template cluster.yaml     put your hosts in
-  ringkv-deploy check                     could they carry a cluster?
-  ringkv-deploy plan deploy               what would be done
+Getting started:
+  ringkv-deploy template cluster.yaml     create a topology file, then add your hosts
+  ringkv-deploy check                     check that the hosts meet the requirements
+  ringkv-deploy plan deploy               preview the deployment
   ringkv-deploy deploy`,
     )
   addTemplateCommand(program, environment)
@@ -49,7 +51,7 @@ First steps:
   addLogsCommand(program, environment)
   addExecCommand(program, environment)
   addDestroyCommand(program, environment)
-  // Mistakes are thrown, and end where all errors do.
+  // Throw usage errors instead of exiting, so that the common error handler reports them.
   for (const command of allOf(program)) command.exitOverride()
   return program
 }
@@ -57,7 +59,9 @@ First steps:
 function addPlanCommand(program: Command, environment: Environment): void {
   program
     .command('plan <command...>')
-    .description('what a command would do on which host, in order; as its --dry-run')
+    .description(
+      'show the steps a command would run on each host, in order (same as its --dry-run)',
+    )
     .passThroughOptions()
     .allowUnknownOption()
     .action(async (command: readonly string[]) => {

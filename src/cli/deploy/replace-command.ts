@@ -1,4 +1,4 @@
-/** `ringkv-deploy replace`: a machine is dead, and another one takes its place. */
+/** `ringkv-deploy replace`: replaces a permanently failed machine. */
 import type { Command } from 'commander'
 import { quoted } from '../../base/printable.ts'
 import { isKnown } from '../../deploy/cluster/members.ts'
@@ -20,13 +20,16 @@ interface Flags extends PackageFlags, FitnessFlags {
 
 export function addReplaceCommand(program: Command, environment: Environment): void {
   const replace = withFitness(withPackage(withChanges(program.command('replace <host>'))))
-    .description('have a new machine take the place of a dead one, and wait for all replicas')
-    .option('--wait <duration>', 'how long the new nodes may take to join', '2m')
+    .description(
+      'replace a failed machine with a new one and wait until all shards are fully replicated',
+    )
+    .option('--wait <duration>', 'maximum time to wait for the new nodes to join', '2m')
     .addHelpText(
       'after',
       `
-The host is named by its address, as the cluster knows it. If the new machine has another address, put that into the topology file in
-place of the old one first. The old machine must never come back with its data. Example:
+Specify the host by the address that the cluster knows. If the new machine has a different
+address, first replace the old address in the topology file. The old machine must never come
+back with its data. Example:
   ringkv-deploy replace 10.0.0.2`,
     )
   replace.action((name: string) =>
@@ -62,19 +65,21 @@ async function run(session: DeploySession, name: string, flags: Flags): Promise<
       await awaitSilent(admin, gone, session)
       if (program !== undefined) await join(session, admin, hosts, program, gone, waitMs)
       await leave(session, admin, dead, true)
-      session.tell('waiting until all shards have all their replicas')
+      session.tell('waiting for all shards to be fully replicated')
       await awaitWhole(admin, session)
       await settle(session)
     })
     const added = hosts.flatMap(({ nodes }) => nodes.map(({ address }) => address))
     if (output.structured) output.data({ lost: dead.map(({ id }) => id), added })
-    else output.line(`OK ${name} is replaced; all shards have all their replicas`)
+    else output.line(`OK replaced ${name}; all shards are fully replicated`)
   } finally {
     admin.close()
   }
 }
 
-/** The machine that has this address now; undefined if the topology has none. */
+/**
+ * Inspects the machine that now has this address. Returns undefined if it is not in the topology.
+ */
 async function stateOf(session: DeploySession, name: string): Promise<HostState | undefined> {
   const { topology, remote, parallel } = session
   const same = topology.hosts.filter(({ address }) => address === name)

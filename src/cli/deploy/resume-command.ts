@@ -1,4 +1,4 @@
-/** `ringkv-deploy resume`: goes on with a rolling restart or an upgrade that was interrupted. */
+/** `ringkv-deploy resume`: continues an interrupted rolling restart or upgrade. */
 import type { Command } from 'commander'
 import { ProgressFile } from '../../deploy/rolling/progress.ts'
 import { nodesOf } from '../../deploy/topology/topology.ts'
@@ -9,18 +9,18 @@ import { withChanges, withSession, type Environment } from './session.ts'
 
 export function addResumeCommand(program: Command, environment: Environment): void {
   const command = withChanges(program.command('resume'))
-    .description('go on with a rolling restart or an upgrade that was interrupted')
+    .description('continue an interrupted rolling restart or upgrade')
     .option(...BACK_OPTION)
   command.action(() =>
     withSession(command, environment, async (session) => {
       const progress = new ProgressFile(session.file).read()
       if (progress === undefined) {
-        session.tell('nothing was interrupted')
+        session.tell('nothing to resume')
         printRestarted(session, { left: [] })
         return
       }
-      session.tell(`going on with "${progress.command}" of ${progress.since}`)
-      // The topology may have changed meanwhile.
+      session.tell(`resuming "${progress.command}", started at ${progress.since}`)
+      // The topology may have changed since the interruption.
       const known = new Set(nodesOf(session.topology).map(({ address }) => address))
       const left = progress.left.filter((address) => known.has(address))
       const { wait } = command.opts<{ wait: string }>()

@@ -1,4 +1,6 @@
-/** `ringkv-deploy rolling-restart`: restarts nodes one by one, while the cluster serves. */
+/**
+ * `ringkv-deploy rolling-restart`: restarts nodes one at a time while the cluster stays available.
+ */
 import type { Command } from 'commander'
 import { parseDuration } from '../kvctl/units.ts'
 import { carryOn, printRestarted } from './rolling.ts'
@@ -6,19 +8,22 @@ import { withChanges, withSession, type Environment } from './session.ts'
 
 export const BACK_OPTION = [
   '--wait <duration>',
-  'how long a node may take until it is back',
+  'maximum time to wait for each node to become healthy after its restart',
   '5m',
 ] as const
 
 export function addRollingRestartCommand(program: Command, environment: Environment): void {
   const command = withChanges(program.command('rolling-restart [node...]'))
-    .description('restart nodes one by one; the cluster serves meanwhile (all unless named)')
+    .description(
+      'restart nodes one at a time while the cluster stays available (default: all nodes)',
+    )
     .option(...BACK_OPTION)
     .addHelpText(
       'after',
       `
-A node stops only when all others are well, and after they have taken over what it leads. The first one that
-does not come back ends the command. "ringkv-deploy resume" goes on after that, and after any interruption.`,
+A node is stopped only when all other nodes are healthy and have taken over its leaders. The
+command stops at the first node that does not recover. Run "ringkv-deploy resume" to continue
+after a failure or an interruption.`,
     )
   command.action((names: readonly string[]) =>
     withSession(command, environment, async (session) => {

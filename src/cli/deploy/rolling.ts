@@ -1,4 +1,4 @@
-/** What `rolling-restart`, `upgrade` and `resume` share: they restart nodes one by one. */
+/** The resumable rolling restart behind `rolling-restart`, `config`, `upgrade` and `resume`. */
 import { readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { systemClock, systemScheduler } from '../../base/clock.ts'
 import type { AdminClient } from '../../client/api/admin.ts'
@@ -19,8 +19,9 @@ import { packageIn, packageName } from './package-file.ts'
 import type { DeploySession } from './session.ts'
 
 /**
- * Restarts what is left of `progress`, or only shows it. `resume` goes on after a failure.
- * @param preparation what is done before
+ * Restarts the remaining nodes of `progress`, or prints the plan in a dry run. Progress is saved,
+ * so that `resume` can continue after a failure.
+ * @param preparation steps to run before the first restart
  */
 export async function carryOn(
   session: DeploySession,
@@ -45,7 +46,7 @@ export async function carryOn(
     const earlier = file.read()
     const isResumed = earlier?.since === progress.since
     if (earlier !== undefined && !isResumed) {
-      session.tell(`"${earlier.command}" of ${earlier.since} was interrupted, and is given up`)
+      session.tell(`abandoning the interrupted "${earlier.command}", started at ${earlier.since}`)
     }
     const now = isResumed ? progress : beginning(progress, earlier)
     file.write(now)
@@ -59,7 +60,7 @@ export async function carryOn(
   })
 }
 
-/** For programs. */
+/** Prints the restarted nodes if the output format is JSON or YAML. */
 export function printRestarted(
   { isDryRun, output }: DeploySession,
   { left }: Pick<Progress, 'left'>,
@@ -67,7 +68,7 @@ export function printRestarted(
   if (output.structured && !isDryRun) output.data({ restarted: left })
 }
 
-/** Brings the settings of the topology to a node. */
+/** Returns the step that writes the topology's settings to a node. */
 async function configuring(session: DeploySession, host: Host, node: Node): Promise<Step> {
   const { topology, remote, parallel } = session
   const states = await lookAtHosts(remote, [host], parallel)
@@ -76,7 +77,7 @@ async function configuring(session: DeploySession, host: Host, node: Node): Prom
   return configureStep(topology, host, node, birth, isRunning(state))
 }
 
-/** Empty where all hosts have the version. */
+/** Plans the installation of the new version. The plan is empty if all hosts have it. */
 async function installation(
   hosts: readonly Host[],
   states: ReadonlyMap<string, HostState>,
@@ -109,7 +110,7 @@ async function rollThrough(
         backWithinMs,
         restart: async (address, version) => {
           const [host, node] = placeOf(address)
-          // Only now: settings that are wrong then harm this node alone.
+          // Write the settings just before the restart, so that bad settings affect only this node.
           const configure =
             progress.settings === true ? [await configuring(session, host, node)] : []
           await session.execute([configure, [restartStep(topology, node, version)]])
@@ -125,7 +126,7 @@ async function rollThrough(
     )
   } catch (error) {
     if (!(error instanceof RollError)) throw error
-    const advice = '"ringkv-deploy resume" goes on from here'
+    const advice = 'run "ringkv-deploy resume" to continue'
     const code = error.cause instanceof CliError ? error.cause.exitCode : EXIT_UNWELL
     throw new CliError(code, `${error.message}\n${advice}`)
   } finally {
@@ -137,7 +138,7 @@ function clusterOf(session: DeploySession, admin: AdminClient): Cluster {
   return clusterBy(admin, (address) => session.admin([address]))
 }
 
-/** Says also what the first node would have to wait for. */
+/** Returns the restart steps in order, and prints what would block the first restart. */
 async function restartsInOrder(
   session: DeploySession,
   { left, version }: Progress,
@@ -152,9 +153,9 @@ async function restartsInOrder(
     const first = view.members.find(({ address }) => address === order[0])
     const reasons =
       first === undefined || stopped.has(first.address) ? [] : reasonsAgainst(view, first)
-    for (const reason of reasons) session.tell(`it would not begin now: ${reason}`)
+    for (const reason of reasons) session.tell(`the restart would not start now: ${reason}`)
   } catch (error) {
-    session.tell(`it would not begin now: ${(error as Error).message}`)
+    session.tell(`the restart would not start now: ${(error as Error).message}`)
   } finally {
     admin.close()
   }
@@ -164,12 +165,12 @@ async function restartsInOrder(
   })
 }
 
-/** The topology file names what runs, as soon as all hosts have it. Returns whether they do. */
+/** Writes the version to the topology file if all hosts run it. Returns whether they do. */
 async function keepVersion(session: DeploySession, version: string): Promise<boolean> {
   const { topology, remote, parallel, file, tell } = session
   const states = await lookAtHosts(remote, topology.hosts, parallel).catch(() => undefined)
   if (states === undefined || [...states.values()].some(({ current }) => current !== version)) {
-    tell(`${file} still says ${topology.cluster.version}, as not all hosts have ${version}`)
+    tell(`${file} still specifies ${topology.cluster.version} because not all hosts run ${version}`)
     return false
   }
   if (topology.cluster.version === version) return true

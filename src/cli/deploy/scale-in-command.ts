@@ -1,4 +1,4 @@
-/** `ringkv-deploy scale-in`: nodes leave the cluster, and then their hosts. */
+/** `ringkv-deploy scale-in`: decommissions nodes and then deletes them from their hosts. */
 import type { Command } from 'commander'
 import { membersOf } from '../../deploy/cluster/members.ts'
 import { PlanError } from '../../deploy/plan/deploy-plan.ts'
@@ -15,12 +15,16 @@ interface Flags {
 
 export function addScaleInCommand(program: Command, environment: Environment): void {
   const scaleIn = withChanges(program.command('scale-in <node...>'))
-    .description('move everything off nodes, remove them, and delete their data')
-    .option('--lost', 'their machines are dead for good: nothing is deleted there')
+    .description('drain nodes, remove them from the cluster and delete their data')
+    .option(
+      '--lost',
+      'the machines have failed permanently: declare the nodes lost and skip host cleanup',
+    )
     .addHelpText(
       'after',
       `
-Nodes are named by their address, or all of a host by its address. Take them out of the topology file afterwards. Examples:
+Specify a node by its address, or all nodes of a host by the host's address. Afterwards, remove
+them from the topology file. Examples:
   ringkv-deploy scale-in 10.0.0.5
   ringkv-deploy scale-in 10.0.0.4:7401 --dry-run`,
     )
@@ -41,24 +45,25 @@ async function run(
   const { replicas } = topology.cluster
   if (staying.length < replicas) {
     throw new PlanError(
-      `${staying.length} hosts would be left, and ${replicas} replicas need as many; "ringkv-deploy destroy" ends the whole cluster`,
+      `only ${staying.length} hosts would remain, but ${replicas} replicas need ${replicas} hosts; ` +
+        'to remove the whole cluster, run "ringkv-deploy destroy"',
     )
   }
-  // Before anything moves: who cannot be reached could not be cleaned either.
+  // Inspect the hosts before moving any data: an unreachable host could not be cleaned up.
   const whole = topology.hosts.filter(({ address }) =>
     leaving.some((host) => host.address === address),
   )
   const look = () => lookAtHosts(remote, whole, parallel)
   const erasure = async () => (lost ? [] : planErasure(topology, leaving, await look()))
   const planned = await erasure()
-  // The ones that stay answer, whatever becomes of the others.
+  // Connect to the remaining nodes, which stay available throughout.
   const admin = session.admin(staying.flatMap(({ nodes }) => nodes.map(({ address }) => address)))
   try {
     const members = (await membersOf(admin)).filter(({ address }) => addresses.includes(address))
     if (session.isDryRun) {
       const moves = members.map(({ id, host }) => ({
         host: { address: host },
-        title: lost ? `declare node ${id} lost` : `move everything off node ${id}, and remove it`,
+        title: lost ? `declare node ${id} lost` : `drain and remove node ${id}`,
       }))
       session.showPlan([moves, ...planned].filter((stage) => stage.length > 0))
       return
@@ -71,5 +76,8 @@ async function run(
     admin.close()
   }
   if (output.structured) output.data({ removed: addresses })
-  else output.line(`OK ${addresses.join(', ')} left; take them out of ${file}, or they come back`)
+  else
+    output.line(
+      `OK removed ${addresses.join(', ')}; delete them from ${file}, or they will be deployed again`,
+    )
 }

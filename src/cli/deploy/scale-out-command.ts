@@ -1,4 +1,4 @@
-/** `ringkv-deploy scale-out`: nodes that a topology has got join its cluster. */
+/** `ringkv-deploy scale-out`: joins the nodes that were added to the topology file. */
 import type { Command } from 'commander'
 import { awaitBalance } from '../../deploy/cluster/waiting.ts'
 import { hostsWith } from '../../deploy/plan/replacement.ts'
@@ -14,12 +14,12 @@ interface Flags extends PackageFlags, FitnessFlags {
 
 export function addScaleOutCommand(program: Command, environment: Environment): void {
   const scaleOut = withFitness(withPackage(withChanges(program.command('scale-out [file]'))))
-    .description('have the new nodes of a topology file join, and wait until replicas are spread')
-    .option('--wait <duration>', 'how long new nodes may take to join', '2m')
+    .description('add the new nodes of the topology file and wait until replicas are balanced')
+    .option('--wait <duration>', 'maximum time to wait for the new nodes to join', '2m')
     .addHelpText(
       'after',
       `
-Put the new hosts into the topology file first. The cluster serves meanwhile. Examples:
+Add the new hosts to the topology file first. The cluster stays available. Examples:
   ringkv-deploy scale-out
   ringkv-deploy scale-out cluster.yaml --dry-run`,
     )
@@ -44,13 +44,13 @@ async function run(session: DeploySession, flags: Flags): Promise<void> {
     await demandFit(session, hosts, flags)
     await session.audited('scale-out', async () => {
       if (program !== undefined) await join(session, admin, hosts, program, [], waitMs)
-      session.tell('waiting until replicas are spread evenly')
+      session.tell('waiting for replicas to be balanced')
       await awaitBalance(admin, session.user, session)
       await settle(session)
     })
     const { output, endpoints } = session
     if (output.structured) output.data({ added, endpoints })
-    else if (added.length === 0) output.line('all nodes of the topology are members already')
+    else if (added.length === 0) output.line('all nodes of the topology are already members')
     else output.line(`OK ${added.join(', ')} joined`)
   } finally {
     admin.close()

@@ -1,4 +1,6 @@
-/** `ringkv-deploy start`, `stop`, `restart`, `logs`, `exec`: nodes as services of their hosts. */
+/**
+ * `ringkv-deploy start`, `stop`, `restart`, `logs` and `exec`: manage nodes as systemd services.
+ */
 import type { Command } from 'commander'
 import { printableLines } from '../../base/printable.ts'
 import { serviceStep } from '../../deploy/plan/deploy-plan.ts'
@@ -17,17 +19,17 @@ import {
 
 const ACTIONS = {
   start: 'start nodes',
-  stop: 'stop nodes; they stay stopped when the host restarts',
-  restart: 'restart nodes, all at once: the cluster does not serve meanwhile',
+  stop: 'stop nodes and keep them stopped across host reboots',
+  restart: 'restart nodes all at once, which makes the cluster temporarily unavailable',
 } as const
 
-/** What the nodes are called in data. */
+/** The key under which each action lists its nodes in JSON output. */
 const DONE = { start: 'started', stop: 'stopped', restart: 'restarted' } as const
 
 export function addServiceCommands(program: Command, environment: Environment): void {
   for (const action of ['start', 'stop', 'restart'] as const) {
     const command = withChanges(program.command(`${action} [node...]`)).description(
-      `${ACTIONS[action]} (by address of node or host; all unless named)`,
+      `${ACTIONS[action]} (by node or host address; default: all nodes)`,
     )
     command.action((names: readonly string[]) =>
       withSession(command, environment, async (session) => {
@@ -50,8 +52,8 @@ export function addServiceCommands(program: Command, environment: Environment): 
 
 export function addLogsCommand(program: Command, environment: Environment): void {
   const logs = withHosts(program.command('logs [node...]'))
-    .description('the last lines that nodes have logged')
-    .option('-n, --lines <count>', 'of each node', '20')
+    .description('print the most recent log lines of nodes (default: all nodes)')
+    .option('-n, --lines <count>', 'number of lines per node', '20')
   logs.action((names: readonly string[]) =>
     withSession(logs, environment, async (session) => {
       const { output } = session
@@ -74,9 +76,7 @@ export function addLogsCommand(program: Command, environment: Environment): void
 
 export function addExecCommand(program: Command, environment: Environment): void {
   const exec = withChanges(program.command('exec <command>'))
-    .description(
-      'run a shell command on the hosts, as root, also while another administrator is at work',
-    )
+    .description('run a shell command as root on the hosts, without taking the deployment lock')
     .addHelpText('after', `\nExample:\n  ringkv-deploy exec 'df -h /var/lib/ringkv'`)
   exec.action((command: string) =>
     withSession(exec, environment, async (session) => {
@@ -107,14 +107,14 @@ export function addExecCommand(program: Command, environment: Environment): void
 }
 
 interface Question {
-  /** What the answer is about: a host or a node. */
+  /** The host or node that the output belongs to. */
   readonly about: string
-  /** The address of the host that is asked. */
+  /** The address of the host that runs the script. */
   readonly host: string
   readonly script: Script
 }
 
-/** Has one of both. */
+/** Exactly one of `text` and `error` is set. */
 interface Answer {
   readonly about: string
   readonly text?: string
@@ -125,7 +125,7 @@ function scriptOf(command: string): Script {
   return { name: { command }, variables: {} }
 }
 
-/** In the order of the questions. */
+/** Runs the scripts in parallel and returns their results in request order. */
 async function ask(
   { topology, parallel, remote }: DeploySession,
   questions: readonly Question[],
@@ -143,7 +143,7 @@ async function ask(
   })
 }
 
-/** Ends the command with a failure unless all have answered, and says who has not. */
+/** Prints every failure, and fails the command if there was one. */
 function demandAll({ tell }: DeploySession, answers: readonly Answer[]): void {
   const failures = answers.filter(({ error }) => error !== undefined)
   for (const { about, error } of failures) tell(printableLines(`${about}: ${error}`))

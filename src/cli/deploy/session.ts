@@ -1,4 +1,7 @@
-/** What every command of `ringkv-deploy` needs: the topology, a way to the hosts, output, audit. */
+/**
+ * The context of one `ringkv-deploy` command: topology, SSH connections, deployment lock, output
+ * and audit log.
+ */
 import { readFileSync } from 'node:fs'
 import { hostname } from 'node:os'
 import type { Command } from 'commander'
@@ -30,23 +33,23 @@ import { Audit } from './audit.ts'
 import { STEPS, type ShownStep } from './kinds.ts'
 import { LeftLock } from './left-lock.ts'
 
-/** Every step is safe to repeat, and so is every command. */
-const AGAIN = 'what is done stays; mend the rest, and give the same command again'
+/** Every step is idempotent, and therefore every command. */
+const AGAIN = 'completed steps are kept; fix the errors and run the command again'
 
 const DEFAULT_FILE = 'cluster.yaml'
 
-/** For one call to the cluster, over all nodes that it tries. */
+/** Timeout of one admin call, across all nodes that it tries. */
 const CALL_WITHIN_MS = 10_000
 
-/** The process around a command. */
+/** The process environment of a command. */
 export interface Environment {
-  /** Whether a person reads the output. */
+  /** Whether standard output is a terminal. */
   readonly isTerminal: boolean
   readonly isColored: boolean
   readonly write: Write
-  /** A line for people while work goes on; standard output may be read by a script. */
+  /** Prints a progress message. It does not use standard output, which a script may be parsing. */
   readonly tell: (line: string) => void
-  /** Who calls, for the audit file. */
+  /** The user name recorded in the audit log. */
   readonly user: string
 }
 
@@ -60,23 +63,23 @@ interface Options {
   readonly takeOver?: boolean
 }
 
-/** Adds the options that every command has that works on hosts. */
+/** Adds the options common to all commands that connect to hosts. */
 export function withHosts(command: Command): Command {
   return command
-    .option('-f, --file <file>', 'the topology file', DEFAULT_FILE)
-    .option('-o, --output <format>', FORMATS.join(' | '), 'table')
-    .option('--limit <host...>', 'only these hosts of the topology')
-    .option('--parallel <count>', 'hosts to work on at once', '16')
-    .option('--ssh-config <file>', 'for ssh, in place of ~/.ssh/config')
+    .option('-f, --file <file>', 'topology file', DEFAULT_FILE)
+    .option('-o, --output <format>', `output format: ${FORMATS.join(' | ')}`, 'table')
+    .option('--limit <host...>', 'restrict the command to these hosts of the topology')
+    .option('--parallel <count>', 'number of hosts to work on in parallel', '16')
+    .option('--ssh-config <file>', 'SSH configuration file to use instead of ~/.ssh/config')
 }
 
-/** Adds also what commands have that change something. */
+/** Like `withHosts`, plus the options of commands that make changes. */
 export function withChanges(command: Command): Command {
   return withHosts(command)
-    .option('--dry-run', 'only show what would be done')
+    .option('--dry-run', 'show the plan without making changes')
     .option(
       '--take-over',
-      'go on although another administrator is at work, or may be: one who has died',
+      'take the deployment lock even if another administrator holds it, e.g. after a crash',
     )
 }
 
@@ -90,12 +93,12 @@ export class DeploySession {
   /** The topology file. */
   readonly file: string
   readonly topology: Topology
-  /** Those of the topology that the command is limited to. */
+  /** The hosts selected by `--limit`; all hosts by default. */
   readonly hosts: readonly Host[]
   readonly isLimited: boolean
   readonly isDryRun: boolean
   readonly parallel: number
-  /** Refuses all calls when the lock is lost, or the user wants this command to end. */
+  /** Rejects all calls after the lock is lost or the user interrupts the command. */
   readonly remote: Remote
   /** Empty for an insecure cluster. */
   readonly certificates: CertificateFolder
@@ -143,7 +146,7 @@ export class DeploySession {
     return this.topology.cluster.security === 'secure'
   }
 
-  /** What the cluster is shown; undefined for an insecure one. */
+  /** The client credentials for the cluster; undefined if the cluster is insecure. */
   get tls(): CredentialFiles | undefined {
     return this.isSecure ? this.certificates.userFiles : undefined
   }
@@ -159,18 +162,21 @@ export class DeploySession {
     return kvctlHints({ endpoints: endpoints.join(','), ...files })
   }
 
-  /** A way to the cluster by these nodes, which the caller closes. */
+  /** Creates an admin client for these nodes. The caller must close it. */
   admin(addresses = this.endpoints): AdminClient {
     return new AdminClient(addresses, { timeoutMs: CALL_WITHIN_MS, tls: this.tls })
   }
 
-  /** The nodes of these names, each a node's or a host's address; all unless there is a name. */
+  /** Selects nodes by node or host address. An empty list selects all nodes. */
   nodesNamed(names: readonly string[]): readonly Node[] {
     const all = nodesOf(this)
     for (const name of names) {
       if (!all.some(({ address, host }) => name === address || name === host)) {
         const known = all.map(({ address }) => address).join(', ')
-        throw new CliError(EXIT_NOT_FOUND, `there is no node or host ${quoted(name)}: ${known}`)
+        throw new CliError(
+          EXIT_NOT_FOUND,
+          `unknown node or host ${quoted(name)}; known nodes: ${known}`,
+        )
       }
     }
     if (names.length === 0) return all
@@ -182,7 +188,7 @@ export class DeploySession {
     this.output.list({ ...STEPS, rows })
   }
 
-  /** Carries the plan out, and says what has been done on which host. */
+  /** Executes the plan and reports each completed step. */
   execute(plan: Plan): Promise<void> {
     return execute(this.remote, plan, this.parallel, ({ host, title }) => {
       this.audit.note({ host: host.address, done: title })
@@ -191,14 +197,14 @@ export class DeploySession {
   }
 
   /**
-   * Runs work that changes the cluster, while no other administrator does. The audit file says who
-   * did it and how it ended. At the first ctrl-C the step that is under way still ends.
+   * Runs work that changes the cluster under the deployment lock, and records it in the audit log.
+   * The first Ctrl-C lets the current step finish.
    */
   async audited(what: string, work: () => Promise<void>): Promise<void> {
     this.lock = await this.takeLock(what)
     const interrupt = (): void => {
       this.interrupted = true
-      this.tell('ending after this step; ctrl-C again ends at once')
+      this.tell('stopping after this step; press Ctrl-C again to stop immediately')
     }
     process.once('SIGINT', interrupt)
     this.ssh.isShielded = true
@@ -212,7 +218,7 @@ export class DeploySession {
     }
   }
 
-  /** As `audited`, for what may also be done while another administrator is at work. */
+  /** Like `audited`, but without taking the deployment lock. */
   async noted(what: string, work: () => Promise<void>): Promise<void> {
     this.audit.note({ begins: what, hosts: this.hosts.map(({ address }) => address) })
     try {
@@ -225,7 +231,9 @@ export class DeploySession {
     }
   }
 
-  /** Call where work waits for long without asking a host. */
+  /**
+   * Throws if the command was interrupted or lost its lock. Call it periodically during long waits.
+   */
   assertMayGoOn(): void {
     if (this.interrupted) throw new CliError(EXIT_INTERRUPTED, 'interrupted')
     this.lock?.assertHeld()
@@ -252,7 +260,7 @@ export class DeploySession {
   }
 }
 
-/** Runs one command's work with a session of its own, and closes it afterwards. */
+/** Runs a command in a new session and closes the session afterwards. */
 export async function withSession(
   command: Command,
   environment: Environment,
@@ -269,7 +277,9 @@ export async function withSession(
     }
     if (error instanceof PlanError) throw new CliError(EXIT_CONFLICT, error.message)
     if (error instanceof ExecutionError) {
-      throw new Error(`not all hosts did their part\n${error.message}\n${AGAIN}`, { cause: error })
+      throw new Error(`the command failed on some hosts\n${error.message}\n${AGAIN}`, {
+        cause: error,
+      })
     }
     if (error instanceof LockError) throw new CliError(EXIT_CONFLICT, error.message)
     throw error
@@ -286,14 +296,15 @@ function topologyIn(file: string): Topology {
     const isMissing = (error as NodeJS.ErrnoException).code === 'ENOENT'
     throw usageError(
       isMissing
-        ? `there is no topology file ${file}: name it by -f, or make one by "${deployHints({}).command('template', [file])}"`
-        : `the topology file cannot be read: ${(error as Error).message}`,
+        ? `topology file ${file} not found; specify one with -f, ` +
+            `or create one with "${deployHints({}).command('template', [file])}"`
+        : `cannot read the topology file: ${(error as Error).message}`,
     )
   }
   try {
     return readTopology(text, file)
   } catch (error) {
-    if (error instanceof TopologyError) throw usageError(`the topology is wrong\n${error.message}`)
+    if (error instanceof TopologyError) throw usageError(`invalid topology\n${error.message}`)
     throw error
   }
 }
@@ -303,7 +314,7 @@ function limited({ hosts }: Topology, names: readonly string[] | undefined): rea
   for (const name of names) {
     if (!hosts.some(({ address }) => address === name)) {
       const known = hosts.map(({ address }) => address).join(', ')
-      throw new CliError(EXIT_NOT_FOUND, `there is no host ${quoted(name)}; there are ${known}`)
+      throw new CliError(EXIT_NOT_FOUND, `unknown host ${quoted(name)}; known hosts: ${known}`)
     }
   }
   return hosts.filter(({ address }) => names.includes(address))

@@ -1,4 +1,4 @@
-/** `ringkv-deploy status`: the nodes as their hosts and as the cluster see them. */
+/** `ringkv-deploy status`: the state of each node according to systemd and to the cluster. */
 import type { Command } from 'commander'
 import { lookScript, readHostState } from '../../deploy/plan/host-state.ts'
 import { inParallel } from '../../deploy/remote/parallel.ts'
@@ -9,7 +9,7 @@ import { withHosts, withSession, type DeploySession, type Environment } from './
 
 export function addStatusCommand(program: Command, environment: Environment): void {
   const status = withHosts(program.command('status')).description(
-    `the nodes, as systemd and as the cluster see them (exit code ${EXIT_UNWELL} unless all run)`,
+    `show each node's systemd and cluster state (exit code ${EXIT_UNWELL} unless all are up)`,
   )
   status.action(() =>
     withSession(status, environment, async (session) => {

@@ -1,17 +1,17 @@
-/** `ringkv-deploy template`: a topology file to begin with. */
+/** `ringkv-deploy template`: writes an example topology file. */
 import { readFileSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import type { Command } from 'commander'
 import { CliError, EXIT_CONFLICT } from '../kvctl/exit.ts'
 import { deployHints, type Environment } from './session.ts'
 
-/** In the sources as in an installed package, three folders up. */
+/** The relative path is the same in the source tree and in an installed package. */
 const TEMPLATE = new URL('../../../deploy/cluster.example.yaml', import.meta.url)
 
 export function addTemplateCommand(program: Command, { write, tell }: Environment): void {
   program
     .command('template [file]')
-    .description('write a commented topology file, to standard output unless a file is named')
+    .description('write a commented example topology to a file, or to standard output')
     .action(async (file: string | undefined) => {
       const text = readFileSync(TEMPLATE, 'utf8')
       if (file === undefined) {
@@ -22,10 +22,8 @@ export function addTemplateCommand(program: Command, { write, tell }: Environmen
         await writeFile(file, text, { flag: 'wx' })
       } catch (error) {
         if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
-        throw new CliError(EXIT_CONFLICT, `${file} exists already; name another file`)
+        throw new CliError(EXIT_CONFLICT, `${file} already exists; choose another file name`)
       }
-      tell(
-        `${file} is written: put your hosts in, then run "${deployHints({ file }).command('check')}"`,
-      )
+      tell(`wrote ${file}; add your hosts, then run "${deployHints({ file }).command('check')}"`)
     })
 }

@@ -1,4 +1,4 @@
-/** `ringkv-deploy upgrade`: another version, newer or older, node by node. */
+/** `ringkv-deploy upgrade`: a rolling upgrade or rollback to another release. */
 import { resolve } from 'node:path'
 import type { Command } from 'commander'
 import { lookAtHosts } from '../../deploy/plan/execute.ts'
@@ -19,21 +19,23 @@ interface Flags extends PackageFlags {
 
 export function addUpgradeCommand(program: Command, environment: Environment): void {
   const command = withPackage(withChanges(program.command('upgrade <version>')))
-    .description('install a version, and restart nodes with it one by one')
+    .description('install a release and restart the nodes with it, one at a time')
     .option(
       '--finalize',
-      'at the end raise the version of the cluster, so that no node can go back',
+      'finalize the cluster version afterwards; rollback is then no longer possible',
     )
     .option(...BACK_OPTION)
     .addHelpText(
       'after',
       `
-It restarts as "rolling-restart" does, and changes the version in the topology file when all hosts have it.
-To go back, upgrade to the version before: it is still installed. That works until you say "kvctl cluster finalize".`,
+Nodes are restarted as by "rolling-restart". When all hosts run the new release, its version is
+written to the topology file. To roll back, upgrade to the previous version, which stays
+installed. Rollback is possible until you run "kvctl cluster finalize".`,
     )
   command.action((version: string) =>
     withSession(command, environment, async (session) => {
-      if (!isVersion(version)) throw usageError(`${version} is no version, such as 0.2.0`)
+      if (!isVersion(version))
+        throw usageError(`${version} is not a valid version; expected a version such as 0.2.0`)
       const flags = command.opts<Flags>()
       const { hosts, remote, parallel } = session
       const nodes = nodesWithout(version, hosts, await lookAtHosts(remote, hosts, parallel))
@@ -45,12 +47,12 @@ To go back, upgrade to the version before: it is still installed. That works unt
         since: new Date().toISOString(),
         left: nodes.map(({ address }) => address),
       }
-      // With nothing to restart there may still be the end of an upgrade that was interrupted.
+      // Even with no node left to restart, an interrupted upgrade may have final steps to run.
       const isEnded =
         session.topology.cluster.version === version &&
         new ProgressFile(session.file).read() === undefined
       if (nodes.length === 0 && isEnded && flags.finalize !== true && !session.isDryRun) {
-        session.tell(`there is nothing to do: all nodes run ${version} already`)
+        session.tell(`nothing to do: all nodes already run ${version}`)
       } else await carryOn(session, progress, parseDuration(flags.wait))
       printRestarted(session, progress)
     }),

@@ -1,4 +1,4 @@
-/** Makes the plan of a run from kvbench's flags. */
+/** Validates kvbench's flags and converts them into a benchmark plan. */
 import { REQUEST_BYTES_MAX } from '../../net/grpc/channel.ts'
 import { usageError } from '../kvctl/exit.ts'
 import {
@@ -33,7 +33,7 @@ export interface Flags extends CertificateFlags {
 
 const WITH_HOT_KEY: readonly Workload[] = ['put', 'get', 'incr']
 const MIB = 2 ** 20
-/** A cluster counts type and length of a value against its limit, which is 1 MiB by default. */
+/** Bytes for a value's type and length, which count toward the size limit (1 MiB by default). */
 const VALUE_HEAD_BYTES = 4
 
 /** Throws a usage error that names the flag. */
@@ -59,19 +59,19 @@ export function planOf(workload: Workload, flags: Flags): BenchPlan {
     timeoutMs: parseDuration(flags.timeout),
     seed: parseCount(flags.seed, '--seed', 0),
   }
-  if (plan.zipf >= 1) throw usageError('--zipf must be below 1')
+  if (plan.zipf >= 1) throw usageError('--zipf must be less than 1')
   if (plan.readFraction > 1) throw usageError('--read-fraction must be at most 1')
-  if (plan.durationMs === 0) throw usageError('--duration must be longer than 0')
+  if (plan.durationMs === 0) throw usageError('--duration must be greater than 0')
   if (valueBytes > REQUEST_BYTES_MAX) {
     throw usageError(`--value-bytes must be at most ${REQUEST_BYTES_MAX / MIB}MiB`)
   }
   if (hot && !WITH_HOT_KEY.includes(workload)) {
-    throw usageError(`--hot is for ${WITH_HOT_KEY.join(', ')}, not for ${workload}`)
+    throw usageError(`--hot applies to ${WITH_HOT_KEY.join(', ')}, not to ${workload}`)
   }
   return plan
 }
 
-/** Throws a usage error unless each worker has something to do. */
+/** Returns the number of workers. Throws a usage error if a worker would be idle. */
 export function workersOf({ rate, inFlight }: BenchPlan, flags: Flags): number {
   const workers = parseCount(flags.workers, '--workers')
   if (rate === 0 && workers > inFlight) throw usageError('--workers must be at most --in-flight')
@@ -81,5 +81,5 @@ export function workersOf({ rate, inFlight }: BenchPlan, flags: Flags): number {
 function parseAmount(text: string, flag: string): number {
   const value = Number(text)
   if (Number.isFinite(value) && value >= 0) return value
-  throw usageError(`${flag} must be a number from 0 on, not ${text}`)
+  throw usageError(`${flag} must be a non-negative number, got ${text}`)
 }

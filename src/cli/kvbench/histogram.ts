@@ -1,4 +1,7 @@
-/** Latencies in microseconds, to three significant digits, mergeable across workers. */
+/**
+ * HdrHistogram of latencies in microseconds, with three significant digits, mergeable across
+ * workers.
+ */
 import {
   build,
   decodeFromCompressedBase64,
@@ -6,7 +9,7 @@ import {
   type Histogram,
 } from 'hdr-histogram-js'
 
-/** Longer latencies count as this: ten minutes. */
+/** Latencies are capped at ten minutes. */
 const MICROS_MAX = 600_000_000
 
 export function newHistogram(): Histogram {
@@ -27,7 +30,7 @@ export function encodeHistogram(histogram: Histogram): string {
   return encodeIntoCompressedBase64(histogram)
 }
 
-/** The sum of encoded histograms. */
+/** Merges encoded histograms. */
 export function mergeHistograms(encoded: readonly string[]): Histogram {
   const sum = newHistogram()
   for (const text of encoded) sum.add(decodeFromCompressedBase64(text, 32, false))

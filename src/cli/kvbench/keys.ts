@@ -1,25 +1,23 @@
-/**
- * Picks the next key: uniform, or zipfian (few keys get most of the load), by a seeded generator.
- */
+/** Seeded key selection with a uniform or Zipfian distribution. */
 import type { Random } from '../../base/random.ts'
 
 export type PickKey = () => number
 
 const STRIDES = [104_729, 1_299_709]
 
-/** Numbers from 0 to `count − 1`. */
+/** Returns a generator of key numbers from 0 to `count − 1`. */
 export function keyPicker(count: number, zipf: number, random: Random): PickKey {
   if (zipf === 0) return () => random.integer(0, count - 1)
   const pickRank = rankPicker(count, zipf, random)
-  // Scattered over the keys, so that the hot ones do not share a partition. A prime stride meets
-  // every key once, unless it divides their number.
+  // Scatter the ranks so that hot keys do not share a partition. A prime stride visits every key
+  // once, unless it divides the key count.
   const stride = STRIDES.find((prime) => count % prime !== 0)!
   return () => (pickRank() * stride) % count
 }
 
 /**
- * Picks 0 most often, then 1, and so on: Gray et al., "Quickly Generating Billion-Record Synthetic
- * Databases", as YCSB does it.
+ * Zipfian ranks, with 0 the most frequent. Uses the same algorithm as YCSB: Gray et al., "Quickly
+ * Generating Billion-Record Synthetic Databases".
  */
 export function rankPicker(count: number, theta: number, random: Random): PickKey {
   const zetan = zeta(count, theta)

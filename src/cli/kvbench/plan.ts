@@ -1,4 +1,4 @@
-/** What one benchmark run does: plain data, sent to every worker as it is. */
+/** The parameters and results of a benchmark run. They are plain data, exchanged with workers. */
 import type { LoginOptions } from '../../client/api/login-options.ts'
 import type { ClientFiles } from '../../client/api/tls.ts'
 
@@ -11,58 +11,56 @@ export type Workload = (typeof WORKLOADS)[number]
 export interface BenchPlan {
   readonly workload: Workload
   readonly endpoints: readonly string[]
-  /** The certificate to show; undefined = the cluster is insecure. */
+  /** TLS files; undefined if the cluster is insecure. */
   readonly tls?: ClientFiles | undefined
-  /** A password or a token to show instead. */
+  /** A password or token to authenticate with instead of a certificate. */
   readonly login?: LoginOptions
   readonly keyspace: string
-  /** Operations under way at once in this worker (closed loop). */
+  /** Number of operations in flight in this worker (closed loop). */
   readonly inFlight: number
-  /** Operations a second that this worker starts (open loop); 0 = closed loop. */
+  /** Operations per second that this worker starts (open loop); 0 selects the closed loop. */
   readonly rate: number
   readonly durationMs: number
   readonly warmUpMs: number
   readonly valueBytes: number
-  /** How many different keys there are. */
+  /** Number of distinct keys. */
   readonly keys: number
   /** Exponent of the zipfian distribution of keys; 0 = uniform. */
   readonly zipf: number
-  /** Share of reads in `mixed`. */
+  /** Fraction of reads in the `mixed` workload. */
   readonly readFraction: number
-  /** All of `put`, `get` and `incr` on one key. */
+  /** Whether `put`, `get` and `incr` use a single key. */
   readonly hot: boolean
-  /** SDK clients in this worker, each with sessions of its own. */
+  /** Number of SDK clients in this worker, each with its own sessions. */
   readonly connections: number
   readonly timeoutMs: number
   readonly seed: number
 }
 
-/** The last second of a worker. */
+/** A worker's statistics for the last second. */
 export interface Progress {
   readonly operations: number
   readonly p99Ms: number
-  /** Until the end of the run. */
+  /** Time remaining in the run. */
   readonly leftMs: number
 }
 
 /** What a worker measured. */
 export interface BenchResult {
-  /** Operations that ended within the measured time, without error. */
+  /** Number of operations that succeeded within the measured time. */
   readonly operations: number
   readonly measuredMs: number
   /**
-   * Latencies in microseconds, as HdrHistogram's compressed base64. Operations that were under way
-   * at the end are among them: a stall must show even if it outlasts the run.
+   * Latencies in microseconds, as HdrHistogram's compressed base64. Includes operations still in
+   * flight at the end, so that a stall shows even if it outlasts the run.
    */
   readonly histogram: string
   /** The message of the first error. */
   readonly firstError?: string | undefined
-  /** How often each error code came. */
+  /** Number of errors by error code. */
   readonly errors: Readonly<Record<string, number>>
-  /**
-   * Transactions that lost against another one and were run again (their latency includes that).
-   */
+  /** Number of transaction retries after a conflict. Latencies include the retries. */
   readonly retries: number
-  /** Operations with a read that found nothing. */
+  /** Number of operations in which a read found no key. */
   readonly misses: number
 }

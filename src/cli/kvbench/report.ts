@@ -1,7 +1,4 @@
-/**
- * What a run measured, for people and as files: `.hgrm` for HdrHistogram's plotters, JSON for
- * programs.
- */
+/** Formats benchmark results as text, as JSON, and as `.hgrm` files for HdrHistogram's plotters. */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { cpus } from 'node:os'
 import { dirname, sep } from 'node:path'
@@ -16,7 +13,7 @@ const HGRM_TICKS = 5
 export interface Summary {
   readonly operations: number
   readonly operationsPerSecond: number
-  /** Milliseconds by `p50`, `p90`, `p99`, `p99.9`, `max`, `mean`. */
+  /** Latency in milliseconds, keyed by `p50`, `p90`, `p99`, `p99.9`, `max` and `mean`. */
   readonly latencyMs: Readonly<Record<string, number>>
   readonly errors: Readonly<Record<string, number>>
   readonly retries: number
@@ -53,7 +50,7 @@ export function summarize(results: readonly BenchResult[]): Report {
   }
 }
 
-/** A few lines for people. */
+/** Formats the summary as text. */
 export function describeSummary(plan: BenchPlan, workers: number, summary: Summary): string {
   const load =
     plan.rate > 0
@@ -74,7 +71,7 @@ export function describeSummary(plan: BenchPlan, workers: number, summary: Summa
     .join('  ')
   const rate = Math.round(summary.operationsPerSecond).toLocaleString('en-US')
   const lines = [shape, `  ops/s       ${rate}`]
-  // Without one answer there is no latency, not one of 0.
+  // Omit the latency if no operation succeeded, rather than print 0.
   if (summary.latencyMs['max'] !== 0) lines.push(`  latency ms  ${latency}`)
   if (summary.retries > 0) lines.push(`  retries     ${summary.retries.toLocaleString('en-US')}`)
   if (summary.misses > 0) lines.push(`  not found   ${summary.misses.toLocaleString('en-US')}`)
@@ -87,9 +84,9 @@ export function describeSummary(plan: BenchPlan, workers: number, summary: Summa
   return lines.join('\n')
 }
 
-/** Makes the directory for `writeReport`. Throws a usage error if nothing can be written there. */
+/** Creates the directory for `writeReport`. Throws a usage error if it is not writable. */
 export function prepareOut(path: string): void {
-  if (path.endsWith(sep)) throw usageError(`--out needs a name for its files, as in ${path}run`)
+  if (path.endsWith(sep)) throw usageError(`--out needs a file name prefix, e.g. ${path}run`)
   const trial = `${path}.trial-${process.pid}`
   try {
     mkdirSync(dirname(path), { recursive: true })
@@ -97,7 +94,7 @@ export function prepareOut(path: string): void {
     rmSync(trial)
   } catch (error) {
     const why = (error as NodeJS.ErrnoException).code
-    throw usageError(`--out: cannot write to ${dirname(path)} (${why}); give another path`)
+    throw usageError(`--out: cannot write to ${dirname(path)} (${why}); choose another path`)
   }
 }
 
@@ -107,7 +104,7 @@ export function writeReport(path: string, plan: BenchPlan, workers: number, repo
   writeFileSync(`${path}.json`, `${summaryJson(plan, workers, report.summary)}\n`)
 }
 
-/** For programs. Results are passed around, so they have no password or token. */
+/** Formats the summary as JSON. Omits the password and token, because results get shared. */
 export function summaryJson(whole: BenchPlan, workers: number, summary: Summary): string {
   const plan = { ...whole, login: undefined }
   const machine = { cpus: cpus().length, cpu: cpus()[0]?.model ?? '', node: process.version }

@@ -1,11 +1,11 @@
 /**
- * Drives one worker's load and measures it. Closed loop: a fixed number of operations is under way
- * at all times. Open loop: operations begin by the clock whether or not earlier ones have ended,
- * and latency counts from the moment an operation was due, so a stall shows in full (no coordinated
+ * Generates and measures the load of one worker. In a closed loop, a fixed number of operations is
+ * in flight. In an open loop, operations start on a schedule regardless of earlier ones, and
+ * latency is measured from the scheduled time, so that stalls show in full (no coordinated
  * omission).
  *
- * Operations are callbacks on the SDK's dispatcher; no promise, and one closure per slot rather
- * than per operation.
+ * To keep overhead low, operations are callbacks on the SDK's dispatcher: there are no promises,
+ * and one closure per slot rather than per operation.
  */
 import type { Histogram } from 'hdr-histogram-js'
 import type { RingKvError } from '../../base/errors.ts'
@@ -21,17 +21,17 @@ import { encodeHistogram, newHistogram, recordMicros } from './histogram.ts'
 import type { BenchPlan, BenchResult, Progress } from './plan.ts'
 import { MERGED_KEY, TaskSource, type NextTask, type Task } from './workloads.ts'
 
-/** Open loop: with more operations than these due or under way, some are left out. */
+/** Open loop: maximum number of operations overdue or in flight. Further ones are skipped. */
 const OPEN_LOOP_MAX = 200_000
 /**
- * Open loop: a worker that is late begins so many, and then reads answers. Else each long turn
- * would make the next one longer, until all operations run out of time in the worker itself.
+ * Open loop: maximum number of operations started per event-loop turn before responses are read.
+ * Without it, each long turn would lengthen the next until all operations time out in the worker.
  */
 const STARTS_PER_TURN = 1024
-/** While keys are put for reads, so many puts are under way, with about so many bytes at most. */
+/** Limits on the writes and (approximately) the bytes in flight while keys are loaded. */
 const FILL_IN_FLIGHT = 512
 const FILL_BYTES = 4 * 2 ** 20
-const TOO_SLOW = 'the cluster or this worker is far behind: lower --rate, or raise --workers'
+const TOO_SLOW = 'the cluster or this worker cannot keep up: lower --rate or raise --workers'
 const NO_CONTEXT = new Uint8Array()
 const PROGRESS_MS = 1000
 
@@ -42,8 +42,8 @@ interface Lane {
 }
 
 /**
- * Connects, warms up, measures. Throws if the cluster cannot be reached.
- * @param told called once a second while it measures
+ * Connects, warms up and measures. Throws if the cluster is unreachable.
+ * @param onProgress called once per second during the run
  */
 export async function runWorker(
   plan: BenchPlan,
@@ -65,7 +65,7 @@ function connectFor({ endpoints, timeoutMs, keyspace, tls, login }: BenchPlan) {
   return connect(endpoints, { timeoutMs, keyspace, tls, ...login })
 }
 
-/** The version that all merges start from: its context. */
+/** Writes the base version of all merges and returns its context. */
 async function putMergeBase(client: RingKvClient): Promise<Uint8Array> {
   const key = keyBytes(MERGED_KEY)
   await client.put(key, 0n)
@@ -79,7 +79,7 @@ function laneOf(plan: BenchPlan, client: RingKvClient, index: number, base: Uint
   return { dispatcher, source, next: source.next() }
 }
 
-/** Puts every key once, and calls `onePut` for each. Rejects with the first error. */
+/** Writes every key once and calls `onePut` for each. Rejects with the first error. */
 export async function fillKeys(plan: BenchPlan, onePut: () => void): Promise<void> {
   const client = await connectFor(plan)
   const { dispatcher, source } = laneOf(plan, client, 0, NO_CONTEXT)
@@ -102,7 +102,7 @@ export async function fillKeys(plan: BenchPlan, onePut: () => void): Promise<voi
   }
 }
 
-/** Begins one operation. @param age cluster time of a transaction's first attempt */
+/** Starts one operation. @param age cluster time of a transaction's first attempt */
 export function submit(
   plan: BenchPlan,
   dispatcher: Dispatcher,
@@ -126,7 +126,7 @@ export function submit(
   })
 }
 
-/** Whether a read has found nothing: that is cheaper than what it was to measure. */
+/** Whether a read found nothing. Such reads are cheaper than a hit and would skew the result. */
 function isMiss({ get, scan, transact }: WireResponse): boolean {
   if (get) return !get.row?.value
   if (scan) return (scan.rows ?? []).length === 0
@@ -137,7 +137,7 @@ class Run {
   private readonly plan: BenchPlan
   private readonly lanes: readonly Lane[]
   private readonly histogram: Histogram = newHistogram()
-  /** Since the last progress was told. */
+  /** Latencies since the last progress report. */
   private readonly lately: Histogram = newHistogram()
   private readonly errors: Record<string, number> = {}
   private firstError: string | undefined
@@ -145,7 +145,7 @@ class Run {
   private retries = 0
   private misses = 0
   private underWay = 0
-  /** Open loop: what was due before the end is begun, however late. */
+  /** Open loop: operations scheduled before the end are still started, however late. */
   private hasMoreToBegin = false
   private turn = 0
   private recordFromMs = 0
@@ -188,12 +188,12 @@ class Run {
     this.underWay++
   }
 
-  /** An operation that was due at `dueMs` has ended. */
+  /** Records the completion of an operation that was scheduled for `dueMs`. */
   ended(dueMs: number, error: RingKvError | undefined): void {
     this.underWay--
     const nowMs = performance.now()
     if (error === undefined) recordMicros(this.lately, (nowMs - dueMs) * 1000)
-    // A transaction that loses after the end is not run again, and has not failed.
+    // A transaction that conflicts after the end is not retried and does not count as failed.
     if (nowMs >= this.recordFromMs && error?.code !== 'RETRY') {
       if (error === undefined) {
         if (nowMs < this.endMs) this.operations++
@@ -262,9 +262,8 @@ class Run {
 }
 
 /**
- * Runs one operation after the other. With a pool it goes back there after each; without one it
- * starts the next at once. A transaction that lost runs again as in the SDK: after a pause, with
- * its age.
+ * Runs one operation at a time. After each, the slot returns to its pool or, without a pool, starts
+ * the next. A conflicting transaction is retried as in the SDK: after a backoff, keeping its age.
  */
 class Slot {
   private readonly run: Run

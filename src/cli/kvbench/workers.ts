@@ -1,4 +1,4 @@
-/** Runs the load in one or several processes and adds their measurements up. */
+/** Runs the load in one or more worker processes and collects their results. */
 import { fork } from 'node:child_process'
 import type { BenchPlan, BenchResult, Progress } from './plan.ts'
 import { runWorker } from './runner.ts'
@@ -6,17 +6,17 @@ import { runWorker } from './runner.ts'
 type Report =
   { readonly result: BenchResult } | { readonly error: string } | { readonly progress: Progress }
 
-/** Told once a second. @param worker its number */
+/** Called once per second. @param worker the worker's index */
 type Told = (progress: Progress, worker: number) => void
 
 const WORKER_VARIABLE = 'RINGKV_BENCH_WORKER'
 
-/** Whether this process is a worker, which does only what its parent tells it. */
+/** Whether this process is a worker started by a kvbench parent. */
 export function isWorkerProcess(): boolean {
   return process.env[WORKER_VARIABLE] === '1' && process.send !== undefined
 }
 
-/** The life of a worker process. */
+/** The main function of a worker process. */
 export function serveAsWorker(): void {
   process.once('message', (plan: BenchPlan) => {
     runWorker(plan, (progress) => process.send!({ progress })).then(
@@ -69,7 +69,7 @@ function runInProcess(
     })
     child.once('error', reject)
     child.once('exit', (code, signal) => {
-      reject(new Error(`a worker ended without a result (${signal ?? `exit code ${code ?? 0}`})`))
+      reject(new Error(`a worker exited without a result (${signal ?? `exit code ${code ?? 0}`})`))
     })
     child.send(plan)
   })

@@ -1,7 +1,6 @@
 /**
- * Makes the requests of each workload. The load generator must cost as little as it can, since it
- * shares the machine with what it measures: requests are built straight in wire form and values are
- * drawn from a few prepared ones.
+ * Builds the requests of each workload. The load generator often shares a machine with the cluster
+ * and must be cheap, so requests are built directly in wire form and values come from a small pool.
  */
 import { randomUUID } from 'node:crypto'
 import { keyOfText, keyBytes, type Key } from '../../base/ids.ts'
@@ -14,23 +13,23 @@ import { keyPicker, rankPicker, type PickKey } from './keys.ts'
 import type { BenchPlan } from './plan.ts'
 import { stepOf, type Step } from './ycsb.ts'
 
-/** One operation to do. */
+/** One benchmark operation. */
 export interface Task {
   readonly kind: CallKind
   readonly key: Key
   /**
-   * `header` only for writes and transactions; `age`: cluster time of a transaction's first
+   * `header` is set only for writes and transactions. `age` is the cluster time of the first
    * attempt.
    */
   readonly build: (header: Header | undefined, age: number) => WireRequest
-  /** Called when it has succeeded. Returns the next request of the same operation, if any. */
+  /** Called on success. Returns the next request of the same operation, if any. */
   readonly after?: () => Task | undefined
 }
 
 export type NextTask = () => Task
 
 const VALUES = 16
-/** A scan reads the keys of one partition: so many. */
+/** Number of keys per partition, and therefore per scan. */
 const PARTITION_KEYS = 100
 
 const ONE_SHARD = 'txn2 needs keys on two shards: raise --keys, or split the shard'
@@ -45,12 +44,12 @@ export class TaskSource {
   private readonly random: Random
   private readonly pick: PickKey
   private readonly values: readonly { bytes: Buffer }[]
-  /** What every merge starts from. */
+  /** The context of the base version of every merge. */
   private readonly base: Uint8Array
-  /** In the keys that this source adds: no other source has it, nor a later run. */
+  /** Part of every key that this source inserts, to make it unique across sources and runs. */
   private readonly name = randomUUID().slice(0, 8)
   private inserts = 0
-  /** The numbers of the inserts that were answered, in that order. */
+  /** Key numbers of the acknowledged inserts, in order of acknowledgment. */
   private readonly inserted: number[] = []
 
   constructor(plan: BenchPlan, dispatcher: Dispatcher, random: Random, base: Uint8Array) {
@@ -62,7 +61,7 @@ export class TaskSource {
     this.values = Array.from({ length: VALUES }, () => ({ bytes: this.randomBytes() }))
   }
 
-  /** The write that fills in key number `index` before reads are measured. */
+  /** Returns the write that loads key number `index` before reads are measured. */
   fill(index: number): Task {
     if (this.plan.workload === 'txn') return this.oneShard(index)
     return this.put(this.plan.hot ? HOT_KEY : this.keyOf(index))
@@ -115,7 +114,9 @@ export class TaskSource {
     }
   }
 
-  /** Keys from `plan.keys` on are new. Where keys are scanned, they lie among the others. */
+  /**
+   * Indexes from `plan.keys` up are inserted keys. Scan workloads interleave them with loaded keys.
+   */
   private keyOf(index: number): Key {
     const { keys, workload } = this.plan
     const old = index % keys
@@ -128,7 +129,7 @@ export class TaskSource {
     return { ...this.put(this.keyOf(index)), after: () => void this.inserted.push(index) }
   }
 
-  /** Rank 0 is the newest key that is known to be there. */
+  /** Rank 0 is the newest key that is known to exist. */
   private latest(rank: number): Key {
     const { inserted, plan } = this
     return this.keyOf(inserted.at(-1 - rank) ?? plan.keys + inserted.length - 1 - rank)
@@ -149,7 +150,7 @@ export class TaskSource {
     return { kind: 'read', key, build: () => ({ get: { keyspace, key: keyBytes(key) } }) }
   }
 
-  /** From the key on, within its partition. */
+  /** Scans from `key` within its partition. */
   private scan(key: Key, limit: number): Task {
     const start = keyBytes(key)
     const scan = { keyspace: this.plan.keyspace, start, partitionOf: start, limit }
@@ -169,7 +170,9 @@ export class TaskSource {
     }
   }
 
-  /** A put with the context of an old version. It conflicts with all later ones, and is merged. */
+  /**
+   * A put with the context of an old version. It conflicts with all later versions and is merged.
+   */
   private merge(): Task {
     const { keyspace } = this.plan
     const key = MERGED_KEY
@@ -196,7 +199,7 @@ export class TaskSource {
     }
   }
 
-  /** Two writes on two shards. */
+  /** Writes two keys on different shards. */
   private twoShards(): Task {
     const { keyspace } = this.plan
     const first = benchKey(this.pick())
@@ -221,7 +224,7 @@ export class TaskSource {
     const { keyspace, keys } = this.plan
     const shard = this.dispatcher.routes.shardOf(keyspace, benchKey(0))
     for (let index = 1; index < keys; index++) if (!this.isOn(benchKey(index), shard)) return true
-    // Without routes nothing is known yet.
+    // Without a route, assume that there are two shards.
     return shard === undefined
   }
 

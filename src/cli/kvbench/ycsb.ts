@@ -1,10 +1,10 @@
 /**
- * The core workloads of the Yahoo! Cloud Serving Benchmark: what share of the operations is what.
- * Keys are zipfian, as there: a few get most of the load.
+ * The operation mixes of the Yahoo! Cloud Serving Benchmark (YCSB) core workloads. As in YCSB, keys
+ * follow a Zipfian distribution.
  */
 import type { Workload } from './plan.ts'
 
-/** `modify`: read a key, and write it when the answer has come. */
+/** `modify` is a read-modify-write: it reads a key and then writes it. */
 export type Step = 'read' | 'update' | 'read-latest' | 'insert' | 'scan' | 'modify'
 
 const MIXES: Partial<Record<Workload, readonly (readonly [share: number, step: Step])[]>> = {
@@ -37,7 +37,7 @@ export function isYcsb(workload: Workload): boolean {
   return workload in MIXES
 }
 
-/** The next step of the workload. @param at from 0 to 1, drawn anew for each */
+/** Picks the next step of the workload. @param at a fresh random number from 0 to 1 */
 export function stepOf(workload: Workload, at: number): Step {
   const mix = MIXES[workload] ?? []
   let from = 0

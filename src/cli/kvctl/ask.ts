@@ -1,7 +1,10 @@
-/** Questions to whoever sits at the terminal. */
+/** Interactive prompts. */
 import { createInterface } from 'node:readline/promises'
 
-/** Undefined if nobody does. Questions go to standard error: a script may read standard output. */
+/**
+ * Returns undefined if standard input is not a terminal. Prompts on standard error, because a
+ * script may be reading standard output.
+ */
 export async function ask(question: string): Promise<string | undefined> {
   if (!process.stdin.isTTY) return undefined
   const terminal = createInterface({ input: process.stdin, output: process.stderr })

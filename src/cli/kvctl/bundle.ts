@@ -1,10 +1,10 @@
 /**
- * Loads the built kvctl without compiling it again, which would take a third of a `kvctl get`.
- * scripts/build.mjs puts main.ts and its packages into one file.
+ * Loads the kvctl bundle with a V8 code cache, because compilation would take a third of the time
+ * of a `kvctl get`. scripts/build.mjs bundles main.ts and its dependencies into one file.
  *
- * From 22.1 on Node.js keeps compiled code by itself. For older ones the build runs a command, and
- * keeps what V8 has compiled beside the bundle. V8 ignores code of another version of itself. But
- * it would run damaged code, or that of another bundle of the same length: hence the checksum.
+ * Node.js 22.1 and later has its own compile cache. For older versions, the build runs one command
+ * and stores V8's compiled code next to the bundle. V8 ignores a cache from another V8 version, but
+ * would run a corrupt one or one from another bundle of the same length, hence the checksum.
  */
 import { createHash } from 'node:crypto'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
@@ -17,7 +17,7 @@ const BUNDLE = fileURLToPath(new URL('main.cjs', import.meta.url))
 const CODE = `${BUNDLE}.v8`
 const CHECKSUM_BYTES = 20
 
-/** @param keepsCode whether to write the compiled code when the process ends; for the build */
+/** @param keepsCode whether to write the code cache when the process exits; used by the build */
 export function loadBundle(keepsCode = false): typeof program {
   const load = module.createRequire(BUNDLE)
   const { enableCompileCache } = module as { readonly enableCompileCache?: () => unknown }

@@ -1,6 +1,6 @@
 /**
- * Makes and renews the certificates of a secure cluster. That needs files only; to revoke some
- * needs the cluster.
+ * `kvctl cert`: creates and renews mTLS certificates. These commands work on local files only;
+ * revocation needs the cluster.
  */
 import { join } from 'node:path'
 import type { Command } from 'commander'
@@ -28,7 +28,7 @@ const YEAR = '365d'
 const TEN_YEARS = '3650d'
 
 export function addCertCommands(program: Command, run: RunCommand): void {
-  const cert = program.command('cert').description('certificates of a secure cluster')
+  const cert = program.command('cert').description('manage the certificates of a secure cluster')
   addCreateAuthority(cert, run)
   addCreateNode(cert, run)
   addCreateClient(cert, run)
@@ -39,13 +39,14 @@ export function addCertCommands(program: Command, run: RunCommand): void {
 
 function addCreateAuthority(cert: Command, run: RunCommand): void {
   withStore(cert.command('create-ca'), TEN_YEARS)
-    .description('make the CA that signs all other certificates')
-    .option('--name <name>', 'how it is called', 'RingKV CA')
+    .description('create the certificate authority (CA) that signs all other certificates')
+    .option('--name <name>', 'name of the CA', 'RingKV CA')
     .addHelpText(
       'after',
       `
-The CA's key can make a certificate for anybody. Keep it where no node runs, and a copy in a safe.
-With a new --ca-key there are two CAs, and both are trusted: so begins the change to another one.
+The CA key can issue a certificate for any user. Store it on a machine that runs no node, and keep
+a secure backup. Running this command with a new --ca-key adds a second trusted CA, which is the
+first step of a CA rotation.
 
 Examples:
   kvctl cert create-ca
@@ -60,18 +61,23 @@ Examples:
         const places = { ...OWN_PLACES, ...flags }
         const store = await openStore(places)
         const made = await store.createAuthority(flags.name, lifeOf(flags))
-        tell(session, places, [made], `its key is in ${places.caKey}: keep it away from the nodes`)
+        tell(
+          session,
+          places,
+          [made],
+          `the CA key is in ${places.caKey}; do not copy it to the nodes`,
+        )
       }),
     )
 }
 
 function addCreateNode(cert: Command, run: RunCommand): void {
   withStore(cert.command('create-node <host...>'), YEAR)
-    .description('make a certificate for a node, with all names and addresses of its host')
+    .description('create a node certificate for the given host names and addresses')
     .addHelpText(
       'after',
       `
-Others reach the node by these names only. One file may serve several nodes, where that is wanted.
+Clients and peers can reach the node only under these names. Several nodes may share a certificate.
 
 Examples:
   kvctl cert create-node db1.example 10.0.0.1
@@ -81,14 +87,14 @@ Examples:
       run(command, async (session) => {
         const places = placesOf(flags)
         const made = await (await openStore(places)).create({ hosts }, lifeOf(flags))
-        tell(session, places, [made], 'the node needs it, its key and ca.crt')
+        tell(session, places, [made], 'copy the certificate, its key and ca.crt to the node')
       }),
     )
 }
 
 function addCreateClient(cert: Command, run: RunCommand): void {
   withStore(cert.command('create-client <user>'), YEAR)
-    .description('make a certificate for a user')
+    .description('create a client certificate for a user')
     .addHelpText(
       'after',
       `\nExamples:\n  kvctl cert create-client ada\n  kvctl cert create-client backup --for 30d`,
@@ -97,14 +103,14 @@ function addCreateClient(cert: Command, run: RunCommand): void {
       run(command, async (session) => {
         const places = placesOf(flags)
         const made = await (await openStore(places)).create({ user }, lifeOf(flags))
-        tell(session, places, [made], `${user} needs it, its key and ca.crt`)
+        tell(session, places, [made], `give the certificate, its key and ca.crt to ${user}`)
       }),
     )
 }
 
 function addList(cert: Command, run: RunCommand): void {
   withPlaces(cert.command('list'))
-    .description('list the certificates of a directory, and how long they last')
+    .description('list the certificates in a directory and their expiry dates')
     .addHelpText(
       'after',
       `\nExamples:\n  kvctl cert list\n  kvctl cert list --certs data/certs -o json`,
@@ -119,18 +125,18 @@ function addList(cert: Command, run: RunCommand): void {
 
 function addRenew(cert: Command, run: RunCommand): void {
   withStore(cert.command('renew [file...]'), YEAR)
-    .description('make new keys and certificates for the same nodes and users (default: for all)')
-    .option('--retire-other-cas', 'trust only the CA of --ca-key from now on')
+    .description('issue new keys and certificates for existing nodes and users (default: all)')
+    .option('--retire-other-cas', 'stop trusting all CAs except the one of --ca-key')
     .addHelpText(
       'after',
       `
-Copy the new files over the old ones: a running node takes them within seconds, without a restart.
+Copy the new files over the old ones. A running node reloads them within seconds.
 
 Examples:
   kvctl cert renew
   kvctl cert renew client-ada.crt
   kvctl cert renew --ca-key ca-2/ca.key                        after create-ca with this key
-  kvctl cert renew --ca-key ca-2/ca.key --retire-other-cas     when all have their new ones`,
+  kvctl cert renew --ca-key ca-2/ca.key --retire-other-cas     after distributing the new files`,
     )
     .action(
       (
@@ -146,7 +152,7 @@ Examples:
             const where = join(places.certs, '/')
             throw new CliError(
               EXIT_NOT_FOUND,
-              `there are no certificates in ${where}: say by --certs where they are`,
+              `no certificates found in ${where}; specify the directory with --certs`,
             )
           }
           if (flags.retireOtherCas === true) store.retireOtherAuthorities()
@@ -156,13 +162,13 @@ Examples:
 }
 
 function withStore(command: Command, life: string): Command {
-  return withPlaces(command).option('--for <duration>', 'how long it is valid', life)
+  return withPlaces(command).option('--for <duration>', 'validity period of the certificate', life)
 }
 
 function lifeOf(flags: LifeFlags): number {
   const forMs = parseDuration(flags.for, DAY_MS)
   if (forMs > 0 && forMs <= parseDuration('36500d')) return forMs
-  throw usageError(`--for must be above 0 and at most 36500d, not ${flags.for}`)
+  throw usageError(`--for must be greater than 0 and at most 36500d, got ${flags.for}`)
 }
 
 function tell(
@@ -173,5 +179,5 @@ function tell(
 ): void {
   output.list({ ...certificatesAt(Date.now()), rows: made })
   if (output.structured || output.format === 'name') return
-  output.line(output.paint('dim', `in ${join(certs, '/')}; ${advice}`))
+  output.line(output.paint('dim', `written to ${join(certs, '/')}; ${advice}`))
 }

@@ -1,4 +1,4 @@
-/** Where `kvctl` finds the certificates of a cluster, and the CA's key that signs more of them. */
+/** Locates the certificate directory and the CA key for `kvctl`. */
 import { existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { Command } from 'commander'
@@ -11,7 +11,7 @@ export interface StoreFlags {
   readonly caKey?: string
 }
 
-/** Where the certificates are, and the CA's key. */
+/** Paths of the certificate directory and the CA key. */
 export interface Places {
   readonly certs: string
   readonly caKey: string
@@ -21,11 +21,17 @@ export const OWN_PLACES: Places = { certs: 'certs', caKey: join('ca', 'ca.key') 
 
 export function withPlaces(command: Command): Command {
   return command
-    .option('--certs <directory>', 'where the certificates are (default: certs)')
-    .option('--ca-key <file>', "the CA's key, in a place of its own (default: ca/ca.key)")
+    .option('--certs <directory>', 'certificate directory (default: certs)')
+    .option(
+      '--ca-key <file>',
+      'private key of the CA, stored apart from the certificates (default: ca/ca.key)',
+    )
 }
 
-/** Where nothing is named, and there is nothing, those of `kvctl dev --secure` are meant. */
+/**
+ * Falls back to the files of `kvctl dev --secure` if no path is given and the defaults do not
+ * exist.
+ */
 export function placesOf(flags: StoreFlags): Places {
   const isNamed = flags.certs !== undefined || flags.caKey !== undefined
   const hasOwn = existsSync(OWN_PLACES.certs) || existsSync(OWN_PLACES.caKey)
@@ -34,7 +40,7 @@ export function placesOf(flags: StoreFlags): Places {
   return { ...(isDev ? dev : OWN_PLACES), ...flags }
 }
 
-/** Loaded here, since help and completion load this file. */
+/** Imports the store lazily, because help and completion also load this file. */
 export async function openStore({ certs, caKey }: Places): Promise<CertificateStore> {
   const { CertificateStore } = await import('../../security/store.ts')
   return new CertificateStore({ directory: certs, authorityKey: caKey, nowMs: Date.now() })

@@ -1,4 +1,4 @@
-/** `kvctl shard check`: has the replicas of a shard compared, waits, and prints what was found. */
+/** `kvctl shard check`: runs a replica consistency check on a shard and prints the result. */
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Command } from 'commander'
 import { ERROR_TABLE, RingKvError } from '../../base/errors.ts'
@@ -14,19 +14,20 @@ type Report = wire.CheckShardResponse
 type Difference = wire.ReplicaDifference.$Properties
 
 const LOOK_EVERY_MS = 500
-/** A check ends when the shard splits or gets another leader; then it is begun again. */
+/** Maximum number of attempts. A split or leader change aborts a check, which is then restarted. */
 const TRIES_MAX = 3
 
 export function addCheckCommand(shard: Command, run: RunCommand): void {
   shard
     .command('check <id>')
-    .description('do all replicas of a shard hold the same?')
+    .description('verify that all replicas of a shard contain the same data')
     .addHelpText(
       'after',
       `
-Every replica reads what it holds, slowly, while requests go on; the shard's leader compares. The cluster does the same by itself from time to
-time (see the setting replicaCheckEvery), and "kvctl status" shows what it found. A replica that differs from most others is replaced by a new one. Exits with ${EXIT_UNWELL} if replicas differ, and with
-${ERROR_TABLE.NO_QUORUM.exit} if they could not be compared. Example:
+Each replica scans its data at a limited rate while it serves requests, and the leader compares
+the results. The cluster also runs this check periodically (see the setting replicaCheckEvery);
+"kvctl status" shows what it finds. A replica that differs from the majority is replaced. Exits
+with code ${EXIT_UNWELL} if replicas differ, and ${ERROR_TABLE.NO_QUORUM.exit} if they could not be compared. Example:
   kvctl shard check 7 -o json`,
     )
     .action((id: string, _flags: object, self: Command) =>
@@ -93,7 +94,7 @@ function differenceText({ first, last, keyspace, nodes }: Difference): string {
   const wrong = (nodes ?? []).join(', ')
   const who = wrong === '' ? 'no majority agrees' : `node ${wrong} differs`
   const keys = `${quoted(name(first))} to ${quoted(name(last))}`
-  return `${who}  keyspace ${keyspace ?? 0}, keys ${keys} in the order of tokens`
+  return `${who}  keyspace ${keyspace ?? 0}, keys ${keys} in token order`
 }
 
 function name(key: Uint8Array | null | undefined): string {

@@ -1,6 +1,6 @@
 /**
- * `kvctl clock adopt`: repairs a cluster whose logs were stamped by wrong clocks
- * (docs/decisions/0029).
+ * `kvctl clock adopt`: repairs a cluster whose logs contain timestamps from clocks that ran ahead.
+ * Timestamps never decrease, so cluster time is shifted forward to the highest one instead.
  */
 import type { Command } from 'commander'
 import type { wire } from '../../net/wire/protobuf.ts'
@@ -13,18 +13,20 @@ interface AdoptFlags {
 }
 
 export function addClockCommands(program: Command, run: RunCommand): void {
-  const clock = program.command('clock').description('cluster time')
+  const clock = program.command('clock').description('manage cluster time')
   clock
     .command('adopt')
-    .description('let cluster time run again after wrong clocks stamped logs ahead of it')
-    .option('--apply', 'do it; without this flag, only say what would be done')
+    .description('advance cluster time to the highest timestamp written by clocks that ran ahead')
+    .option('--apply', 'make the change; without this flag, only show what would change')
     .addHelpText(
       'after',
       `
-For a cluster whose clocks were wrong and have been set right ("kvctl status" says that a shard is stamped ahead). Stamps can only
-rise, so in that shard time stands nearly still until true time has caught up, and no value expires. This command moves cluster time
-on to the furthest stamp. From there it runs like true time: a lock of three seconds ends after three seconds. Values that expire
-before that stamp are gone at once. From then on new versions are dated ahead of true time. This cannot be undone.
+Use this after correcting clocks that ran ahead, when "kvctl status" reports a shard with
+timestamps in the future. Timestamps never decrease, so time in that shard almost stops until real
+time catches up, and no value expires. This command advances cluster time to the highest timestamp.
+From there it runs at normal speed, so a three-second lock expires after three seconds. Values
+that expire before that timestamp disappear immediately, and new versions get timestamps ahead of
+real time. This cannot be undone.
 
 Examples:
   kvctl clock adopt
@@ -46,12 +48,12 @@ function printAdopted(output: Output, adopted: wire.AdoptClockResponse): void {
   }
   const span = (ms: number): string => formatSeconds(Math.round(ms / 1000))
   if (shard === 0) {
-    output.line('no log on the node that answers is ahead of cluster time: nothing is to be done')
+    output.line('nothing to do: no shard on the responding node is ahead of cluster time')
     return
   }
-  output.line(`shard ${shard} is stamped ${span(aheadMs)} ahead of cluster time`)
-  const from = shiftMs === 0 ? 'true time' : `true time + ${span(shiftMs)}`
-  const change = `cluster time: ${from} → true time + ${span(newShiftMs)}`
+  output.line(`shard ${shard} has timestamps ${span(aheadMs)} ahead of cluster time`)
+  const from = shiftMs === 0 ? 'real time' : `real time + ${span(shiftMs)}`
+  const change = `cluster time: ${from} → real time + ${span(newShiftMs)}`
   if (applied) output.line(`${output.paint('green', 'OK')} ${change}`)
-  else output.line(`${change}; it cannot be undone; --apply does it`)
+  else output.line(`${change}; this cannot be undone; run with --apply to make the change`)
 }

@@ -1,4 +1,4 @@
-/** The commands about the version of the cluster (docs/design/14-versions.md). */
+/** `kvctl cluster`: shows, pins and finalizes the cluster version, which controls feature gates. */
 import type { Command } from 'commander'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { VERSION_HOLDERS } from './kinds/version.ts'
@@ -16,7 +16,7 @@ interface FinalizeFlags {
 export function addClusterCommands(program: Command, run: RunCommand): void {
   const cluster = program
     .command('cluster')
-    .description('the version of the cluster, which switches new behaviour on')
+    .description('manage the cluster version, which enables new features')
   addShow(cluster, run)
   addFinalize(cluster, run)
 }
@@ -24,7 +24,7 @@ export function addClusterCommands(program: Command, run: RunCommand): void {
 function addShow(cluster: Command, run: RunCommand): void {
   const show = cluster
     .command('show')
-    .description('say which version the cluster has, and which nodes keep it from rising')
+    .description('show the cluster version and the nodes that block its upgrade')
     .addHelpText(
       'after',
       `
@@ -41,15 +41,19 @@ Examples:
 function addFinalize(cluster: Command, run: RunCommand): void {
   cluster
     .command('finalize')
-    .description('raise the version to the newest that every node speaks, for good')
-    .option('--hold', 'keep it as it is instead, so that older software can come back')
-    .option('--plan', 'only say what would happen')
+    .description('permanently raise the cluster version to the highest that all nodes support')
+    .option(
+      '--hold',
+      'pin the current version instead, so that nodes can roll back to an older release',
+    )
+    .option('--plan', 'show what would change without changing it')
     .addHelpText(
       'after',
       `
-Unless it is held, the version rises by itself when the last node runs newer software. Examples:
-  kvctl cluster finalize --hold    before an upgrade that may have to be undone
-  kvctl cluster finalize           when all is well`,
+Unless it is pinned with --hold, the cluster version is raised automatically when the last node
+is upgraded. Examples:
+  kvctl cluster finalize --hold    before an upgrade that may need a rollback
+  kvctl cluster finalize           after verifying the upgrade`,
     )
     .action(({ hold = false, plan = false }: FinalizeFlags, self: Command) =>
       run(self, async (session) => {
@@ -66,9 +70,9 @@ Unless it is held, the version rises by itself when the last node runs newer sof
 }
 
 function said({ version = 0, held = false }: Version, plan: boolean): string {
-  const verb = plan ? 'would have' : 'has'
-  const stays = held ? ', and keeps it until "kvctl cluster finalize"' : ''
-  return `the cluster ${verb} version ${version}${stays}`
+  const verb = plan ? 'would be' : 'is'
+  const stays = held ? ', pinned until "kvctl cluster finalize"' : ''
+  return `the cluster version ${verb} ${version}${stays}`
 }
 
 function printVersion(output: Output, info: Version): void {
@@ -82,22 +86,24 @@ function printVersion(output: Output, info: Version): void {
     return
   }
   output.fields([
-    ['version', `${version}, spoken by RingKV ${software} and newer`],
+    ['version', `${version}, supported by RingKV ${software} and newer`],
     [
-      'rises',
+      'finalization',
       held
-        ? `when you say "${output.hints.command('cluster finalize')}"`
-        : 'by itself, when every node can',
+        ? `manual: run "${output.hints.command('cluster finalize')}"`
+        : 'automatic, when all nodes support a newer version',
     ],
-    ['can rise', unknown ? 'not known: placement does not answer' : outlookOf(info)],
+    ['upgradable', unknown ? 'unknown: the placement group is not responding' : outlookOf(info)],
   ])
   const rows = info.holders ?? []
   if (rows.length > 0) output.list({ ...VERSION_HOLDERS, rows })
 }
 
 function outlookOf({ version, reachable, holders }: Version): string {
-  if ((reachable ?? 0) > (version ?? 0)) return `to ${reachable}`
-  return holders?.length ? 'no, because of these nodes' : 'no: every node speaks this one at most'
+  if ((reachable ?? 0) > (version ?? 0)) return `yes, to ${reachable}`
+  return holders?.length
+    ? 'no, blocked by the nodes below'
+    : 'no, this is the highest version that the nodes support'
 }
 
 function dataOf({ version, software, held, reachable, holders, unknown }: Version): object {

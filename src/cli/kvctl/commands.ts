@@ -1,14 +1,14 @@
 /**
- * The commands of kvctl, each with the file that has it. kvctl loads the one that is called, and
- * all of them for help and completion, so no such file may load gRPC before its command runs.
+ * The lazily loaded commands of kvctl. Running a command loads only its module, but help and
+ * completion load all of them, so no command module may load gRPC before its command runs.
  */
 import type { Command } from 'commander'
 import type { Environment, RunCommand } from './session.ts'
 
-/** Adds a command, or a group of them, to kvctl. */
+/** Registers a command or a command group. */
 export type AddCommand = (program: Command, run: RunCommand, environment: Environment) => void
 
-/** By name, in the order of the help. */
+/** Loaders by command name, in help order. */
 export const COMMANDS: Readonly<Record<string, () => Promise<AddCommand>>> = {
   get: async () => (await import('./get-command.ts')).addGetCommand,
   put: async () => (await import('./put-command.ts')).addPutCommand,

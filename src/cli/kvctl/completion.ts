@@ -1,12 +1,12 @@
 /**
- * Completion scripts, made from the commands themselves: command names, sub-commands, flags. Ids
- * and names that only the cluster knows are asked for when they are needed.
+ * Generates shell completion scripts from the command tree: commands, subcommands and flags. The
+ * scripts query the cluster for ids and names on demand.
  */
 import { Argument, type Command } from 'commander'
 import { FORMATS } from './output.ts'
 import type { Environment, RunCommand } from './session.ts'
 
-/** How long a shell waits for values: a person who has pressed Tab looks at it. */
+/** Timeout for querying the cluster. It is short because the user is waiting at the prompt. */
 const ASK_FOR = '1s'
 
 const SHELLS = ['bash', 'zsh', 'fish'] as const
@@ -19,8 +19,8 @@ export function addCompletionCommand(
 ): void {
   program
     .command('completion')
-    .description('print a completion script')
-    .addArgument(new Argument('<shell>').choices(SHELLS))
+    .description('print a shell completion script')
+    .addArgument(new Argument('<shell>', 'shell to generate the script for').choices(SHELLS))
     .addHelpText(
       'after',
       `
@@ -34,7 +34,7 @@ Examples:
     })
 }
 
-/** What prints the values of an argument, by its name; the shell asks when it completes one. */
+/** By argument name, the kvctl command that lists the argument's possible values. */
 const VALUES: Readonly<Record<string, string>> = {
   keyspace: 'keyspace list',
   node: 'node list',
@@ -42,10 +42,10 @@ const VALUES: Readonly<Record<string, string>> = {
   task: 'task list',
 }
 
-/** What may follow a command path. */
+/** The completions for a command path. */
 interface Following {
   readonly words: readonly string[]
-  /** The command that prints more; `''` = none. */
+  /** The command that lists further values; `''` if there is none. */
   readonly values: string
 }
 

@@ -1,4 +1,4 @@
-/** The commands about the settings of the whole cluster. */
+/** `kvctl config`: shows and changes cluster-wide settings. */
 import type { Command } from 'commander'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { usageError } from './exit.ts'
@@ -13,7 +13,7 @@ interface SetFlags {
 }
 
 export function addConfigCommands(program: Command, run: RunCommand): void {
-  const config = program.command('config').description('settings of the whole cluster')
+  const config = program.command('config').description('manage cluster-wide settings')
   addConfigShow(config, run)
   addConfigSet(config, run)
 }
@@ -21,13 +21,13 @@ export function addConfigCommands(program: Command, run: RunCommand): void {
 function addConfigShow(config: Command, run: RunCommand): void {
   const show = config
     .command('show')
-    .description('list the settings with their values')
+    .description('list the cluster settings and their values')
     .addHelpText(
       'after',
       `
-Settings of one node are its own: see "kvd --help". Examples:
+For per-node settings, see "kvd --help". Examples:
   kvctl config show
-  kvctl config show -o wide       also the bounds`,
+  kvctl config show -o wide       include the minimum and maximum`,
     )
   addView(show, run, async (session) => {
     const rows = await session.admin().listSettings()
@@ -38,12 +38,12 @@ Settings of one node are its own: see "kvd --help". Examples:
 function addConfigSet(config: Command, run: RunCommand): void {
   config
     .command('set <change...>')
-    .description('change settings, all that are given or none')
-    .option('--plan', 'only say what would change')
+    .description('change one or more cluster settings atomically, each given as NAME=VALUE')
+    .option('--plan', 'show what would change without changing it')
     .addHelpText(
       'after',
       `
-Sizes and times may have units. A change holds for requests that come after it. Examples:
+Sizes and durations accept units. A change applies to subsequent requests. Examples:
   kvctl config set valueBytes=2MiB --plan
   kvctl config set transactionLifetimeMs=30s transactionOperations=2000`,
     )
@@ -56,10 +56,10 @@ Sizes and times may have units. A change holds for requests that come after it. 
     )
 }
 
-/** `NAME=VALUE`. Throws a usage error for anything else; the node checks names and bounds. */
+/** Parses `NAME=VALUE`, or throws a usage error. The server validates names and bounds. */
 export function parseSetting(word: string): { readonly name: string; readonly value: number } {
   const [, name = '', text = ''] = /^(\w+)=(.+)$/.exec(word) ?? []
-  if (name === '') throw usageError(`"${word}" is no change of a setting; write NAME=VALUE`)
+  if (name === '') throw usageError(`invalid setting "${word}"; expected NAME=VALUE`)
   if (/^-?\d+(\.\d+)?$/.test(text)) return { name, value: Number(text) }
   const unit = unitOf(name)
   if (unit === 'bytes') return { name, value: parseBytes(text) }
@@ -67,7 +67,7 @@ export function parseSetting(word: string): { readonly name: string; readonly va
   throw usageError(`${name} must be a number, not "${text}"`)
 }
 
-/** Exported for tests, which bring their own output. */
+/** Exported for tests. */
 export function printChanges(
   output: Output,
   rows: readonly wire.SettingChange.$Properties[],
@@ -79,6 +79,6 @@ export function printChanges(
   }
   output.list({ ...SETTING_CHANGES, rows })
   if (rows.length === 0 || output.format === 'name') return
-  if (plan) output.line('nothing is changed yet: without --plan it is')
+  if (plan) output.line('no changes made; run without --plan to apply')
   else output.line(`${output.paint('green', 'OK')} changed`)
 }

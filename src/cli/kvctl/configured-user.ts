@@ -1,14 +1,14 @@
-/** The user that kvctl acts as, as far as that is known without asking the cluster. */
+/** Determines kvctl's user from the local credentials, without contacting the cluster. */
 import { readFileSync } from 'node:fs'
 import { findCertificate, findLogin, type CertificateFlags, type Environment } from './session.ts'
 
-/** Undefined with a token, without credentials, and if they cannot be read. */
+/** Returns undefined for a token, and if the credentials are missing or unreadable. */
 export async function configuredUser(
   flags: CertificateFlags,
   variables: Environment['variables'],
 ): Promise<string | undefined> {
   try {
-    // A node prefers a login to a certificate.
+    // As on the server, a login takes precedence over a certificate.
     const { user, token } = findLogin(variables)
     if (user !== undefined || token !== undefined) return user
     const path = findCertificate(flags, variables)?.certificate

@@ -1,7 +1,4 @@
-/**
- * Conflicts as kvctl tells them: the explanation of src/versions, with what to do next as commands
- * to type.
- */
+/** Formats conflicts for kvctl: the explanation from src/versions, with next steps as commands. */
 import type { Hints } from '../../base/hints.ts'
 import { describeConflict, type Conflict } from '../../client/wire/conflicts.ts'
 import { keyspaceFlag } from './hints.ts'
@@ -10,7 +7,7 @@ import { nameOfKey } from './key-names.ts'
 /** Longest context, in bytes, that is shown as part of a command to copy. */
 const CONTEXT_SHOWN_MAX = 512
 
-/** Several lines. `at`: the conflict's name in the log, if it is not the time of `mine`. */
+/** Returns a multi-line explanation. `at` identifies the conflict in the conflict log. */
 export function explainConflict(
   conflict: Conflict,
   hints: Hints,
@@ -23,18 +20,21 @@ export function explainConflict(
   const canGoOn = newestContext.length > 0 && newestContext.length <= CONTEXT_SHOWN_MAX
   return describeConflict(conflict, {
     readAgain: canGoOn
-      ? `Make your change on top of theirs, and write it with their context:\n      ${hints.command('put', [key, 'VALUE'], { keyspace, context })}`
-      : `Read it again with ${hints.command('get', [key], { keyspace, context: true })}, make your change on top of what is there, and write it with that context.`,
-    overwrite: `To keep mine whatever is there: ${hints.command('put', [key, 'VALUE'], { keyspace })}, without --context; theirs stays in history.`,
-    overwriteExisting: 'To overwrite it, leave out --if-absent.',
-    lastWins: 'To let the later edit win whole, add --on-conflict lww.',
-    byLines: 'If it is text, add --on-conflict text: changes of different lines then merge.',
-    merge: 'To have it merged where possible, add --on-conflict auto.',
+      ? `Reapply your change to their value and write it with their context:\n      ${hints.command('put', [key, 'VALUE'], { keyspace, context })}`
+      : `Read it again with ${hints.command('get', [key], { keyspace, context: true })}, ` +
+        'reapply your change to the current value, and write it with that context.',
+    overwrite:
+      `To overwrite their value: ${hints.command('put', [key, 'VALUE'], { keyspace })}, ` +
+      'without --context; theirs stays in history.',
+    overwriteExisting: 'To overwrite it, omit --if-absent.',
+    lastWins: 'To let the last write win, add --on-conflict lww.',
+    byLines: 'For text, add --on-conflict text to merge changes to different lines.',
+    merge: 'To merge automatically where possible, add --on-conflict auto.',
     rest: hints.command('why', [key], { keyspace, at }),
   })
 }
 
-/** A context as people and scripts pass it around. */
+/** Encodes a context for the command line. */
 export function contextText(context: Uint8Array): string {
   return Buffer.from(context).toString('base64url')
 }

@@ -1,6 +1,6 @@
 /**
- * `kvctl txn undecided` and `kvctl txn decide`: transactions that only a person can decide, after a
- * shard has lost its majority.
+ * `kvctl txn undecided` and `kvctl txn decide`: manual resolution of in-doubt transactions after a
+ * shard has lost its quorum.
  */
 import type { Command } from 'commander'
 import { keyOfBytes, keyText } from '../../base/ids.ts'
@@ -22,18 +22,19 @@ const UNDECIDED: Kind<Undecided> = {
   ],
   data: ({ keys, ...fields }) => ({ ...fields, keys: (keys ?? []).map(textOf) }),
   name: nameOf,
-  empty: 'no transaction waits for a decision',
+  empty: 'no undecided transactions',
 }
 
 export function addDecideCommands(txn: Command, run: RunCommand): void {
   const undecided = txn
     .command('undecided')
-    .description('transactions that only a person can decide')
+    .description('list in-doubt transactions that an administrator must commit or abort')
     .addHelpText(
       'after',
       `
-They were prepared in a shard that lost its majority ("kvctl shard recover"). That may have committed them, and nobody else remembers.
-Their keys stay locked until "kvctl txn decide". Example:
+These transactions were prepared in a shard that lost its quorum (see "kvctl shard recover"). The
+lost replicas may have committed them, and no other record of the outcome exists. Their keys stay
+locked until you run "kvctl txn decide". Example:
   kvctl txn undecided -o json`,
     )
   addView(undecided, run, async (session) => {
@@ -42,28 +43,30 @@ Their keys stay locked until "kvctl txn decide". Example:
       print: (output) => {
         output.list({ ...UNDECIDED, rows: transactions })
         if (silent.length === 0 || output.structured || output.format === 'name') return
-        output.line(`shards without a leader, which may have more: ${silent.join(', ')}`)
+        output.line(`the list may be incomplete; shards without a leader: ${silent.join(', ')}`)
       },
     }
   })
   txn
     .command('decide <transaction>')
-    .description('commit or abort such a transaction, for good')
-    .option('--commit', 'its writes happen')
-    .option('--abort', 'its writes do not happen')
+    .description('commit or abort an in-doubt transaction; this cannot be undone')
+    .option('--commit', 'apply its writes')
+    .option('--abort', 'discard its writes')
     .addHelpText(
       'after',
       `
-Look first whether its other keys have their new values: it was atomic. Example:
+To preserve atomicity, first check whether its other keys already have their new values. Example:
   kvctl txn decide 5f0c…/17 --commit`,
     )
     .action((name: string, flags: { commit?: boolean; abort?: boolean }, self: Command) =>
       run(self, async (session) => {
         const { commit = false, abort = false } = flags
-        if (commit === abort) throw usageError('give --commit or --abort')
+        if (commit === abort) throw usageError('specify either --commit or --abort')
         const [, client, sequence] = /^([^/]+)\/(\d+)$/.exec(name) ?? []
         if (client === undefined) {
-          throw usageError(`"${name}" is no transaction; "kvctl txn undecided" has all`)
+          throw usageError(
+            `"${name}" is not a transaction id; list them with "kvctl txn undecided"`,
+          )
         }
         const request = { client, sequence: Number(sequence), commit }
         const { shards } = await session.admin().decideTransaction(request)

@@ -1,4 +1,4 @@
-/** `del`: removes keys, or a range of one partition. */
+/** `kvctl del`: deletes keys, or a range within one partition. */
 import type { Command } from 'commander'
 import { RingKvError } from '../../base/errors.ts'
 import type { KeyInput, WriteResult } from '../../client/index.ts'
@@ -10,7 +10,8 @@ import { addOverwriteFlags, overwriteOptions, type OverwriteFlags } from './writ
 import { printWrite } from './write-result.ts'
 
 const IN_PIECES =
-  'a large range is deleted in pieces, and resolve reports on the last piece that was sent: scan the range, or delete it again'
+  'a large range is deleted in batches, and resolve reports only on the last batch sent; ' +
+  'scan the range, or delete it again'
 
 interface DeleteFlags extends OverwriteFlags {
   readonly partitionOf?: string
@@ -23,17 +24,17 @@ interface DeleteFlags extends OverwriteFlags {
 export function addDeleteCommand(program: Command, run: RunCommand): void {
   const command = program
     .command('del [key...]')
-    .description('remove the values of keys, or of a range of one partition')
-    .option('--partition-of <key>', 'a range of the partition that this key belongs to')
-    .option('--prefix <prefix>', 'with --partition-of: keys that begin so')
-    .option('--start <key>', 'with --partition-of: from this key on')
-    .option('--end <key>', 'with --partition-of: up to this key, exclusive')
+    .description('delete keys, or a range of keys within one partition')
+    .option('--partition-of <key>', 'delete a range within the partition of this key')
+    .option('--prefix <prefix>', 'with --partition-of: keys with this prefix')
+    .option('--start <key>', 'with --partition-of: first key of the range (inclusive)')
+    .option('--end <key>', 'with --partition-of: end of the range (exclusive)')
     .option('--all', 'with --partition-of: the whole partition')
   addOverwriteFlags(command)
     .addHelpText(
       'after',
       `
-Up to 1000 keys of a range go at once; more go piece by piece.
+A range of up to 1000 keys is deleted atomically; larger ranges are deleted in batches.
 
 Examples:
   kvctl del greeting answer
@@ -43,13 +44,13 @@ Examples:
       run(self, async (session) => {
         const keys = names.map(keyOfArgument)
         if (flags.partitionOf !== undefined) {
-          if (keys.length > 0) throw usageError('give keys, or a range, not both')
+          if (keys.length > 0) throw usageError('specify keys or a range, not both')
           await deleteRange(session, flags, flags.partitionOf)
           return
         }
-        if (keys.length === 0) throw usageError('give keys, or a range with --partition-of')
+        if (keys.length === 0) throw usageError('specify keys, or a range with --partition-of')
         if (flags.context !== undefined && keys.length > 1) {
-          throw usageError('a context belongs to one key; give one key')
+          throw usageError('--context applies to a single key; specify only one')
         }
         const kv = await session.kv()
         const options = overwriteOptions(flags)
@@ -79,10 +80,10 @@ async function deleteRange(
   partitionOf: string,
 ): Promise<void> {
   const { prefix, start, end, all } = flags
-  // Empty bounds are none: the whole partition goes only where that is said.
+  // Empty bounds count as absent, so that deleting a whole partition always requires --all.
   const isBounded = [prefix, start, end].some((bound) => bound !== undefined && bound !== '')
   if (isBounded === (all === true)) {
-    throw usageError('give --prefix, --start and --end, or --all')
+    throw usageError('specify either bounds (--prefix, or --start and --end) or --all')
   }
   const kv = await session.kv()
   const result = await kv

@@ -1,4 +1,4 @@
-/** The one clear message that every error becomes: what happened, and what to do. */
+/** Converts any error into a message that states what happened and what to do next. */
 import { RingKvError } from '../../base/errors.ts'
 import type { Hints } from '../../base/hints.ts'
 import { printableLines } from '../../base/printable.ts'
@@ -9,12 +9,12 @@ import { keyspaceFlag, kvctlHints } from './hints.ts'
 import { nameOfKey } from './key-names.ts'
 
 const RIGHTS_ADVICE =
-  '  "kvctl whoami" shows what you may do; who manages users gives more by "kvctl role grant"'
+  '  "kvctl whoami" shows your permissions; an administrator can add more with "kvctl role grant"'
 
 /**
- * The text to print for an error: harmless on a terminal and without a stack; empty = print
- * nothing.
- * @param user who ran the command, if known
+ * Formats an error without a stack trace and with control characters escaped. An empty result means
+ * that nothing should be printed.
+ * @param user the user who ran the command, if known
  */
 export function describeError(error: unknown, hints = kvctlHints(), user?: string): string {
   return printableLines(textOf(error, hints, user))
@@ -34,10 +34,12 @@ function textOf(error: unknown, hints: Hints, user: string | undefined): string 
     // All keys of one kvctl command are in one keyspace.
     const keyspace = keyspaceFlag(keys[0]?.keyspace)
     const resolve = hints.command('resolve', [formatOperationId(id), ...names], { keyspace, user })
-    return `error: ${error.message.split('; the operation')[0]!}; it may or may not have happened (OUTCOME_UNKNOWN)\n  find out with: ${resolve}`
+    return `error: ${error.message.split('; the operation')[0]!}; it may or may not have been applied (OUTCOME_UNKNOWN)\n  find out with: ${resolve}`
   }
   if (error instanceof RingKvError) {
-    const isRight = error.code === 'PERMISSION_DENIED' && error.message.includes('lacks the right')
+    // Earlier releases call a permission a "right".
+    const isRight =
+      error.code === 'PERMISSION_DENIED' && /lacks the (permission|right)/.test(error.message)
     return hints.within(isRight ? `${line(error)}\n${RIGHTS_ADVICE}` : line(error))
   }
   const message = error instanceof Error ? error.message : String(error)

@@ -1,4 +1,4 @@
-/** The certificates of a secure cluster on this machine: one for its nodes, one for its user. */
+/** The certificates of a secure local cluster: one shared by its nodes and one for its user. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { CredentialFiles } from '../../security/credentials.ts'
@@ -6,7 +6,7 @@ import type { CredentialFiles } from '../../security/credentials.ts'
 const HOSTS = ['localhost', '127.0.0.1']
 const USER = 'admin'
 const DAY_MS = 24 * 3600 * 1000
-/** Below this a start renews them. */
+/** Certificates with less remaining validity than this are renewed at startup. */
 const RENEWED_BELOW_MS = 30 * DAY_MS
 
 /** Whether the cluster in this data directory has certificates. */
@@ -22,12 +22,12 @@ export function userFiles(data: string): CredentialFiles {
   return filesOf(data, `client-${USER}`)
 }
 
-/** Where the certificates of a cluster with this data directory are, and the key of its CA. */
+/** Paths of the certificate directory and the CA key within a data directory. */
 export function devPlaces(data: string): { readonly certs: string; readonly caKey: string } {
   return { certs: join(data, 'certs'), caKey: join(data, 'ca', 'ca.key') }
 }
 
-/** Makes what is missing, and renews what ends soon. */
+/** Creates missing certificates and renews those that expire soon. */
 export async function makeCertificates(data: string): Promise<void> {
   const { CertificateStore } = await import('../../security/store.ts')
   const nowMs = Date.now()
@@ -38,7 +38,7 @@ export async function makeCertificates(data: string): Promise<void> {
     { files: nodeFiles(data), subject: { hosts: HOSTS } },
     { files: userFiles(data), subject: { user: USER } },
   ]
-  // The user's comes last: by it the next start knows that all are there.
+  // The user's certificate is created last: its presence tells the next start that all exist.
   for (const { files, subject } of subjects) {
     if (!existsSync(files.certificate)) await store.create(subject, 365 * DAY_MS)
   }

@@ -1,7 +1,7 @@
 /**
- * `kvctl dev`: a cluster on this machine, for trying things out. Every node is a process of its
- * own, which the user can kill to see what happens. A dead node is restarted only on request.
- * Ctrl-C stops all nodes cleanly; the next start finds the data.
+ * `kvctl dev`: a local development cluster. Each node is a separate process, which the user can
+ * kill to observe failover; a dead node is restarted only on request. Ctrl-C shuts all nodes down
+ * gracefully, and the data persists across runs.
  */
 import { dirname, resolve } from 'node:path'
 import { createInterface } from 'node:readline'
@@ -27,7 +27,7 @@ import { Output } from './output.ts'
 import { DEFAULT_ENDPOINTS, ENDPOINTS_FILE, type Environment } from './session.ts'
 import { parseCount } from './units.ts'
 
-/** A start in which nothing changes for this long has failed. */
+/** Startup fails if it makes no progress for this long. */
 const STUCK_AFTER_MS = 60_000
 const POLL_MS = 100
 const STOP_GRACE_MS = 10_000
@@ -43,15 +43,19 @@ interface DevFlags {
 export function addDevCommand(program: Command, environment: Environment): void {
   const dev = program
     .command('dev')
-    .description('start a cluster on this machine and keep it running until ctrl-C')
-    .option('--nodes <count>', 'how many nodes (default: 3, or as many as there are)')
-    .option('--data <directory>', 'where data and logs go', './data')
-    .option('--base-port <port>', 'nodes listen on the ports after it (HTTP: 100 higher)', '7400')
-    .option('--shards <count>', 'shards of a new cluster (default: 4 for each node)')
-    .option('--secure', 'with certificates: nobody is let in without one')
+    .description('run a local development cluster until Ctrl-C')
+    .option('--nodes <count>', 'number of nodes (default: 3, or the size of the existing cluster)')
+    .option('--data <directory>', 'directory for data and logs', './data')
+    .option(
+      '--base-port <port>',
+      'node N listens on this port + N, and serves HTTP 100 ports higher',
+      '7400',
+    )
+    .option('--shards <count>', 'number of shards of a new cluster (default: 4 per node)')
+    .option('--secure', 'enable mTLS: create certificates and require one from every client')
     .addHelpText(
       'after',
-      `\nWith more --nodes than there are the cluster grows. A secure cluster stays one.\n\nExamples:\n  kvctl dev\n  kvctl dev --secure\n  kvctl dev --nodes 5 --data /tmp/ring --base-port 9000`,
+      `\nRaising --nodes adds nodes to an existing cluster. A secure cluster stays secure.\n\nExamples:\n  kvctl dev\n  kvctl dev --secure\n  kvctl dev --nodes 5 --data /tmp/ring --base-port 9000`,
     )
     .action(async (flags: DevFlags) => {
       const plan = planCluster({
@@ -68,11 +72,11 @@ export function addDevCommand(program: Command, environment: Environment): void 
     })
   dev
     .command('join')
-    .description('add a node to the cluster that runs here, and keep it running until ctrl-C')
+    .description('add a node to the running local cluster and run it until Ctrl-C')
     .addHelpText('after', `\nExamples:\n  kvctl dev join\n  kvctl dev join --data /tmp/ring`)
     .action(async (_flags: unknown, command: Command) => {
       const plan = planJoin(command.optsWithGlobals<DevFlags>().data)
-      await checkPorts(plan, 'stop what uses it')
+      await checkPorts(plan, 'stop the process that uses it')
       await new DevCluster(plan, outputOf(environment)).run()
     })
 }
@@ -87,9 +91,11 @@ class DevCluster {
   private nodes: readonly DevNode[]
   private ready = false
   private stopping = false
-  /** Whether nobody can type any more. */
+  /** Whether standard input has closed. */
   private isAlone = false
-  /** Set when a node dies before the cluster is ready, or all have died and nobody is there. */
+  /**
+   * Set when a node dies during startup, or when all nodes are dead and standard input has closed.
+   */
   private failure: string | undefined
   private endRun: () => void = () => undefined
 
@@ -133,7 +139,7 @@ class DevCluster {
 
   // ---- start ------------------------------------------------------------------------------------
 
-  /** New nodes join one after the other, so that their ids follow the names of directories. */
+  /** Joining nodes start one at a time, so that node ids match the directory names. */
   private async startNodes(): Promise<void> {
     const newcomers: DevNode[] = []
     for (const node of this.nodes) {
@@ -151,18 +157,18 @@ class DevCluster {
     }
   }
 
-  /** A function, because both change while something is awaited. */
+  /** A method, because both fields can change across an `await`. */
   private hasFailed(): boolean {
     return this.stopping || this.failure !== undefined
   }
 
   private async waitUntilReady(): Promise<void> {
     const count = this.nodes.length
-    // These take a while to load, and the nodes run already.
+    // These modules load slowly, so import them after the nodes have been started.
     const { default: ora } = await import('ora')
     const { AdminClient } = await import('../../client/api/admin.ts')
     const spinner = ora({
-      text: `${this.plan.action === 'found' ? 'founding' : 'starting'} ${count} ${count === 1 ? 'node' : 'nodes'}`,
+      text: `${this.plan.action === 'bootstrap' ? 'bootstrapping' : 'starting'} ${count} ${count === 1 ? 'node' : 'nodes'}`,
       isEnabled: this.output.isTerminal,
       isSilent: !this.output.isTerminal,
       discardStdin: false,
@@ -180,7 +186,8 @@ class DevCluster {
         if (performance.now() > giveUpAt) {
           throw new CliError(
             EXIT_FAILED,
-            `the cluster does not get ready: nothing has changed for ${STUCK_AFTER_MS / 1000} s (${spinner.text}); see the logs in ${this.plan.data}`,
+            `the cluster did not become ready: no progress for ${STUCK_AFTER_MS / 1000} s ` +
+              `(${spinner.text}); see the logs in ${this.plan.data}`,
           )
         }
         await new Promise((wake) => setTimeout(wake, POLL_MS))
@@ -191,7 +198,7 @@ class DevCluster {
     }
   }
 
-  /** Whether all nodes say so: the next command may ask any of them. */
+  /** Whether every node reports the cluster ready, since the next command may use any of them. */
   private async isReady(
     admins: readonly AdminClient[],
     progress: (text: string) => void,
@@ -204,7 +211,7 @@ class DevCluster {
         `${nodesUp} of ${nodes} nodes up, ${shardsWithLeader} of ${shards} shards have a leader`,
       )
       if (!views.every((view) => view.nodesUp >= this.nodes.length && isServed(view))) return false
-      // After a start on other ports clients must hear the new addresses.
+      // After a restart on different ports, every node must advertise the new addresses.
       const lists = await Promise.all(admins.map((admin) => admin.listNodes()))
       return lists.every((list) => {
         const addresses = new Set(list.map(({ address }) => address))
@@ -231,10 +238,10 @@ class DevCluster {
     }
     output.line(`  data and logs in ${plan.data}`)
     if (plan.tls !== undefined) {
-      output.line(`  nobody is let in without a certificate: yours is ${plan.tls.certificate}`)
+      output.line(`  clients need a certificate; yours is ${plan.tls.certificate}`)
     }
     output.line('')
-    output.line('Now type in another terminal:')
+    output.line('Try these commands in another terminal:')
     const commands = ['put greeting hello', 'get greeting', 'status'].map((it) => `npx kvctl ${it}`)
     if (!this.isFoundByDefault) {
       commands.unshift(`export RINGKV_ENDPOINTS=${quotedWord(plan.endpoints.join(','))}`)
@@ -250,10 +257,10 @@ class DevCluster {
     output.line('')
     const isAll = count === plan.endpoints.length
     const stops = isAll ? 'the cluster' : count === 1 ? 'this node' : 'these nodes'
-    output.line(output.paint('dim', `ctrl-C stops ${stops}; starting it again finds the data`))
+    output.line(output.paint('dim', `Ctrl-C stops ${stops}; the data is kept for the next start`))
   }
 
-  /** Whether kvctl, started in the same directory, finds this cluster without being told. */
+  /** Whether kvctl finds this cluster without options when run in the same directory. */
   private get isFoundByDefault(): boolean {
     return (
       this.plan.data === dirname(resolve(ENDPOINTS_FILE)) ||
@@ -261,7 +268,7 @@ class DevCluster {
     )
   }
 
-  // ---- life -------------------------------------------------------------------------------------
+  // ---- supervision ----
 
   private listenToKeyboard(): { close(): void } {
     const keyboard = createInterface({ input: process.stdin })
@@ -270,7 +277,7 @@ class DevCluster {
       if (word === 'r') this.restartDead()
       else if (word === 'q') this.interrupted()
       else if (word !== '')
-        this.output.line('r restarts dead nodes, q (or ctrl-C) stops the cluster')
+        this.output.line('r restarts dead nodes, q (or Ctrl-C) stops the cluster')
     })
     keyboard.on('close', () => {
       this.isAlone = true
@@ -289,7 +296,7 @@ class DevCluster {
     if (dead.length === 0) this.output.line('all nodes are running')
     for (const node of dead) {
       node.start()
-      this.output.line(`node ${node.id} started again, pid ${node.pid ?? 0}`)
+      this.output.line(`node ${node.id} restarted, pid ${node.pid ?? 0}`)
     }
   }
 
@@ -302,7 +309,7 @@ class DevCluster {
     const words = node.lastWords().map((line) => `    ${line}`)
     const what = `node ${node.id} died: ${describeExit(exit)}`
     if (!this.ready) {
-      this.failure ??= [`${what}. It said:`, ...words].join('\n')
+      this.failure ??= [`${what}. Last output:`, ...words].join('\n')
       return
     }
     const { output } = this
@@ -310,7 +317,7 @@ class DevCluster {
     for (const line of words) output.line(output.paint('dim', line))
     const left = this.nodes.filter(({ running }) => running).length
     output.line(
-      `  ${left} of ${this.nodes.length} nodes are running. Type ${output.paint('bold', 'r')} + Enter to start it again`,
+      `  ${left} of ${this.nodes.length} nodes are running. Type ${output.paint('bold', 'r')} + Enter to restart it`,
     )
     this.endIfLost()
   }
@@ -331,7 +338,7 @@ class DevCluster {
 
   private interrupted(): void {
     if (this.stopping) {
-      // At the second request the nodes are killed.
+      // A second interrupt kills the nodes.
       for (const node of this.nodes) node.kill()
       return
     }
@@ -347,7 +354,7 @@ class DevCluster {
   }
 }
 
-/** Whether everything is led, as far as the node knows that answers. */
+/** Whether all shards and the placement group have leaders, according to the responding node. */
 function isServed(status: wire.StatusResponse): boolean {
   const { shards, shardsWithLeader, placementLeader, problems, timeAgreed } = status
   const hearsPlacement = placementLeader > 0 && !problems.some(({ kind }) => kind === 'no-reports')

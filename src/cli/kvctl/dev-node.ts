@@ -1,6 +1,4 @@
-/**
- * One node of a local cluster: a `kvd` child process, its flags, and the explanation of its end.
- */
+/** One node of a local cluster: a `kvd` child process, its flags and its exit status. */
 import { spawn, type ChildProcess } from 'node:child_process'
 import { closeSync, existsSync, fstatSync, openSync, readFileSync, readSync } from 'node:fs'
 import { join } from 'node:path'
@@ -9,23 +7,23 @@ import { FATAL_EXIT_CODES } from '../../base/errors.ts'
 import type { CredentialFiles } from '../../security/credentials.ts'
 
 export interface NodePlan {
-  /** Names its directory. The node id may be another one: placement gives it out. */
+  /** The number in its directory name. The node id, which placement assigns, may differ. */
   readonly id: number
-  /** Where it serves gRPC. */
+  /** The gRPC address. */
   readonly listen: string
-  /** Where it serves metrics and health. */
+  /** The HTTP address for metrics and health checks. */
   readonly http: string
   readonly data: string
   readonly logFile: string
-  /** Where it records who changed what. */
+  /** Path of the audit log. */
   readonly auditFile: string
-  /** How it comes to its cluster. */
+  /** The kvd flags with which the node bootstraps or joins its cluster. */
   readonly membership: readonly string[]
-  /** Its certificate; undefined = it is insecure. */
+  /** TLS files; undefined if the cluster is insecure. */
   readonly tls: CredentialFiles | undefined
 }
 
-/** How a child ended. */
+/** The exit status of a child process. */
 export interface NodeExit {
   readonly code: number | null
   readonly signal: NodeJS.Signals | null
@@ -76,7 +74,7 @@ export class DevNode {
     return this.child !== undefined
   }
 
-  /** Whether its data directory belongs to a node of a cluster. */
+  /** Whether its data directory is initialized as a cluster member. */
   get isMember(): boolean {
     return this.idInDirectory !== undefined
   }
@@ -96,7 +94,9 @@ export class DevNode {
     return this.child?.pid
   }
 
-  /** Whether its process has the data: another one may serve at the same address. */
+  /**
+   * Whether this process has locked the data directory. Another one may be serving at its address.
+   */
   get hasData(): boolean {
     const file = join(this.plan.data, 'LOCK')
     return existsSync(file) && Number(readFileSync(file, 'utf8')) === this.pid
@@ -106,7 +106,7 @@ export class DevNode {
     this.stderr = ''
     const [program, ...leading] = kvdCommand()
     const child = spawn(program!, [...leading, ...nodeFlags(this.plan)], {
-      // By this IPC channel the node notices when this process dies.
+      // The IPC channel lets the node detect the death of this process.
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
     })
     this.child = child
@@ -124,12 +124,12 @@ export class DevNode {
         this.stderr += error.message
         ended({ code: null, signal: null })
       })
-      // After `close` everything that it wrote has been read.
+      // `close` fires after all output has been read.
       child.on('close', (code, signal) => ended({ code, signal }))
     })
   }
 
-  /** Asks it to stop; resolves when it has ended. After `graceMs` it is killed. */
+  /** Sends SIGTERM and resolves when the process has exited. Kills it after `graceMs`. */
   async stop(graceMs: number): Promise<void> {
     const { child } = this
     if (child === undefined) return
@@ -139,19 +139,18 @@ export class DevNode {
     clearTimeout(timer)
   }
 
-  /** Ends it at once. */
   kill(): void {
     this.child?.kill('SIGKILL')
   }
 
-  /** The last lines that it wrote: to standard error, else to its log. */
+  /** The last lines of its standard error or, if that is empty, of its log. */
   lastWords(): string[] {
     const text = this.stderr.trim() === '' ? tailOf(this.plan.logFile) : this.stderr
     return text.trimEnd().split('\n').slice(-LOG_TAIL_LINES)
   }
 }
 
-/** `exit code 71 (address-in-use)`, `killed by SIGKILL`. */
+/** For example `exit code 71 (address-in-use)` or `killed by SIGKILL`. */
 export function describeExit({ code, signal }: NodeExit): string {
   if (signal !== null) return `killed by ${signal}`
   if (code === null) return 'could not be started'

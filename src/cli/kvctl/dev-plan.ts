@@ -21,20 +21,20 @@ import type { NodePlan } from './dev-node.ts'
 import { CliError, EXIT_FAILED, usageError } from './exit.ts'
 
 export interface DevSettings {
-  /** Undefined = as many as there are. */
+  /** Undefined keeps the size of the existing cluster. */
   readonly nodes: number | undefined
   readonly data: string
-  /** Nodes serve gRPC on the ports after it, and HTTP a hundred higher. */
+  /** Node N serves gRPC on this port + N, and HTTP 100 ports higher. */
   readonly basePort: number
-  /** Undefined = as many as suit its nodes. */
+  /** Undefined selects the default for the number of nodes. */
   readonly shards: number | undefined
-  /** Whether only who has a certificate is let in. Once it is so, it stays so. */
+  /** Whether clients need a certificate. A secure cluster stays secure. */
   readonly secure: boolean
 }
 
 const some = z.number().int().positive()
 const foundedFile = z.object({ nodes: some, shards: some })
-/** The settings with which the cluster in a data directory was founded. */
+/** The settings with which the cluster in a data directory was bootstrapped. */
 type Founded = Readonly<z.infer<typeof foundedFile>>
 
 export interface DevPlan {
@@ -43,11 +43,11 @@ export interface DevPlan {
   readonly founded: Founded
   /** The nodes to start. */
   readonly nodes: readonly NodePlan[]
-  /** Where clients find the cluster. */
+  /** The addresses for clients. */
   readonly endpoints: readonly string[]
-  /** What the nodes do first. */
-  readonly action: 'found' | 'start' | 'join'
-  /** The certificate of its first user; undefined = it is insecure. */
+  /** How the nodes start; `bootstrap` creates a new cluster. */
+  readonly action: 'bootstrap' | 'start' | 'join'
+  /** The TLS files of the first user; undefined if the cluster is insecure. */
   readonly tls: CredentialFiles | undefined
 }
 
@@ -61,12 +61,12 @@ const SHARDS_MAX = 65_536
 const CLUSTER_ID_FILE = 'cluster-id'
 const FOUNDED_FILE = 'founded.json'
 const ENDPOINTS_FILE = 'endpoints'
-/** A node on this machine that needs longer to answer hangs. */
+/** A local node that takes longer than this to respond is considered hung. */
 const ANSWER_WITHIN_MS = 1_000
 
 /**
- * Plans a new cluster, or the next start of an existing one. Writes nothing. Throws a usage error
- * where the settings do not fit.
+ * Plans a new cluster, or the restart of an existing one. Writes nothing. Throws a usage error if
+ * the settings are invalid.
  */
 export function planCluster(settings: DevSettings): DevPlan {
   const { basePort } = settings
@@ -74,18 +74,21 @@ export function planCluster(settings: DevSettings): DevPlan {
   const before = foundedIn(data)
   const present = before === undefined ? [] : nodesIn(data, before)
   const count = settings.nodes ?? (present.length === 0 ? NODES : present.length)
-  if (count > NODES_MAX) throw usageError(`--nodes is at most ${NODES_MAX}, not ${count}`)
+  if (count > NODES_MAX) throw usageError(`--nodes must be at most ${NODES_MAX}, got ${count}`)
   const shards = settings.shards ?? defaultInitialShards(count)
-  if (shards > SHARDS_MAX) throw usageError(`--shards is at most ${SHARDS_MAX}, not ${shards}`)
+  if (shards > SHARDS_MAX) throw usageError(`--shards must be at most ${SHARDS_MAX}, got ${shards}`)
   const ids = [...present]
   while (ids.length < count) ids.push(before === undefined ? ids.length + 1 : nextId(data, ids))
   const basePortMax = PORT_MAX - HTTP_OFFSET - Math.max(...ids)
   if (basePort > basePortMax) {
-    throw usageError(`--base-port is at most ${basePortMax} for ${count} nodes, not ${basePort}`)
+    throw usageError(
+      `--base-port must be at most ${basePortMax} for ${count} nodes, got ${basePort}`,
+    )
   }
   if (count < present.length) {
     throw usageError(
-      `the cluster in ${data} has ${present.length} nodes: start them all, and take some away by kvctl node remove`,
+      `the cluster in ${data} has ${present.length} nodes; ` +
+        'to shrink it, start all of them and use "kvctl node remove"',
     )
   }
   const founded = before ?? { nodes: count, shards }
@@ -110,19 +113,19 @@ export function planCluster(settings: DevSettings): DevPlan {
     founded,
     nodes,
     endpoints: ids.map(listen),
-    action: before === undefined ? 'found' : 'start',
+    action: before === undefined ? 'bootstrap' : 'start',
     tls: secure ? userFiles(data) : undefined,
   }
 }
 
-/** Plans one more node of a cluster that runs. */
+/** Plans one additional node for a running cluster. */
 export function planJoin(directory: string): DevPlan {
   const data = resolve(directory)
   const founded = foundedIn(data)
   const clusterId = contentOf(join(data, CLUSTER_ID_FILE))
   const endpoints = contentOf(join(data, ENDPOINTS_FILE))?.split(',')
   if (founded === undefined || clusterId === undefined || endpoints === undefined) {
-    throw usageError(`there is no cluster in ${data}: start one with kvctl dev, or say --data`)
+    throw usageError(`no cluster found in ${data}; start one with "kvctl dev", or specify --data`)
   }
   const present = nodesIn(data, founded)
   const id = nextId(data, present)
@@ -160,7 +163,7 @@ function nodeIn(
   }
 }
 
-/** The nodes of the cluster, with those that joined later and without those that were removed. */
+/** The current nodes: initial and joined ones, without those that were removed. */
 function nodesIn(data: string, founded: Founded): number[] {
   const ids = Array.from({ length: founded.nodes }, (_, index) => index + 1)
   for (const name of readdirSync(data)) {
@@ -170,40 +173,41 @@ function nodesIn(data: string, founded: Founded): number[] {
   return ids.filter((id) => !existsSync(removedFile(data, id))).sort((a, b) => a - b)
 }
 
-/** Directories of removed nodes keep their names. */
+/** Skips the numbers of removed nodes, whose directories may still exist. */
 function nextId(data: string, present: readonly number[]): number {
   let id = Math.max(0, ...present) + 1
   while (existsSync(removedFile(data, id))) id++
   return id
 }
 
-/** Says that the cluster does not take the node any more. */
+/** The marker file of a node that was removed from the cluster. */
 function removedFile(data: string, id: number): string {
   return join(data, `node-${id}.removed`)
 }
 
-/** Later starts go on without this node. */
+/** Marks a node as removed, so that later starts skip it. */
 export function noteRemoved({ data }: DevPlan, { id }: NodePlan): void {
   writeFileSync(removedFile(data, id), '')
 }
 
 /**
- * The plan without the nodes that run already: those that joined have terminals of their own.
- * Throws with a clear reason if all run, or if a port is taken.
+ * Returns the plan without the nodes that are already running; joined nodes run in their own
+ * terminals. Throws if all nodes are running or a port is in use.
  */
 export async function withoutRunning(plan: DevPlan): Promise<DevPlan> {
   const running = await runningNodes(plan)
   const nodes = plan.nodes.filter(({ listen }) => !running.has(listen))
   const isRunning =
-    `the cluster in ${plan.data} is running already (${[...running.values()].join(', ')}): use it, or stop it ` +
-    'first by ctrl-C in its terminal or by kill; another cluster needs its own --data and --base-port'
+    `the cluster in ${plan.data} is already running (${[...running.values()].join(', ')}); ` +
+    'use it, or stop it first with Ctrl-C or kill; ' +
+    'a second cluster needs its own --data and --base-port'
   const isElsewhere = running.size > plan.nodes.length - nodes.length
   if (isElsewhere || nodes.length === 0) throw new CliError(EXIT_FAILED, isRunning)
   await checkPorts({ nodes }, running.size > 0 ? isRunning : 'choose other ports with --base-port')
   return { ...plan, nodes }
 }
 
-/** Throws if a port is taken, and adds the advice. */
+/** Throws if a port is in use, appending `advice` to the message. */
 export async function checkPorts({ nodes }: Pick<DevPlan, 'nodes'>, advice: string): Promise<void> {
   for (const address of nodes.flatMap(({ listen, http }) => [listen, http])) {
     const problem = await portProblem(address)
@@ -212,7 +216,7 @@ export async function checkPorts({ nodes }: Pick<DevPlan, 'nodes'>, advice: stri
   }
 }
 
-/** Makes the data directory of a new cluster. */
+/** Creates the data directory of a new cluster. */
 export function foundCluster({ data, clusterId, founded }: DevPlan): void {
   try {
     mkdirSync(data, { recursive: true })
@@ -222,12 +226,12 @@ export function foundCluster({ data, clusterId, founded }: DevPlan): void {
     const reason = error instanceof Error ? error.message : String(error)
     throw new CliError(
       EXIT_FAILED,
-      `cannot make a data directory of ${data}: ${reason}; choose another one with --data`,
+      `cannot create the data directory ${data}: ${reason}; choose another one with --data`,
     )
   }
 }
 
-/** From now on kvctl finds the cluster at these addresses. */
+/** Writes the endpoints file, from which kvctl discovers the cluster. */
 export function writeEndpoints({ data, endpoints }: DevPlan): void {
   writeFileSync(join(data, ENDPOINTS_FILE), `${endpoints.join(',')}\n`)
 }
@@ -241,15 +245,16 @@ function foundedIn(data: string): Founded | undefined {
   } catch {
     throw new CliError(
       EXIT_FAILED,
-      `${path} is damaged: it must be {"nodes":<count>,"shards":<count>}, as the cluster was founded with`,
+      `${path} is corrupt: it must contain {"nodes":<count>,"shards":<count>} ` +
+        'with the values that the cluster was bootstrapped with',
     )
   }
 }
 
-/** The nodes of this cluster that answer at the addresses of its last start, described. */
+/** Describes, by address, the nodes of this cluster that respond at their last known addresses. */
 async function runningNodes({ data, clusterId, tls }: DevPlan): Promise<Map<string, string>> {
   const endpoints = contentOf(join(data, ENDPOINTS_FILE))?.split(',') ?? []
-  // It may have run without certificates until now.
+  // The cluster may have been insecure until now.
   const before = isSecure(data) ? tls : undefined
   const running = new Map<string, string>()
   if (endpoints.length === 0) return running
@@ -263,7 +268,7 @@ async function runningNodes({ data, clusterId, tls }: DevPlan): Promise<Map<stri
       const process = pid === undefined ? '' : `, process ${pid}`
       running.set(address, `node ${nodeId} at ${address}${process}`)
     } catch {
-      // It does not run.
+      // The node is not running.
     } finally {
       admin.close()
     }

@@ -1,4 +1,4 @@
-/** `kvctl doctor`: what is wrong with nodes and placement, and what to do about it. */
+/** `kvctl doctor`: diagnoses problems of nodes and replica placement, and suggests remedies. */
 import type { Command } from 'commander'
 import { RingKvError } from '../../base/errors.ts'
 import { printable } from '../../base/printable.ts'
@@ -15,11 +15,11 @@ import { addView } from './view.ts'
 export function addDoctorCommand(program: Command, run: RunCommand): void {
   const doctor = program
     .command('doctor')
-    .description('find problems of nodes and placement, and say what to do')
+    .description('diagnose problems of nodes and replica placement, and suggest remedies')
     .addHelpText(
       'after',
       `
-Exits with ${EXIT_UNWELL} when there is an error; warnings and notes alone are no failure.
+Exits with code ${EXIT_UNWELL} if it finds an error. Warnings and notes do not affect the exit code.
 
 Examples:
   kvctl doctor
@@ -40,14 +40,14 @@ Examples:
   })
 }
 
-/** Nodes of before cluster versions do not know the question. */
+/** Nodes that predate cluster versions do not implement the call. */
 function unlessOlder(error: unknown): undefined {
   if (!(error instanceof RingKvError && error.code === 'UNIMPLEMENTED')) throw error
 }
 
-/** The worst come first. */
+/** Returns all findings, most severe first. */
 export function findingsOf(seen: Cluster): Finding[] {
-  // Placement keeps removed nodes as they were last, with version and labels.
+  // Ignore removed nodes: placement keeps their last version and labels.
   const cluster = { ...seen, nodes: seen.nodes.filter(({ intent }) => intent !== 'removed') }
   const rank = ({ severity }: Finding): number => SEVERITIES.indexOf(severity)
   const found = [
@@ -75,7 +75,7 @@ const PAINTS = { error: 'red', warning: 'yellow', note: 'cyan' } as const satisf
   Paint
 >
 
-/** Sentences do not fit into a table. Exported for tests, which bring their own output. */
+/** Prints findings as paragraphs, since sentences do not fit a table. Exported for tests. */
 export function printFindings(output: Output, findings: readonly Finding[]): void {
   const { hints } = output
   const rows = findings.map((each) => {

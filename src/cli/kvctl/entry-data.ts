@@ -1,4 +1,4 @@
-/** What the commands on keys say of an entry, or of a key that has none. */
+/** Output and not-found errors shared by the commands that read keys. */
 import type { Entry, KeyInput } from '../../client/index.ts'
 import { peekContext } from '../../versions/context.ts'
 import { describeClock } from '../../versions/describe.ts'
@@ -8,7 +8,7 @@ import { CliError, EXIT_NOT_FOUND } from './exit.ts'
 import { nameOfKey } from './key-names.ts'
 import { jsonOfValue } from './values.ts'
 
-/** The events that a context has seen, newest first. */
+/** Describes the version vector of a context, newest event first. */
 export function clockText(context: Uint8Array): string {
   const seen = peekContext(context)
   return seen === undefined ? '' : describeClock(seen.clock)
@@ -27,5 +27,5 @@ export function entryData(key: KeyInput, entry: Entry): object {
 }
 
 export function notFound(key: KeyInput): CliError {
-  return new CliError(EXIT_NOT_FOUND, `the key "${nameOfKey(key)}" has no value`)
+  return new CliError(EXIT_NOT_FOUND, `key "${nameOfKey(key)}" not found`)
 }

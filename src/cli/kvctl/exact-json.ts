@@ -1,7 +1,7 @@
 /**
- * JSON with exact 64-bit integers, and the integers and base64 that it holds as text. JSON itself
- * allows any number, but `JSON.parse` rounds numbers that a double cannot hold. Values in JSON:
- * values.ts.
+ * Lossless JSON parsing for 64-bit integers, plus strict parsers for integers and base64. JSON
+ * allows any number, but `JSON.parse` rounds those that a double cannot represent. See values.ts
+ * for the JSON form of values.
  */
 import { isUtf8 } from 'node:buffer'
 import { keyBytes } from '../../base/ids.ts'
@@ -13,7 +13,7 @@ import { INT_MAX, INT_MIN } from '../../versions/value.ts'
 
 /** The start of a string, a bracket, or a number. */
 const TOKEN = /["[\]{}]|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/g
-/** An integer that a double holds. */
+/** An integer that a double represents exactly. */
 const SMALL_INTEGER = /^-?\d{1,15}$/
 const DEPTH_MAX = 32
 
@@ -65,8 +65,8 @@ export function intOfText(text: string): bigint {
 }
 
 /**
- * Throws a usage error unless the text is base64 in full, of either alphabet, with its padding or
- * without. `Buffer` would skip characters that it does not know.
+ * Decodes base64 in either alphabet, with or without padding. Throws a usage error for invalid
+ * text, where `Buffer` would silently skip unknown characters.
  */
 export function bytesOfBase64(text: string): Uint8Array {
   const bytes = Buffer.from(text, 'base64')
@@ -76,7 +76,7 @@ export function bytesOfBase64(text: string): Uint8Array {
   throw usageError(`${quoted(shown(text))} is not base64`)
 }
 
-/** A key's JSON: text, or `{"bytes": base64}` where the bytes are no UTF-8. */
+/** The JSON form of a key: a string, or `{"bytes": base64}` if it is not valid UTF-8. */
 export function jsonOfKey(key: KeyInput): string | { readonly bytes: string } {
   const bytes = keyBytes(toKeyBound(key, 'the key'))
   return isUtf8(bytes) ? bytes.toString('utf8') : { bytes: bytes.toString('base64') }

@@ -1,4 +1,4 @@
-/** How kvctl ends: exit codes (docs/design/07-interfaces.md "kvctl"). */
+/** Exit codes of the command-line programs, and the errors that carry them. */
 import { ERROR_TABLE, FatalError, RingKvError } from '../../base/errors.ts'
 
 export const EXIT_OK = 0
@@ -6,9 +6,9 @@ export const EXIT_FAILED = 1
 export const EXIT_USAGE = 2
 export const EXIT_NOT_FOUND = 3
 export const EXIT_CONFLICT = 4
-/** No node answered, or none could. Trying again later may help. */
+/** No node responded or could serve the request. A later retry may succeed. */
 export const EXIT_UNAVAILABLE = 5
-/** `kvctl status`: the cluster answers, and something is wrong with it. */
+/** The cluster responds but is unhealthy, as reported by `kvctl status`. */
 export const EXIT_UNWELL = 6
 export const EXIT_INTERRUPTED = 130
 

@@ -1,4 +1,4 @@
-/** `get`: the value of a key, and what is known about it. */
+/** `kvctl get`: prints the value of a key and, optionally, its metadata. */
 import type { Command } from 'commander'
 import type { Entry, KeyInput } from '../../client/index.ts'
 import { contextText } from './conflict-text.ts'
@@ -20,10 +20,10 @@ interface GetFlags extends ReadFlags {
 export function addGetCommand(program: Command, run: RunCommand): void {
   program
     .command('get <key>')
-    .description('print the value of a key (exit code 3 if it has none)')
-    .option('--meta', 'also when it was written, by whom, until when it lives')
-    .option('--context', 'also the context for a later put, and what it stands for')
-    .option('--raw', 'the bytes of the value and nothing else, for files and pipes')
+    .description('print the value of a key (exit code 3 if not found)')
+    .option('--meta', 'also print the write timestamp, author and expiry')
+    .option('--context', 'also print the context for a later put, and its version vector')
+    .option('--raw', 'print only the raw bytes of the value, for files and pipes')
     .option(...AT_FLAG)
     .option(...STALE_FLAG)
     .addHelpText(
@@ -34,7 +34,7 @@ Examples:
   kvctl get greeting --stale 5s       from any replica, at most 5 seconds old
   kvctl get greeting --meta
   kvctl get greeting --context
-  kvctl get greeting -o json          everything, with the context for a later put
+  kvctl get greeting -o json          all metadata, including the context
   kvctl get photo --raw > me.jpg
   kvctl get greeting --at -5m         as it was five minutes ago
   kvctl get greeting --at 2026-01-31T12:00:00Z`,
@@ -53,7 +53,7 @@ Examples:
 
 function checkRaw({ raw, meta, context }: GetFlags, { format }: Output): void {
   if (raw === true && (meta === true || context === true || format !== 'table')) {
-    throw usageError('--raw prints the value alone: leave out --meta, --context and -o')
+    throw usageError('--raw cannot be combined with --meta, --context or -o')
   }
 }
 

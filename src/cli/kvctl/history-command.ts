@@ -1,4 +1,4 @@
-/** `history`: the versions of a key that are still kept. */
+/** `kvctl history`: lists the retained MVCC versions of a key. */
 import type { Command } from 'commander'
 import type { KeyHistory, KeyVersion } from '../../client/index.ts'
 import { keyOfArgument, nameOfKey } from './key-names.ts'
@@ -16,13 +16,14 @@ interface HistoryFlags extends ReadFlags {
 export function addHistoryCommand(program: Command, run: RunCommand): void {
   program
     .command('history <key>')
-    .description('list the versions of a key: when, by whom, what')
-    .option('--limit <count>', 'how many to list, the newest ones', '20')
+    .description('list the versions of a key with their timestamps, authors and values')
+    .option('--limit <count>', 'maximum number of versions to list, newest first', '20')
     .option(...AT_FLAG)
     .addHelpText(
       'after',
       `
-The keyspace's retention says how far history goes back. "kvctl get KEY --at TIME" reads one of these versions.
+The keyspace's retention determines how far history goes back. Use "kvctl get KEY --at TIME" to
+read one of these versions.
 
 Examples:
   kvctl history greeting
@@ -56,10 +57,10 @@ function printHistory(output: Output, key: string, { versions, complete }: KeyHi
       ...(expiry === 0 ? {} : { expiry }),
     }),
     name: ({ timestamp }) => String(timestamp),
-    empty: `"${key}" has no versions that are kept`,
+    empty: `"${key}" has no retained versions`,
   })
   const more = !complete && versions.length > 0 && !output.structured && output.format !== 'name'
-  if (more) output.line(output.paint('dim', 'there are older ones: --limit, or --at'))
+  if (more) output.line(output.paint('dim', 'older versions exist; use --limit or --at'))
 }
 
 function shownValue({ value, expiry }: KeyVersion): string {

@@ -1,4 +1,4 @@
-/** `incr`: adds to an integer. */
+/** `kvctl incr`: atomically increments an integer. */
 import type { Command } from 'commander'
 import { intOfText } from './exact-json.ts'
 import { keyOfArgument } from './key-names.ts'
@@ -8,7 +8,9 @@ import { printWrite } from './write-result.ts'
 export function addIncrementCommand(program: Command, run: RunCommand): void {
   program
     .command('incr <key> [by]')
-    .description('add to an integer (from 0 if there is none) and print the sum')
+    .description(
+      'atomically add to an integer (default: 1; a missing key is 0) and print the result',
+    )
     .addHelpText(
       'after',
       `\nExamples:\n  kvctl incr hits\n  kvctl incr hits 5\n  kvctl incr hits -3`,

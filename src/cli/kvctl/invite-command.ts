@@ -1,4 +1,4 @@
-/** `kvctl node invite`: lets a new machine join by a token that is good once. */
+/** `kvctl node invite`: lets a new machine join a secure cluster with a single-use token. */
 import { readFileSync } from 'node:fs'
 import type { Command } from 'commander'
 import { RingKvError } from '../../base/errors.ts'
@@ -24,21 +24,22 @@ interface InviteFlags extends StoreFlags {
 
 const YEAR_MS = 365 * 24 * 3_600_000
 const DEFAULT_PORT = 7400
-/** Any one of them that answers is enough. */
+/** Number of join addresses to print. One reachable address is enough to join. */
 const ADDRESSES_MAX = 3
 
 export function addInviteCommand(node: Command, run: RunCommand): void {
   withPlaces(node.command('invite [host...]'))
-    .description('let a new machine join a secure cluster, by a token that is good once')
-    .option('--for <duration>', 'how long the token is good, at most 24h', '1h')
-    .option('--list', 'list the invitations that are open or were used lately')
-    .option('--withdraw <id>', 'the token of this invitation is good for nothing any more')
+    .description('create a single-use token with which a new machine joins a secure cluster')
+    .option('--for <duration>', 'validity period of the token, at most 24h', '1h')
+    .option('--list', 'list open and recently used invitations')
+    .option('--withdraw <id>', 'withdraw this invitation and invalidate its token')
     .addHelpText(
       'after',
       `
-Name the machine by all names and addresses under which others reach it. The command runs where the CA's key is. It makes the
-machine's certificate and key, and leaves them with the cluster, sealed by the token: nobody else can open them. Give the token only
-to who starts the node. There it stands in RINGKV_JOIN_TOKEN or in a file (--join-token-file), where others cannot see it.
+Specify every host name and address under which the new machine is reached. Run the command where
+the CA key is stored. It creates the machine's certificate and key, and stores them in the cluster
+encrypted with the token. Keep the token secret. Pass it to the new node in RINGKV_JOIN_TOKEN or
+in a file (--join-token-file), where other users cannot see it.
 
 Examples:
   kvctl node invite db4.example 10.0.0.4
@@ -51,7 +52,9 @@ Examples:
         const { list = false, withdraw } = flags
         const isAbout = [hosts.length > 0, list, withdraw !== undefined].filter(Boolean).length
         if (isAbout !== 1) {
-          throw usageError('name the hosts of the new machine, or say --list, or --withdraw ID')
+          throw usageError(
+            'specify one of: the host names of the new machine, --list, or --withdraw ID',
+          )
         }
         if (list) {
           session.output.list({ ...INVITATIONS, rows: await session.admin().listInvitations() })
@@ -71,9 +74,9 @@ async function invite(
 ): Promise<void> {
   const lifeMs = Math.round(parseDuration(flags.for))
   if (lifeMs <= 0 || lifeMs > parseDuration('24h')) {
-    throw usageError(`--for must be above 0 and at most 24h, not ${flags.for}`)
+    throw usageError(`--for must be greater than 0 and at most 24h, got ${flags.for}`)
   }
-  // Loaded here, since help and completion load this file.
+  // Imported lazily, because help and completion also load this file.
   const { encodeToken, hashOfSecret, newSecret, sealPacket } =
     await import('../../security/invitation.ts')
   const places = placesOf(flags)
@@ -91,21 +94,24 @@ async function invite(
   tell(session, invitation, encodeToken(secret), await addressesOf(session))
 }
 
-/** With a certificate of another CA the new node would find nobody who talks to it. */
+/**
+ * Verifies that the cluster trusts the issuing CA; otherwise all peers would reject the new node.
+ */
 async function checkAuthority(
   { trustedCa }: CliSession,
   { certs }: Places,
   made: string,
 ): Promise<void> {
   if (trustedCa === undefined) {
-    throw usageError('only a secure cluster has invitations: an insecure one takes every node')
+    throw usageError('invitations require a secure cluster; an insecure cluster accepts any node')
   }
   const { certificatesIn, isIssuedBy } = await import('../../security/credentials.ts')
   const [certificate] = certificatesIn(made, certs)
   const authorities = certificatesIn(readFileSync(trustedCa, 'utf8'), trustedCa)
   if (authorities.some((authority) => isIssuedBy(certificate!, authority))) return
   throw usageError(
-    `the CA in ${certs} is not that of this cluster (${trustedCa}): say by --certs and --ca-key where that is`,
+    `the CA in ${certs} is not this cluster's CA (${trustedCa}); ` +
+      'specify the correct one with --certs and --ca-key',
   )
 }
 
@@ -117,7 +123,7 @@ function tell(
 ): void {
   const [host = ''] = invitation.hosts
   const listen = `${host.includes(':') ? `[${host}]` : host}:${DEFAULT_PORT}`
-  // Others on the new machine can see arguments.
+  // The token goes in the environment, because other users can see command-line arguments.
   const options = { join: join.join(','), listen, data: '/var/lib/ringkv' }
   const command = `RINGKV_JOIN_TOKEN=${token} ${new Hints('kvd').command('', [], options)}`
   if (output.structured) {
@@ -125,12 +131,15 @@ function tell(
   } else if (output.format === 'name') output.line(token)
   else {
     output.list({ ...INVITATIONS, rows: [invitation] })
-    output.line(output.paint('dim', 'start the new node by:'))
+    output.line(output.paint('dim', 'start the new node with:'))
     output.line(command)
   }
 }
 
-/** Where the nodes say that they are; who may not ask for them goes by what he dials himself. */
+/**
+ * The advertised addresses of live nodes. Falls back to the caller's endpoints if it may not list
+ * nodes.
+ */
 async function addressesOf(session: CliSession): Promise<readonly string[]> {
   try {
     const nodes = await session.admin().listNodes()

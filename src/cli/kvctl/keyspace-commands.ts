@@ -1,4 +1,4 @@
-/** The commands about keyspaces: list, show, create, alter, drop. */
+/** `kvctl keyspace`: list, show, create, alter and drop. */
 import { Option, type Command } from 'commander'
 import type { PartitionRule } from '../../base/token.ts'
 import { encodePolicy } from '../../client/api/options.ts'
@@ -29,7 +29,7 @@ interface DropFlags {
 }
 
 export function addKeyspaceCommands(program: Command, run: RunCommand): void {
-  const keyspace = program.command('keyspace').description('keyspaces and their rules')
+  const keyspace = program.command('keyspace').description('manage keyspaces')
   addList(keyspace, run)
   addShow(keyspace, run)
   addCreate(keyspace, run)
@@ -46,7 +46,7 @@ function addList(keyspace: Command, run: RunCommand): void {
       `
 Examples:
   kvctl keyspace list
-  kvctl keyspace list -o wide       also the size of their history`,
+  kvctl keyspace list -o wide       include the history size`,
     )
   addView(list, run, async (session) => {
     const rows = await session.admin().listKeyspaces()
@@ -57,13 +57,13 @@ Examples:
 function addShow(keyspace: Command, run: RunCommand): void {
   const show = keyspace
     .command('show <keyspace>')
-    .description('all about one keyspace (exit code 3 if there is none)')
+    .description('show the details of a keyspace (exit code 3 if not found)')
     .addHelpText(
       'after',
       `
 Examples:
   kvctl keyspace show default
-  kvctl keyspace show default -o wide       also the shards that have data of it`,
+  kvctl keyspace show default -o wide       include the usage per shard`,
     )
   addView(show, run, async (session, name) => {
     const found = await session.admin().showKeyspace(name)
@@ -74,18 +74,20 @@ Examples:
 function addCreate(keyspace: Command, run: RunCommand): void {
   const create = keyspace
     .command('create <name>')
-    .description('create a keyspace; its partition rule is fixed for ever')
-    .option('--partition <rule>', 'key | all | first:N[:separator]', 'key')
+    .description('create a keyspace; its partition rule cannot be changed later')
+    .option('--partition <rule>', 'partition rule: key | all | first:N[:separator]', 'key')
   addRuleFlags(create)
     .addHelpText(
       'after',
       `
-Partition rules: keys of one partition share a shard and can be scanned in order from one place.
-  key         each key is a partition (default); keys with the same {…} share one
-  first:2     the first two parts by ":", so user:17:name lives with user:17:mail
-  all         the whole keyspace in one shard, in key order
+The keys of one partition are stored in the same shard and can be scanned in order from it.
+Partition rules:
+  key         each key is its own partition (default); keys with the same {…} tag share one
+  first:2     the first two ":"-separated parts, so user:17:name is stored with user:17:mail
+  all         the whole keyspace is one partition, in key order
 
-It is no error if the keyspace exists with the same rules, so scripts may repeat this. With other rules it is one (exit code 4).
+The command is idempotent: it succeeds if the keyspace already exists with the same rules. If the
+rules differ, it exits with code 4.
 
 Example:
   kvctl keyspace create users --partition first:2 --policy text --retention 7d --quota 10GiB`,
@@ -99,7 +101,9 @@ Example:
         })
         session.output.list({ ...KEYSPACES, rows: [created] })
         if (created.existed === true && session.output.format === 'table') {
-          session.output.line(session.output.paint('dim', 'it existed already, with these rules'))
+          session.output.line(
+            session.output.paint('dim', 'the keyspace already exists with these rules'),
+          )
         }
       }),
     )
@@ -108,7 +112,7 @@ Example:
 function addAlter(keyspace: Command, run: RunCommand): void {
   const alter = keyspace
     .command('alter <keyspace>')
-    .description('change the rules of a keyspace, all but its partition rule')
+    .description('change the conflict policy, retention or quota of a keyspace')
     .addOption(new Option('--partition <rule>').hideHelp())
   addRuleFlags(alter)
     .addHelpText(
@@ -117,18 +121,19 @@ function addAlter(keyspace: Command, run: RunCommand): void {
 Examples:
   kvctl keyspace alter users --retention 30d
   kvctl keyspace alter users --quota 20GiB
-  kvctl keyspace alter users --quota 0            no quota any more`,
+  kvctl keyspace alter users --quota 0            remove the quota`,
     )
     .action((name: string, flags: AlterFlags, self: Command) =>
       run(self, async (session) => {
         if (flags.partition !== undefined) {
           throw usageError(
-            'a partition rule is fixed for ever, as it decides where keys live: create another keyspace and copy',
+            'the partition rule cannot be changed, because it determines where keys are stored; ' +
+              'create another keyspace and copy the data',
           )
         }
         const changes = rulesOf(flags)
         if (Object.keys(changes).length === 0) {
-          throw usageError('give what to change: --policy, --retention or --quota')
+          throw usageError('specify what to change: --policy, --retention or --quota')
         }
         const rows = [await session.admin().alterKeyspace({ name, ...changes })]
         session.output.list({ ...KEYSPACES, rows })
@@ -139,18 +144,17 @@ Examples:
 function addDrop(keyspace: Command, run: RunCommand): void {
   keyspace
     .command('drop <keyspace>')
-    .description('drop a keyspace with everything in it; there is no way back')
-    .option('--yes', 'do not ask')
+    .description('drop a keyspace and all its data; this cannot be undone')
+    .option('--yes', 'do not prompt for confirmation')
     .addHelpText(
       'after',
       `
-The name is free at once; the data is deleted in the background. Example:
+The name can be reused immediately; the data is deleted in the background. Example:
   kvctl keyspace drop scratch --yes`,
     )
     .action((name: string, flags: DropFlags, self: Command) =>
       run(self, async (session) => {
-        // Drops exactly the keyspace that was confirmed, even if the name means another one by
-        // then.
+        // Drop by id, in case the name refers to a different keyspace after the confirmation.
         const { keyspace: found } = await session.admin().showKeyspace(name)
         if (flags.yes !== true) await confirmDrop(session, name)
         await session.admin().dropKeyspace(name, found!.id ?? 0)
@@ -164,22 +168,22 @@ The name is free at once; the data is deleted in the background. Example:
 
 async function confirmDrop(session: CliSession, name: string): Promise<void> {
   const answer = await session.ask(
-    `This drops the keyspace "${name}" with everything in it. Type its name to go on: `,
+    `This drops keyspace "${name}" and all its data. Type its name to confirm: `,
   )
   if (answer === undefined) {
     throw usageError(
-      'there is no terminal to confirm at: give --yes to drop a keyspace in a script',
+      'cannot prompt for confirmation without a terminal; pass --yes to drop the keyspace',
     )
   }
-  if (answer.trim() !== name) throw usageError('that is not its name: nothing was dropped')
+  if (answer.trim() !== name) throw usageError('the name does not match; nothing was dropped')
 }
 
-/** `--policy`, `--retention`, `--quota`. */
+/** Adds `--policy`, `--retention` and `--quota`. */
 function addRuleFlags(command: Command): Command {
   return command
-    .addOption(new Option('--policy <policy>', 'how conflicts are resolved').choices(POLICIES))
-    .option('--retention <duration>', 'how long history is kept, e.g. 1h, 7d')
-    .option('--quota <bytes>', 'most bytes of live keys and values, e.g. 10GiB; 0 = no limit')
+    .addOption(new Option('--policy <policy>', 'conflict resolution policy').choices(POLICIES))
+    .option('--retention <duration>', 'how long old versions are retained, e.g. 1h or 7d')
+    .option('--quota <bytes>', 'maximum size of live keys and values, e.g. 10GiB; 0 means no limit')
 }
 
 function rulesOf({ policy, retention, quota }: RuleFlags) {
@@ -190,20 +194,20 @@ function rulesOf({ policy, retention, quota }: RuleFlags) {
   }
 }
 
-/** Refuses 0: on the wire it would mean the default, which is not what the user wants. */
+/** Rejects 0, which on the wire would select the default retention. */
 export function parseRetention(text: string): number {
   const retentionMs = Math.round(parseDuration(text))
   if (retentionMs > 0 && Number.isSafeInteger(retentionMs)) return retentionMs
-  throw usageError(`--retention must be above 0 and below 2^53 ms, not ${text}`)
+  throw usageError(`--retention must be greater than 0 and less than 2^53 ms, got ${text}`)
 }
 
-/** Throws a usage error for text that is no rule. */
+/** Throws a usage error if the text is not a partition rule. */
 export function parsePartition(text: string): PartitionRule {
   if (text === 'key' || text === 'all') return { kind: text }
   const match = /^first:([1-9]\d?)(?::(.+))?$/.exec(text)
   if (match === null) {
     throw usageError(
-      `"${text}" is no partition rule; use key, all, or first:N or first:N:separator`,
+      `invalid partition rule "${text}"; expected key, all, first:N or first:N:separator`,
     )
   }
   return { kind: 'first', parts: Number(match[1]), separator: match[2] ?? ':' }

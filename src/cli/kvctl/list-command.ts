@@ -1,4 +1,4 @@
-/** `list`: edits and shows lists. */
+/** `kvctl list`: edits and prints list values. */
 import type { Command } from 'commander'
 import type { KeyInput, ListResult, RingKvClient, Scalar } from '../../client/index.ts'
 import { expectList } from '../../client/wire/entries.ts'
@@ -28,13 +28,13 @@ const LIST_EDITS: readonly { name: string; description: string; edit: ListEdit }
   },
   {
     name: 'remove',
-    description: 'remove every element equal to one of these',
+    description: 'remove all occurrences of these elements from a list',
     edit: (kv, key, elements) => kv.listRemove(key, elements),
   },
 ]
 
 export function addListCommands(program: Command, run: RunCommand): void {
-  const list = program.command('list').description('edit and show lists')
+  const list = program.command('list').description('edit and print list values')
   for (const { name, description, edit } of LIST_EDITS) {
     addValueFlags(list.command(`${name} <key> <element...>`).description(description))
       .addHelpText('after', `\nExample:\n  kvctl list ${name} todo milk bread`)
@@ -56,7 +56,7 @@ export function addListCommands(program: Command, run: RunCommand): void {
   }
   list
     .command('show <key>')
-    .description('print the elements of a list (exit code 3 if there is none)')
+    .description('print the elements of a list (exit code 3 if not found)')
     .addHelpText(
       'after',
       `\nExamples:\n  kvctl list show todo\n  kvctl list show todo -o wide       with their positions`,

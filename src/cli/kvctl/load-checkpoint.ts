@@ -1,7 +1,7 @@
 /**
- * The progress of loading a file, kept beside the file until the load is done. It also names the
- * puts that may still happen: a put of an earlier run must not take effect after a later line of
- * its key.
+ * The checkpoint of `kvctl load`, stored next to the input file until the load completes. It also
+ * records puts with an unknown outcome, because a put from an earlier run must not take effect
+ * after a later line for the same key.
  */
 import { readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { z } from 'zod'
@@ -9,15 +9,15 @@ import { timestamp } from '../../base/ids.ts'
 import type { UnresolvedOperation } from '../../client/wire/errors.ts'
 
 export interface LoadStanding {
-  /** Every line up to this one is stored. */
+  /** All lines up to and including this one are stored. */
   readonly line: number
-  /** Whether lines before it were rejected, so that the whole load must not end as a success. */
+  /** Whether earlier lines were rejected, in which case the load must not report success. */
   readonly hadBadLines?: boolean
-  /** Puts that may still happen. */
+  /** Puts that may still be applied. */
   readonly unresolved: readonly UnresolvedOperation[]
   /**
-   * If the load was killed: until when its puts may be on their way, wall milliseconds; 0 = none
-   * are.
+   * If the load was killed, the wall time in milliseconds until which its puts may be in flight;
+   * else 0.
    */
   readonly untilMs: number
 }
@@ -52,7 +52,7 @@ export class LoadCheckpoint {
   private readonly size: number
   private readonly modifiedMs: number
 
-  /** @param target where the rows go: one file may be loaded into several places */
+  /** @param target identifies the destination, since one file may be loaded into several */
   constructor(file: string, target: string) {
     const { size, mtimeMs } = statSync(file)
     this.path = `${file}.load-progress`
@@ -62,8 +62,7 @@ export class LoadCheckpoint {
   }
 
   /**
-   * The line is 0 unless file and target are the same as before. The puts that may still happen are
-   * returned in any case.
+   * Returns line 0 unless the file and target are unchanged. Unresolved puts are always returned.
    */
   read(): LoadStanding {
     let found

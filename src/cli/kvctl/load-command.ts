@@ -1,7 +1,4 @@
-/**
- * `kvctl load`: puts JSON or CSV rows from a file or standard input into the cluster, fast, and
- * goes on where an earlier load stopped.
- */
+/** `kvctl load`: resumable bulk import of JSON or CSV rows from a file or standard input. */
 import { accessSync, constants, createReadStream, statSync } from 'node:fs'
 import type { Readable } from 'node:stream'
 import { setTimeout } from 'node:timers/promises'
@@ -29,30 +26,39 @@ interface LoadFlags extends InputOptions {
 }
 
 const CHECKPOINT_MS = 1000
-/** Longest wait for the puts of a load that was killed: after this their ids have expired. */
+/** Maximum wait for the puts of a killed load. After this time their operation ids have expired. */
 const WAIT_MS_MAX = 600_000
 
 export function addLoadCommand(program: Command, run: RunCommand): void {
   program
     .command('load [file]')
-    .description('put many keys from JSON, CSV or TSV (standard input without a file)')
+    .description('bulk-load keys from a JSON, CSV or TSV file (default: standard input)')
     .addOption(
-      new Option('--format <format>', 'of the input (default: by its content)').choices(
+      new Option('--format <format>', 'input format (default: detected from the content)').choices(
         INPUT_FORMATS,
       ),
     )
-    .option('--key-column <name>', 'the column or JSON field with the key (default: key)')
-    .option('--value-column <name>', 'the one with the value; unknown ones are then left out')
-    .option('--delimiter <character>', 'between CSV columns (default: , ; tab or | by the header)')
-    .option('--no-header', 'the CSV has no header, and two columns: key and value')
-    .option('--int', 'CSV values are 64-bit integers (default: text)')
-    .option('--bytes', 'CSV values are bytes, given as base64')
-    .option('--json', 'CSV values are JSON')
-    .option('--dry-run', 'check the input and show its first rows, without contacting the cluster')
-    .option('--in-flight <puts>', 'puts under way at once', '512')
-    .option('--max-errors <lines>', 'wrong lines to pass over before stopping', '10')
-    .option('--skip <lines>', 'pass over the first lines')
-    .option('--restart', 'begin at the first line even if an earlier load was interrupted')
+    .option('--key-column <name>', 'column or JSON field that contains the key (default: key)')
+    .option(
+      '--value-column <name>',
+      'column or JSON field that contains the value; unknown ones are then ignored',
+    )
+    .option(
+      '--delimiter <character>',
+      'CSV delimiter (default: , ; tab or |, detected from the header)',
+    )
+    .option('--no-header', 'the CSV input has no header and two columns: key and value')
+    .option('--int', 'parse CSV values as 64-bit integers (default: text)')
+    .option('--bytes', 'parse CSV values as base64-encoded bytes')
+    .option('--json', 'parse CSV values as JSON')
+    .option(
+      '--dry-run',
+      'validate the input and show its first rows without contacting the cluster',
+    )
+    .option('--in-flight <puts>', 'maximum number of concurrent writes', '512')
+    .option('--max-errors <lines>', 'number of invalid lines to skip before aborting', '10')
+    .option('--skip <lines>', 'skip this many lines at the start of the input')
+    .option('--restart', 'start at the first line instead of resuming an interrupted load')
     .addHelpText(
       'after',
       `
@@ -61,10 +67,10 @@ The input is JSON Lines, a JSON array, CSV or TSV, in UTF-8 or UTF-16. A row has
   value      in JSON a string, an integer, {"bytes":"<base64>"} or a list of those
   ttl        optional: a duration such as 30m, or a number of seconds
   expiry     optional: 2030-01-31T12:00:00Z, or Unix seconds, milliseconds or microseconds;
-             a row that has expired is counted and not stored
+             an expired row is counted but not stored
   keyspace   optional
 Lines above the CSV header and empty lines are skipped. A row has at most 32 MiB.
-An interrupted load of a file goes on where it stopped when the same command is run again.
+To resume an interrupted load of a file, run the same command again.
 
 Examples:
   kvctl load users.jsonl
@@ -130,14 +136,14 @@ async function load(
   if (keeper.hadBadLines) {
     throw new CliError(
       EXIT_FAILED,
-      'lines that an earlier run of this load reported as wrong are not stored',
+      'lines that an earlier run of this load reported as invalid were not stored',
     )
   }
 }
 
-/** Writes the progress of the load beside its file, again and again. */
+/** Periodically writes the checkpoint of a load. */
 class ProgressKeeper {
-  /** Whether the same command, when it is run again, goes on where this load ends. */
+  /** Whether running the same command again resumes this load. */
   goesOn: boolean
   /** Whether an earlier run of this load rejected lines. */
   hadBadLines = false
@@ -160,15 +166,15 @@ class ProgressKeeper {
   }
 
   /**
-   * Called again and again while the load runs. A put that is sent before the next call may be on
-   * its way until its timeout.
+   * Called periodically during the load. A put sent before the next call may be in flight until it
+   * times out.
    */
   running(): void {
     const untilMs = Math.ceil(wallMs()) + 2 * CHECKPOINT_MS + this.timeoutMs
     this.save(untilMs)
   }
 
-  /** The load has ended: no put is under way any more. */
+  /** Call when the load has ended and no put is in flight. */
   ended(): void {
     this.save(0)
   }
@@ -186,7 +192,7 @@ class ProgressKeeper {
     } catch (error) {
       this.goesOn = false
       const why = error instanceof Error ? error.message : String(error)
-      this.note(`the progress of the load cannot be kept beside the file: ${why}`)
+      this.note(`cannot save a checkpoint next to the input file: ${why}`)
     }
   }
 }
@@ -202,12 +208,12 @@ async function runLoader(
   const interrupt = (): void => {
     interruption = new CliError(EXIT_INTERRUPTED, 'interrupted')
     loader.stop()
-    // A terminal may never send another line.
+    // Close the input: a terminal may never send another line.
     stream.destroy()
   }
   process.once('SIGINT', interrupt)
   process.once('SIGTERM', interrupt)
-  // Before the first put: a load that is killed at once must not be taken for one that never began.
+  // Checkpoint before the first put, so that the next run detects a load that was killed early.
   keeper.running()
   const timer = setInterval(() => keeper.running(), CHECKPOINT_MS)
   try {
@@ -222,7 +228,7 @@ async function runLoader(
   if (interruption !== undefined) throw interruption
 }
 
-/** Waits until no put of an earlier load can happen any more: it could undo a put of this one. */
+/** Waits until no put of an earlier load can be applied, since it could overwrite a newer row. */
 async function settleEarlier(
   kv: RingKvClient,
   { unresolved, untilMs }: LoadStanding,
@@ -231,7 +237,7 @@ async function settleEarlier(
   const waitMs = Math.min(untilMs - wallMs(), WAIT_MS_MAX)
   if (waitMs > 0) {
     if (!output.structured) {
-      const text = `an earlier load was killed: waiting ${formatSeconds(waitMs / 1000)} for what it had sent`
+      const text = `an earlier load was killed; waiting ${formatSeconds(waitMs / 1000)} for its in-flight writes`
       output.line(output.paint('dim', text))
     }
     await setTimeout(waitMs)
@@ -240,12 +246,12 @@ async function settleEarlier(
     if ((await resolveOutcome(kv, operation)) !== 'unknown') continue
     throw new CliError(
       ERROR_TABLE.OUTCOME_UNKNOWN.exit,
-      'it cannot be found out now whether a put of an earlier load happened; run the same command again later',
+      'the outcome of a write from an earlier load is still unknown; run the same command again later',
     )
   }
 }
 
-/** Rows that were read with other options are other rows, so those options are part of it. */
+/** Identifies the destination. It includes the parsing options, since they change the rows. */
 function targetOf({ endpoints }: CliSession, kv: RingKvClient, flags: LoadFlags): string {
   const { keyColumn, valueColumn, delimiter, int, bytes, json } = flags
   const reading = JSON.stringify({ keyColumn, valueColumn, delimiter, int, bytes, json })
@@ -267,12 +273,12 @@ function whereItStands(
   { doneThrough: line, unresolved }: Loader,
   unit: LoadInput['unit'],
 ): string {
-  if (goesOn) return `stored through ${unit} ${line}; run the same command again to go on there`
+  if (goesOn) return `stored through ${unit} ${line}; run the same command again to resume`
   const doubt =
     unresolved.length === 0
       ? ''
-      : '; a put may still happen: wait a minute, or it may undo a later line'
-  return `stored through ${unit} ${line}; go on with --skip ${line}${doubt}`
+      : '; a write may still be in flight, so wait a minute first or it may overwrite a later line'
+  return `stored through ${unit} ${line}; resume with --skip ${line}${doubt}`
 }
 
 function report(output: Output, { counts }: Loader, elapsedMs: number, isDryRun: boolean): void {
@@ -290,18 +296,16 @@ function report(output: Output, { counts }: Loader, elapsedMs: number, isDryRun:
   }
   if (expired > 0) {
     const rowsHave = expired === 1 ? 'row has' : 'rows have'
-    process.stderr.write(
-      `warning: ${count(expired)} ${rowsHave} an expiry in the past: not stored\n`,
-    )
+    process.stderr.write(`warning: ${count(expired)} ${rowsHave} already expired: not stored\n`)
   }
   if (bad > 0)
     throw new CliError(
       EXIT_FAILED,
-      `${bad} ${bad === 1 ? 'line was' : 'lines were'} wrong${isDryRun ? '' : ' and not stored'}`,
+      `${bad} ${bad === 1 ? 'line was' : 'lines were'} invalid${isDryRun ? '' : ' and not stored'}`,
     )
 }
 
-// ---- where to begin -----------------------------------------------------------------------------
+// ---- start position ----
 
 function firstLine(
   stored: number,
@@ -312,7 +316,7 @@ function firstLine(
   if (flags.skip !== undefined) return parseCount(flags.skip, '--skip', 0)
   if (flags.restart === true) return 0
   if (stored > 0 && !output.structured) {
-    output.line(output.paint('dim', `going on after ${unit} ${stored} (--restart begins again)`))
+    output.line(output.paint('dim', `resuming after ${unit} ${stored} (--restart starts over)`))
   }
   return stored
 }

@@ -1,14 +1,14 @@
 /**
- * Loads rows with many puts under way at once. It knows up to which line everything is stored, so
- * that an interrupted load can go on there.
+ * Loads rows with many concurrent puts, and tracks the line up to which everything is stored so
+ * that an interrupted load can resume there.
  *
- * The last line of a key wins. So lines of one key go one by one, each after the one before has
- * ended. A put whose answer was lost is resolved first, since it could still happen after a later
- * line. If it cannot be resolved, the load ends and names the put in `unresolved`. The next load
- * begins by resolving it.
+ * The last line for a key wins, so the lines of one key are written sequentially. A put with an
+ * unknown outcome is resolved first, because it could otherwise be applied after a later line. If
+ * it cannot be resolved, the load fails and lists the put in `unresolved`, and the next load
+ * resolves it before it starts.
  *
- * A line that is wrong is reported and passed over. A put that the cluster is too busy for is tried
- * until it has time. One that fails because the cluster cannot be reached ends the load.
+ * An invalid line is reported and skipped. A put rejected with OVERLOADED is retried until it is
+ * admitted. A put that fails because the cluster is unreachable aborts the load.
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { RingKvError } from '../../base/errors.ts'
@@ -21,16 +21,16 @@ import { exitCodeOf } from './exit.ts'
 import type { InputRecord } from './load/record.ts'
 import type { LoadRow } from './load/row.ts'
 
-/** What the loader needs of a client. */
+/** The client methods that the loader uses. */
 export interface PutTarget {
   put(key: KeyInput, value: Value, options: PutOptions): Promise<unknown>
-  /** Makes sure that the operation has happened, or never will. */
+  /** Ensures that the operation either has been applied or never will be. */
   resolve(operation: UnresolvedOperation): Promise<{ readonly outcome: string }>
 }
 
-/** A line whose put is under way or waits for its turn. */
+/** A line whose put is in flight or queued. */
 interface Line {
-  /** Counts records, from 1. */
+  /** The 1-based record number. */
   readonly number: number
   readonly record: InputRecord
   readonly row: LoadRow
@@ -38,44 +38,46 @@ interface Line {
 }
 
 export interface LoaderOptions {
-  /** Puts under way at once. */
+  /** Maximum number of puts in flight. */
   readonly inFlight: number
-  /** Wrong lines that are passed over before the load ends. */
+  /** Number of invalid lines that are skipped before the load aborts. */
   readonly errorsMax: number
   /** Microseconds since 1970. */
   readonly now: () => number
   readonly onBadLine: (line: number, error: unknown) => void
 }
 
-/** Bytes of lines under way at once; large values must not pile up. */
+/** Maximum input bytes in flight, which bounds memory use with large values. */
 const BYTES_IN_FLIGHT = 8 << 20
-/** How often one line is put if each answer is lost and the put did not happen. */
+/** Maximum attempts for a line whose put repeatedly loses its response and resolves as aborted. */
 const TRIES_MAX = 3
-/** How long the cluster is left alone with a row that it was too busy for. */
+/** Backoff before retrying a put that was rejected with OVERLOADED. */
 const BUSY_PAUSE_MS = 100
 
 export interface LoadCounts {
   /** Rows stored. */
   stored: number
-  /** Lines that were wrong. */
+  /** Invalid lines. */
   bad: number
-  /** Rows whose expiry has passed. They are not put: that would delete the stored value. */
+  /**
+   * Rows that have already expired. They are skipped, since a put would delete the stored value.
+   */
   expired: number
   /** Bytes of the lines that are done, line ends included. */
   bytes: number
 }
 
-/** Error codes that say that this row cannot be stored, while others can. */
+/** Error codes that concern a single row and do not abort the load. */
 const BAD_ROW: ReadonlySet<string> = new Set(['KEY_INVALID', 'VALUE_TOO_LARGE', 'INVALID_ARGUMENT'])
 
 export class Loader {
   readonly counts: LoadCounts = { stored: 0, bad: 0, expired: 0, bytes: 0 }
-  /** Puts that may still happen although the load has ended. */
+  /** Puts that may still be applied although the load has ended. */
   readonly unresolved: UnresolvedOperation[] = []
   private readonly target: PutTarget
   private readonly options: LoaderOptions
   private readonly done = new Set<number>()
-  /** By key: the lines that wait because a put of their key is under way. */
+  /** By key, the lines queued behind an in-flight put of that key. */
   private readonly waiting = new Map<Key, Line[]>()
   private lowLine: number
   private underWay = 0
@@ -84,7 +86,7 @@ export class Loader {
   private wake: (() => void) | undefined
   private stopping = false
 
-  /** Lines up to `skipLines` are passed over: they were stored before. */
+  /** Skips the first `skipLines` lines, which an earlier run stored. */
   constructor(target: PutTarget, skipLines: number, options: LoaderOptions) {
     this.target = target
     this.options = options
@@ -96,7 +98,7 @@ export class Loader {
     return this.lowLine
   }
 
-  /** Takes no further line; `run` ends when the puts under way have ended. */
+  /** Stops reading lines. `run` returns when the in-flight puts have completed. */
   stop(): void {
     this.stopping = true
     this.wake?.()
@@ -150,13 +152,12 @@ export class Loader {
     else behind.push(line)
   }
 
-  /** Puts the line, and then those of its key that have come meanwhile. */
+  /** Puts the line, and then the lines queued behind it for the same key. */
   private async putLines(first: Line): Promise<void> {
     const behind: Line[] = []
     this.waiting.set(first.key, behind)
     for (let line: Line | undefined = first; line !== undefined; line = behind.shift()) {
-      // After a failure nothing more is sent: an earlier put of this key may be the one that
-      // failed.
+      // Send nothing after a failure: the failed put may be an earlier one for this key.
       if (this.failure === undefined) await this.putLine(line)
       this.ended(line.record.size)
     }
@@ -173,7 +174,7 @@ export class Loader {
     try {
       for (let tries = 1; !(await this.happened(row, options)); tries++) {
         if (tries >= TRIES_MAX)
-          throw new RingKvError('NO_QUORUM', 'answers were lost again and again')
+          throw new RingKvError('NO_QUORUM', 'the response was lost repeatedly')
       }
       this.counts.stored++
       this.finish(number, record.size)
@@ -185,7 +186,7 @@ export class Loader {
   }
 
   /**
-   * Puts the row. Returns false if the put did not happen and never will: the row may be put again.
+   * Puts the row. Returns false if the put was definitely not applied, so that it is safe to retry.
    */
   private async happened(row: LoadRow, options: PutOptions): Promise<boolean> {
     try {
@@ -211,7 +212,7 @@ export class Loader {
     this.options.onBadLine(line, error)
     this.finish(number, size)
     if (this.counts.bad > this.options.errorsMax) {
-      this.failure ??= new Error(`more than ${this.options.errorsMax} lines are wrong: stopped`)
+      this.failure ??= new Error(`aborted: more than ${this.options.errorsMax} lines are invalid`)
     }
   }
 
@@ -247,7 +248,7 @@ export class Loader {
   }
 }
 
-/** `over`: the operation can no longer happen, and it is not known any more whether it did. */
+/** Returns `over` if the operation can no longer be applied and its outcome has expired. */
 export async function resolveOutcome(
   target: Pick<PutTarget, 'resolve'>,
   operation: UnresolvedOperation,
@@ -260,7 +261,7 @@ export async function resolveOutcome(
   }
 }
 
-/** The put of one line failed and with it the load. */
+/** The failure of one line's put, which aborts the load. */
 class LoadFailure extends Error {
   readonly exitCode: number
 

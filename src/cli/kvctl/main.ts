@@ -1,4 +1,4 @@
-/** Runs the command that the arguments call, prints errors and sets the exit code. */
+/** The entry point of kvctl: runs the requested command, prints errors and sets the exit code. */
 import type { Command } from 'commander'
 import { VERSION } from '../../base/version.ts'
 import { ask } from './ask.ts'
@@ -11,10 +11,10 @@ import { standardOutput } from './standard-output.ts'
 import { checkArguments } from './strict-text.ts'
 
 export async function main(): Promise<void> {
-  // A reader that has seen enough (`kvctl scan | head`) is no failure; a full disk is one.
+  // A closed pipe (`kvctl scan | head`) is not a failure, but a full disk is.
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
     if (error.code === 'EPIPE') process.exit(EXIT_OK)
-    process.stderr.write(`error: the output cannot be written: ${error.message}\n`)
+    process.stderr.write(`error: cannot write the output: ${error.message}\n`)
     process.exit(EXIT_FAILED)
   })
 
@@ -42,8 +42,8 @@ export async function main(): Promise<void> {
     )
   }
 
-  // A connection to a node that hangs would keep this process alive after its work is done. What is
-  // written has to go out first; if it cannot, the handler above ends the process.
+  // Exit explicitly, since a connection to a hung node would keep the process alive. Flush the
+  // output first; if that fails, the handler above exits.
   process.stdout.write('', (error) => {
     if (!error) process.exit()
   })

@@ -1,4 +1,4 @@
-/** The commands that say which nodes people work on. */
+/** `kvctl maintenance`: maintenance windows, which suspend replica repair for a failure domain. */
 import type { Command } from 'commander'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { usageError } from './exit.ts'
@@ -19,7 +19,7 @@ interface MaintenanceFlags extends DomainFlags {
 export function addMaintenanceCommands(program: Command, run: RunCommand): void {
   const group = program
     .command('maintenance')
-    .description('nodes that people work on: what is lost there is expected back')
+    .description('suspend replica repair during planned work on nodes')
   addOn(group, run)
   addOff(group, run)
   addList(group, run)
@@ -27,26 +27,27 @@ export function addMaintenanceCommands(program: Command, run: RunCommand): void 
 
 function addOn(group: Command, run: RunCommand): void {
   withDomains(group.command('on'))
-    .description('do not repair what is lost on some nodes, for a while')
-    .requiredOption('--for <duration>', 'when it ends by itself, a week at most')
-    .option('--plan', 'only say which nodes it concerns')
+    .description('start a maintenance window: suspend replica repair for the selected nodes')
+    .requiredOption('--for <duration>', 'length of the maintenance window, at most 7d')
+    .option('--plan', 'show the affected nodes without changing anything')
     .addHelpText(
       'after',
       `
-A shard that is one loss from having no majority is repaired all the same. Of three replicas that is so when one is lost: only shards with
-five or more wait. Repeat the command to get more time. Examples:
+A shard that is one failure away from losing its quorum is still repaired. With three replicas
+that is the case as soon as one is down, so only shards with five or more replicas defer repair.
+Run the command again to extend the window. Examples:
   kvctl maintenance on --zone a --for 1h
   kvctl maintenance on --rack 7 --for 30m --plan`,
     )
     .action((flags: MaintenanceFlags, self: Command) =>
       run(self, async (session) => {
         const labels = labelsOf(flags)
-        if (labels.length === 0) throw usageError('give --zone, --rack or --host')
+        if (labels.length === 0) throw usageError('specify --zone, --rack or --host')
         const forMs = Math.round(parseDuration(flags.for))
-        if (forMs === 0) throw usageError('--for must be above 0')
+        if (forMs === 0) throw usageError('--for must be greater than 0')
         const { plan = false } = flags
         const { nodes } = await session.admin().setMaintenance({ labels, forMs, plan })
-        const repaired = plan ? 'would not be repaired' : 'is not repaired'
+        const repaired = plan ? 'would be suspended' : 'is suspended'
         printNodes(session.output, nodes, plan, `${repaired} for ${flags.for}`)
       }),
     )
@@ -54,12 +55,12 @@ five or more wait. Repeat the command to get more time. Examples:
 
 function addOff(group: Command, run: RunCommand): void {
   withDomains(group.command('off'))
-    .description('end maintenance; without labels, everywhere')
-    .option('--plan', 'only say which nodes it concerns')
+    .description('end a maintenance window and resume replica repair (default: all windows)')
+    .option('--plan', 'show the affected nodes without changing anything')
     .addHelpText(
       'after',
       `
-Give the same labels as before. Examples:
+Specify the labels that the window was started with. Examples:
   kvctl maintenance off --zone a
   kvctl maintenance off`,
     )
@@ -69,8 +70,8 @@ Give the same labels as before. Examples:
         const { plan = false } = flags
         const request = { labels: labelsOf(flags), forMs: 0, plan }
         const { nodes, nothing } = await session.admin().setMaintenance(request)
-        if (nothing && !output.structured) output.line('there is no such maintenance')
-        else printNodes(output, nodes, plan, plan ? 'would be repaired again' : 'is repaired again')
+        if (nothing && !output.structured) output.line('no matching maintenance window')
+        else printNodes(output, nodes, plan, plan ? 'would resume' : 'has resumed')
       }),
     )
 }
@@ -78,7 +79,7 @@ Give the same labels as before. Examples:
 function addList(group: Command, run: RunCommand): void {
   const list = group
     .command('list')
-    .description('list the nodes under maintenance')
+    .description('list the maintenance windows and their nodes')
     .addHelpText(
       'after',
       `
@@ -92,7 +93,8 @@ Example:
 }
 
 function withDomains(command: Command): Command {
-  for (const name of DOMAINS) command.option(`--${name} <name>`, `nodes with this label ${name}`)
+  for (const name of DOMAINS)
+    command.option(`--${name} <name>`, `select the nodes with this ${name} label`)
   return command
 }
 
@@ -107,8 +109,11 @@ function printNodes(output: Output, nodes: readonly number[], plan: boolean, wha
   if (output.structured) output.data({ nodes, applied: !plan })
   else if (output.format === 'name') for (const node of nodes) output.line(String(node))
   else {
-    const where = nodes.length === 0 ? 'no node' : `node ${nodes.join(', ')}`
+    const where =
+      nodes.length === 0
+        ? 'no nodes'
+        : `${nodes.length === 1 ? 'node' : 'nodes'} ${nodes.join(', ')}`
     const ok = plan ? '' : `${output.paint('green', 'OK')} `
-    output.line(`${ok}what is lost on ${where} ${what}`)
+    output.line(`${ok}replica repair on ${where} ${what}`)
   }
 }

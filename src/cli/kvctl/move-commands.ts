@@ -1,4 +1,4 @@
-/** The commands that give a shard another place, or another leader. */
+/** `kvctl shard move` and `kvctl shard transfer-leader`. */
 import type { Command } from 'commander'
 import { finishPlanned, type PlannedFlags } from './planned.ts'
 import type { RunCommand } from './session.ts'
@@ -13,14 +13,14 @@ export function addMoveCommand(shard: Command, run: RunCommand): void {
   shard
     .command('move <shard>')
     .description('move a replica of a shard from one node to another')
-    .requiredOption('--from <node>', 'the node that gives it away')
-    .requiredOption('--to <node>', 'the node that gets it')
-    .option('--plan', 'only say what would happen')
-    .option('--wait', 'wait until it is done; ctrl-C ends the waiting only')
+    .requiredOption('--from <node>', 'id of the source node')
+    .requiredOption('--to <node>', 'id of the target node')
+    .option('--plan', 'show what would change without changing it')
+    .option('--wait', 'wait for completion; Ctrl-C stops waiting but does not cancel the task')
     .addHelpText(
       'after',
       `
-Requests go on meanwhile. If replicas move for an even load, this one may move again later. Examples:
+The shard stays available. Automatic rebalancing may move the replica again later. Examples:
   kvctl shard move 7 --from 2 --to 4 --plan
   kvctl shard move 7 --from 2 --to 4 --wait`,
     )
@@ -41,13 +41,13 @@ Requests go on meanwhile. If replicas move for an even load, this one may move a
 export function addTransferCommand(shard: Command, run: RunCommand): void {
   shard
     .command('transfer-leader <shard>')
-    .description('let another replica lead a shard')
-    .requiredOption('--to <node>', 'the node of that replica')
-    .option('--plan', 'only say what would happen')
+    .description('transfer the leadership of a shard to another replica')
+    .requiredOption('--to <node>', 'id of the node that hosts the new leader')
+    .option('--plan', 'show what would change without changing it')
     .addHelpText(
       'after',
       `
-The node leads the shard until it stops, fails or has to hand over. Examples:
+The node stays the leader until it stops, fails or must transfer leadership. Examples:
   kvctl shard transfer-leader 7 --to 2 --plan
   kvctl shard transfer-leader 7 --to 2`,
     )
@@ -60,7 +60,7 @@ The node leads the shard until it stops, fails or has to hand over. Examples:
         const { from } = await session.admin().transferLeader({ shard, to, plan })
         if (output.structured) output.data({ shard, from, to, applied: !plan })
         else if (output.format === 'name') output.line(String(shard))
-        else if (from === to) output.line(`node ${to} leads shard ${shard} already`)
+        else if (from === to) output.line(`node ${to} already leads shard ${shard}`)
         else if (plan) output.line(`node ${to} would lead shard ${shard} instead of node ${from}`)
         else output.line(`${output.paint('green', 'OK')} node ${to} leads shard ${shard}`)
       }),

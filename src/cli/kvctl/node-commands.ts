@@ -1,4 +1,4 @@
-/** The commands about nodes. */
+/** `kvctl node`: the command group, with `list` and `show`. */
 import type { Command } from 'commander'
 import { CliError, EXIT_NOT_FOUND } from './exit.ts'
 import { byId, NODES, type Node } from './kinds/node.ts'
@@ -12,7 +12,7 @@ import { parseCount } from './units.ts'
 import { addView } from './view.ts'
 
 export function addNodeCommands(program: Command, run: RunCommand): void {
-  const node = program.command('node').description('nodes of the cluster')
+  const node = program.command('node').description('inspect, add, drain and remove nodes')
   addNodeList(node, run)
   addNodeShow(node, run)
   addInviteCommand(node, run)
@@ -27,11 +27,11 @@ function addNodeList(node: Command, run: RunCommand): void {
 Examples:
   kvctl node list
   kvctl node list --watch
-  kvctl node list -o wide       also versions and labels`,
+  kvctl node list -o wide       include versions and labels`,
   )
   addView(list, run, async (session) => {
     const nodes = [...(await session.admin().listNodes())].sort(byId)
-    // Names are for other commands, which can do nothing with a node that is gone.
+    // `-o name` output feeds other commands, which cannot act on a removed node.
     const isNamed = ({ intent }: Node): boolean => intent !== 'removed'
     return {
       print: (output) => {
@@ -45,7 +45,7 @@ Examples:
 function addNodeShow(node: Command, run: RunCommand): void {
   const show = node
     .command('show <node>')
-    .description('all about one node, with its replicas (exit code 3 if there is none)')
+    .description('show the details and replicas of a node (exit code 3 if not found)')
   show.addHelpText(
     'after',
     `
@@ -57,14 +57,14 @@ Examples:
     const id = parseCount(argument, 'the node id')
     const found = (await session.admin().listNodes()).find((each) => each.id === id)
     if (found === undefined) {
-      throw new CliError(EXIT_NOT_FOUND, `there is no node ${id}; "kvctl node list" has all`)
+      throw new CliError(EXIT_NOT_FOUND, `node ${id} not found; see "kvctl node list"`)
     }
     const shards = await session.admin().listShards()
     return { print: (output) => printNode(output, found, shards) }
   })
 }
 
-/** Exported for tests, which bring their own output. */
+/** Exported for tests. */
 export function printNode(output: Output, node: Node, shards: readonly Shard[]): void {
   const rows = replicasOn(node.id ?? 0, shards)
   output.show(NODES, node, { ...REPLICAS_OF_NODE, rows, field: 'shards' })

@@ -1,4 +1,4 @@
-/** The commands by which nodes become empty, or leave. */
+/** `kvctl node drain`, `undrain`, `remove` and `safe-to-remove`. */
 import type { Command } from 'commander'
 import { CliError, EXIT_CONFLICT, usageError } from './exit.ts'
 import { REMOVAL_PROBLEMS } from './kinds/move.ts'
@@ -14,8 +14,11 @@ interface DrainFlags extends RemoveFlags {
   readonly for?: string
 }
 
-const PLAN = ['--plan', 'only say what would happen'] as const
-const WAIT = ['--wait', 'wait until it is done; ctrl-C ends the waiting only'] as const
+const PLAN = ['--plan', 'show what would change without changing it'] as const
+const WAIT = [
+  '--wait',
+  'wait for completion; Ctrl-C stops waiting but does not cancel the task',
+] as const
 
 export function addNodeTaskCommands(node: Command, run: RunCommand): void {
   addDrain(node, run)
@@ -27,16 +30,17 @@ export function addNodeTaskCommands(node: Command, run: RunCommand): void {
 function addDrain(node: Command, run: RunCommand): void {
   node
     .command('drain <node>')
-    .description('move everything off a node, which stays in the cluster')
-    .option('--for <duration>', 'for so long only let other nodes lead: replicas stay')
-    .option('--lost', 'it is dead: replace its replicas now, and not after five minutes')
+    .description('move all replicas off a node, which stays a member of the cluster')
+    .option('--for <duration>', 'only evict leaders from the node for this long; replicas stay')
+    .option('--lost', 'the node is dead: replace its replicas now instead of after five minutes')
     .option(...PLAN)
     .option(...WAIT)
     .addHelpText(
       'after',
       `
-The node gets no new replicas until "kvctl node undrain". What cannot work is refused at once. With --for it keeps its replicas and
-leads nothing that another node can lead, until the time is up. Examples:
+The node receives no new replicas until "kvctl node undrain". A drain that cannot complete is
+rejected immediately. With --for, the node keeps its replicas, and for that period leads no shard
+that another node can lead. Examples:
   kvctl node drain 4 --plan
   kvctl node drain 4 --wait
   kvctl node drain 4 --for 30m`,
@@ -63,25 +67,27 @@ async function rest(
 ): Promise<void> {
   const { output } = session
   const forMs = Math.round(parseDuration(duration))
-  if (forMs === 0) throw usageError('--for must be above 0')
-  if (wait) throw usageError('--wait does not go with --for: leaders move within a second')
+  if (forMs === 0) throw usageError('--for must be greater than 0')
+  if (wait) throw usageError('--wait cannot be combined with --for: leaders move within a second')
   const { leaders } = await session.admin().restNode({ node, forMs, plan })
-  const shards = leaders === 1 ? 'a shard' : `${leaders} shards`
+  const shards = leaders === 1 ? '1 shard' : `${leaders} shards`
   if (output.structured) output.data({ node, forMs, leaders, applied: !plan })
   else if (output.format === 'name') output.line(String(node))
-  else if (plan) output.line(`node ${node} would lead nothing for ${duration}; it leads ${shards}`)
-  else output.line(`${output.paint('green', 'OK')} node ${node} leads nothing for ${duration}`)
+  else if (plan)
+    output.line(`would evict leaders from node ${node} for ${duration}; it leads ${shards}`)
+  else
+    output.line(`${output.paint('green', 'OK')} evicting leaders from node ${node} for ${duration}`)
 }
 
 function addUndrain(node: Command, run: RunCommand): void {
   node
     .command('undrain <node>')
-    .description('let a node that is drained take replicas again, and lead')
+    .description('let a drained node accept replicas and leaders again')
     .option(...PLAN)
     .addHelpText(
       'after',
       `
-Ends the task that empties the node. What has left it stays where it is. Example:
+Cancels the drain task. Replicas that have already moved stay where they are. Example:
   kvctl node undrain 4`,
     )
     .action((id: string, { plan = false }: PlannedFlags, self: Command) =>
@@ -91,9 +97,9 @@ Ends the task that empties the node. What has left it stays where it is. Example
         const { task, wasMember } = await session.admin().undrainNode({ node: number, plan })
         if (output.structured) output.data({ node: number, task, wasMember, applied: !plan })
         else if (output.format === 'name') output.line(String(number))
-        else if (wasMember) output.line(`node ${number} takes replicas already`)
-        else if (plan) output.line(`node ${number} would take replicas again`)
-        else output.line(`${output.paint('green', 'OK')} node ${number} takes replicas again`)
+        else if (wasMember) output.line(`node ${number} already accepts replicas`)
+        else if (plan) output.line(`node ${number} would accept replicas again`)
+        else output.line(`${output.paint('green', 'OK')} node ${number} accepts replicas again`)
       }),
     )
 }
@@ -101,15 +107,18 @@ Ends the task that empties the node. What has left it stays where it is. Example
 function addRemove(node: Command, run: RunCommand): void {
   node
     .command('remove <node>')
-    .description('move everything off a node and then remove it for good')
-    .option('--lost', 'its data is lost: replace its replicas now, and not after five minutes')
+    .description('drain a node and then permanently remove it from the cluster')
+    .option(
+      '--lost',
+      "the node's data is lost: replace its replicas now instead of after five minutes",
+    )
     .option(...PLAN)
     .option(...WAIT)
     .addHelpText(
       'after',
       `
-When nothing is left on the node, its process ends by itself. Its id is never used again. Asked for a node that is long gone, the command
-says so and ends well. Examples:
+When the node is empty, its process exits. Its id is never reused. The command succeeds if the node
+was already removed. Examples:
   kvctl node remove 4 --plan
   kvctl node remove 4 --wait
   kvctl node remove 4 --lost`,
@@ -127,13 +136,14 @@ says so and ends well. Examples:
 function addSafeToRemove(node: Command, run: RunCommand): void {
   node
     .command('safe-to-remove <node...>')
-    .description(`could these nodes all go at this moment? (exit code ${EXIT_CONFLICT} if not)`)
+    .description(
+      `check whether these nodes can all be stopped now (exit code ${EXIT_CONFLICT} if not)`,
+    )
     .addHelpText(
       'after',
       `
-Safe means that every shard keeps a majority that answers, also if the nodes never come back.
-Whether their replicas have another place to go is another question: "kvctl node remove ID --plan"
-answers that. Examples:
+It is safe if every shard keeps a live quorum, even if the nodes never return. To check whether
+their replicas can be placed elsewhere, run "kvctl node remove ID --plan". Examples:
   kvctl node safe-to-remove 2
   kvctl node safe-to-remove 2 5 && echo "both can be switched off"`,
     )

@@ -1,10 +1,9 @@
 /**
- * How results are printed. One description of a result serves all formats: `table` and `wide` for
- * people, `json` and `yaml` for programs (with everything), `name` for pipes. Colours only on a
- * terminal.
+ * Output formatting. One layout serves all formats: `table` and `wide` for humans, `json` and
+ * `yaml` (with all fields) for programs, and `name` for pipes. Colors are used only on a terminal.
  *
- * Data of other users may have characters that control a terminal. Tables, fields and data escape
- * them. Text for `line` must be harmless already.
+ * Stored data may contain terminal control characters. Tables, fields and structured data escape
+ * them; text passed to `line` must already be safe.
  */
 import { createRequire } from 'node:module'
 import type * as tables from 'console-table-printer'
@@ -15,7 +14,9 @@ import { printable, printableJson, printableLines } from '../../base/printable.t
 import { usageError } from './exit.ts'
 import { kvctlHints } from './hints.ts'
 
-/** For what only some formats need: most commands print a line or two, and shall start fast. */
+/**
+ * Loads formatting libraries lazily: most commands print a line or two and should start quickly.
+ */
 const load = createRequire(import.meta.url)
 
 export const FORMATS = ['table', 'wide', 'json', 'yaml', 'name'] as const
@@ -31,8 +32,7 @@ export function parseFormat(text: string): Format {
 }
 
 /**
- * A column of a table: its title, its text for a row, whether numbers are lined up, and whether
- * only `wide` has it.
+ * A table column. `right` aligns it to the right, and `wide` shows it only in the `wide` format.
  */
 export interface Column<Row> {
   readonly title: string
@@ -41,13 +41,13 @@ export interface Column<Row> {
   readonly wide?: boolean
 }
 
-/** A kind of things, and how each format shows them. */
+/** How one type of row is shown in each output format. */
 export interface Kind<Row> {
   readonly columns: readonly Column<Row>[]
-  /** Everything, as plain JSON. */
+  /** All fields, as plain JSON. */
   readonly data: (row: Row) => unknown
   readonly name: (row: Row) => string
-  /** What to say instead of an empty table. */
+  /** The message printed instead of an empty table. */
   readonly empty: string
 }
 
@@ -55,25 +55,25 @@ export interface Listing<Row> extends Kind<Row> {
   readonly rows: readonly Row[]
 }
 
-/** A list that belongs to one thing, and the name that it has in its data. */
+/** A list nested in one item, with its field name in structured output. */
 export interface Part<Row> extends Listing<Row> {
   readonly field: string
 }
 
-/** Where output goes: text, or bytes as they are. */
+/** The output sink, for text or raw bytes. */
 export type Write = (content: string | Uint8Array) => void
 
 export type Paint = 'bold' | 'dim' | 'red' | 'green' | 'yellow' | 'cyan'
 
 export class Output {
   readonly format: Format
-  /** Whether a person reads it. */
+  /** Whether standard output is a terminal. */
   readonly isTerminal: boolean
   /** Builds the commands that are printed for copying. */
   readonly hints: Hints
   private readonly write: Write
   private readonly isColored: boolean
-  /** Whether data comes again and again, so that each time is one line. */
+  /** Whether data is printed repeatedly, in which case each record takes one line. */
   private readonly isRepeated: boolean
 
   constructor(
@@ -92,18 +92,19 @@ export class Output {
     this.isRepeated = isRepeated
   }
 
-  /** Text as it is, with a line end. */
+  /** Prints text unescaped, followed by a newline. */
   line(text: string): void {
     this.write(`${text}\n`)
   }
 
-  /** Text as it is and nothing else. */
+  /** Prints text unescaped, without a newline. */
   text(text: string): void {
     this.write(text)
   }
 
   /**
-   * What `print` writes, as text. In a pipe its data takes one line, as more of it follows.
+   * Captures what `print` writes. In a pipe, structured data takes one line, since more will
+   * follow.
    */
   rendered(print: (output: Output) => void): string {
     const { format, isTerminal, isColored, hints } = this
@@ -113,17 +114,17 @@ export class Output {
     return text
   }
 
-  /** Bytes as they are and nothing else. */
+  /** Prints raw bytes. */
   raw(bytes: Uint8Array): void {
     this.write(bytes)
   }
 
-  /** A value alone: as it is for a script, harmless on a terminal. */
+  /** Prints a bare value: verbatim in a pipe, escaped on a terminal. */
   plain(text: string): void {
     this.line(this.isTerminal ? printableLines(text) : text)
   }
 
-  /** Names and texts of one thing, a line each; empty ones are left out. */
+  /** Prints name-value pairs, one per line, omitting empty values. */
   fields(fields: readonly (readonly [name: string, text: string])[]): void {
     const width = Math.max(...fields.map(([name]) => name.length))
     for (const [name, text] of fields) {
@@ -131,24 +132,24 @@ export class Output {
     }
   }
 
-  /** Text for people: coloured on a terminal. */
+  /** Colors text if colors are enabled. */
   paint(paint: Paint, text: string): string {
     return pc.createColors(this.isColored)[paint](text)
   }
 
-  /** Whether the format is one for programs. */
+  /** Whether the format is JSON or YAML. */
   get structured(): boolean {
     return this.format === 'json' || this.format === 'yaml'
   }
 
-  /** One thing, in a format for programs. */
+  /** Prints one JSON or YAML document. */
   data(data: unknown): void {
     if (this.isRepeated) this.dataLine(data)
     else if (this.format === 'yaml') this.write(yamlOf(data))
     else this.line(printableJson(JSON.stringify(data, undefined, 2)))
   }
 
-  /** One of many things, in a format for programs: a line of JSON, or an item of a YAML list. */
+  /** Prints one record of a stream: a line of JSON, or an item of a YAML list. */
   dataLine(data: unknown): void {
     if (this.format === 'yaml') this.write(yamlOf([data]))
     else this.line(printableJson(JSON.stringify(data)))
@@ -161,7 +162,7 @@ export class Output {
     else this.line(this.table(listing))
   }
 
-  /** One thing: its columns, a line each, and below them the list that belongs to it. */
+  /** Prints one item with a line per column, followed by its nested list. */
   show<Row, PartRow>(kind: Kind<Row>, row: Row, part: Part<PartRow>): void {
     if (this.structured) {
       this.data({ ...(kind.data(row) as object), [part.field]: part.rows.map(part.data) })

@@ -1,37 +1,41 @@
-/** Passwords come from the terminal or standard input: arguments are seen by everybody. */
+/**
+ * Reads passwords from the terminal or standard input. Arguments would be visible to other users.
+ */
 import { createInterface } from 'node:readline/promises'
 import { buffer } from 'node:stream/consumers'
 import { Writable } from 'node:stream'
 import { decodeText, REPLACEMENT } from '../../base/text-encoding.ts'
 import { usageError } from './exit.ts'
 
-/** Asks twice at a terminal, where nothing is shown; else takes the first line of the input. */
+/** Prompts twice without echo on a terminal; otherwise reads the first line of standard input. */
 export async function readNewPassword(user: string): Promise<string> {
   if (!process.stdin.isTTY) {
     const [line = ''] = await inputLines()
     if (line === '') throw usageError('standard input has no password in its first line')
     return line
   }
-  const first = await askUnseen(`New password of ${user}: `)
-  const second = await askUnseen('Again: ')
-  if (first !== second) throw usageError('the two are not the same: nothing was changed')
+  const first = await askUnseen(`New password for ${user}: `)
+  const second = await askUnseen('Repeat the password: ')
+  if (first !== second) throw usageError('the passwords do not match; nothing was changed')
   return given(first)
 }
 
 /**
- * The password that the user has, and another one. Without a terminal the first two lines of
+ * Reads the current and the new password. Without a terminal, they are the first two lines of
  * standard input.
  */
 export async function readChangedPassword(
   user: string,
 ): Promise<{ readonly old: string; readonly password: string }> {
   if (process.stdin.isTTY) {
-    const old = await askUnseen(`Password of ${user} now: `)
+    const old = await askUnseen(`Current password for ${user}: `)
     return { old: given(old), password: await readNewPassword(user) }
   }
   const [old = '', password = ''] = await inputLines()
   if (old !== '' && password !== '') return { old, password }
-  throw usageError('standard input must have the old password in its first line, the new one below')
+  throw usageError(
+    'standard input must have the old password on the first line and the new one on the second',
+  )
 }
 
 async function inputLines(): Promise<string[]> {
@@ -46,7 +50,7 @@ function given(password: string): string {
 }
 
 async function askUnseen(question: string): Promise<string> {
-  // Questions go to standard error: standard output may be read by a script.
+  // Prompt on standard error, because a script may be reading standard output.
   process.stderr.write(question)
   const nowhere = new Writable({ write: (_chunk, _encoding, done) => done() })
   const terminal = createInterface({ input: process.stdin, output: nowhere, terminal: true })

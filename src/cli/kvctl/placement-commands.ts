@@ -11,10 +11,12 @@ import { addView } from './view.ts'
 type Status = wire.StatusResponse.$Properties
 
 export function addPlacementCommands(program: Command, run: RunCommand): void {
-  const placement = program.command('placement').description('where replicas and leaders are')
+  const placement = program
+    .command('placement')
+    .description('inspect the placement of replicas and leaders')
   const show = placement
     .command('show')
-    .description('how shards are spread over the nodes')
+    .description('show how replicas and leaders are distributed over the nodes')
     .addHelpText(
       'after',
       `
@@ -32,7 +34,7 @@ Examples:
   })
 }
 
-/** Exported for tests, which bring their own output. */
+/** Exported for tests. */
 export function printPlacement(
   output: Output,
   status: Status,
@@ -51,8 +53,8 @@ export function printPlacement(
   if (output.format !== 'name') {
     output.fields([
       [
-        'placement',
-        `on nodes ${placementNodes.join(', ')}; led by ${placementLeader || 'unknown'}`,
+        'placement group',
+        `on nodes ${placementNodes.join(', ')}; led by ${placementLeader ? `node ${placementLeader}` : 'unknown'}`,
       ],
       ['shards', `${shards.length}, ${replicasWanted} replicas each`],
       ['under-replicated', String(underReplicated)],

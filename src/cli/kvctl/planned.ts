@@ -1,4 +1,4 @@
-/** Says what a task does or would do, and waits for it where that is wanted. */
+/** Prints the plan or the state of a task, and waits for the task if `--wait` is given. */
 import type { wire } from '../../net/wire/protobuf.ts'
 import { MOVES } from './kinds/move.ts'
 import type { Output } from './output.ts'
@@ -25,7 +25,7 @@ export async function finishPlanned(
   printPlanned(output, planned, plan, waits)
 }
 
-/** Exported for tests, which bring their own output. */
+/** Exported for tests. */
 export function printPlanned(
   output: Output,
   planned: Planned,
@@ -49,7 +49,7 @@ export function printPlanned(
   }
   if (plan) output.list({ ...MOVES, rows: moves ?? [] })
   if (moves?.length) {
-    const count = moves.length === 1 ? 'a replica' : `${moves.length} replicas`
+    const count = moves.length === 1 ? '1 replica' : `${moves.length} replicas`
     const time = planned.seconds ? `, about ${formatSeconds(planned.seconds)}` : ''
     output.line(`${count}, ${formatBytes(bytes ?? 0)}${time}; ${failuresText(planned)}`)
   }
@@ -60,22 +60,22 @@ export function printPlanned(
 
 function nextText({ plan }: Planned, { hints }: Output): string {
   return plan
-    ? `nothing is changed yet: "${hints.command('rebalance', [], { apply: plan })}" does exactly this`
-    : 'nothing is changed yet: without --plan it is'
+    ? `no changes made; to apply this plan, run "${hints.command('rebalance', [], { apply: plan })}"`
+    : 'no changes made; run without --plan to apply'
 }
 
 function stateText({ task, existed }: Planned, isDone: boolean, { hints }: Output): string {
   const id = task?.id ?? 0
   if (isDone) return `task ${id} is done`
-  const state = `task ${id} ${existed ? 'was at work already' : 'is at work'}`
-  return `${state}; "${hints.command('task wait', [id])}" waits for it`
+  const state = `task ${id} ${existed ? 'is already running' : 'started'}`
+  return `${state}; to wait for it, run "${hints.command('task wait', [id])}"`
 }
 
-/** Of the shards that move, the one that is worst off counts. */
+/** The failure tolerance of the most exposed shard among those that move. */
 function failuresText(planned: Planned): string {
   const { failuresBefore = 0, failuresDuring = 0, failuresAfter = 0 } = planned
   const phases = [failuresBefore, failuresDuring, failuresAfter].map((count) => count ?? 0)
-  return `nodes that may fail: ${phases[0]!} now, ${phases[1]!} meanwhile, ${phases[2]!} afterwards`
+  return `node failures tolerated: ${phases[0]!} before, ${phases[1]!} during, ${phases[2]!} after`
 }
 
 function plannedData(planned: Planned, isDone: boolean): object {

@@ -1,4 +1,7 @@
-/** kvctl's commands and global options, without side effects: nothing runs before `parseAsync`. */
+/**
+ * Defines kvctl's commands and global options. Has no side effects: nothing runs before
+ * `parseAsync`.
+ */
 import { Command } from 'commander'
 import { printableLines } from '../../base/printable.ts'
 import { COMMANDS } from './commands.ts'
@@ -6,7 +9,7 @@ import { KEY_NAMES_HELP } from './key-names.ts'
 import { FORMATS } from './output.ts'
 import { CliSession, type Environment, type GlobalOptions, type RunCommand } from './session.ts'
 
-/** @param args only what these arguments call is loaded; undefined = every command */
+/** @param args loads only the commands that these arguments need; undefined loads all */
 export async function buildProgram(
   environment: Environment,
   version: string,
@@ -14,23 +17,24 @@ export async function buildProgram(
 ): Promise<Command> {
   const program = addGlobalOptions(new Command('kvctl'))
   program
-    .description('Reads, writes and looks after a RingKV cluster.')
+    .description('Reads and writes data in a RingKV cluster, and administers the cluster.')
     .version(version, '-V, --version')
     .addHelpText(
       'after',
       `
-First steps:
-  kvctl dev                                  start a cluster on this machine
+Getting started:
+  kvctl dev                                  start a local cluster
   kvctl put greeting hello                   then, in another terminal
   kvctl get greeting
   kvctl txn 'incr a -1' 'incr b 1' --if 'a > 0 --int'
   kvctl status
 ${KEY_NAMES_HELP}
 
-Without a certificate, log in: $RINGKV_USER and $RINGKV_PASSWORD say who you are. They are no options, as everybody
-on the machine can see those.
+To log in without a certificate, set $RINGKV_USER and $RINGKV_PASSWORD. There are no options for
+them, because other users of the machine can see command-line arguments.
 
-Exit codes: 0 ok, 1 failed, 2 usage, 3 not found, 4 conflict, 5 unavailable, 6 the cluster is not well (status, doctor).`,
+Exit codes: 0 success, 1 failure, 2 usage error, 3 not found, 4 conflict, 5 unavailable,
+6 cluster unhealthy (status, doctor).`,
     )
     .showSuggestionAfterError(true)
     .configureOutput({
@@ -57,18 +61,18 @@ function addGlobalOptions(command: Command): Command {
       '--endpoints <addresses>',
       'nodes to connect to, HOST:PORT,HOST:PORT,… (default: $RINGKV_ENDPOINTS, ./data/endpoints, 127.0.0.1:7401–7403)',
     )
-    .option('--timeout <duration>', 'how long a command may wait for the cluster', '10s')
-    .option('-o, --output <format>', FORMATS.join(' | '), 'table')
-    .option('--keyspace <name>', 'keyspace of the keys (default: default)')
-    .option('--tls-ca <file>', 'CA of a secure cluster (default: $RINGKV_TLS_CA)')
-    .option('--tls-cert <file>', 'your certificate for it (default: $RINGKV_TLS_CERT)')
-    .option('--tls-key <file>', 'the key of your certificate (default: $RINGKV_TLS_KEY)')
-    .option('--actor <name>', 'name of the writer, kept with every version')
+    .option('--timeout <duration>', 'maximum time to wait for the cluster', '10s')
+    .option('-o, --output <format>', `output format: ${FORMATS.join(' | ')}`, 'table')
+    .option('--keyspace <name>', 'keyspace to use (default: default)')
+    .option('--tls-ca <file>', 'CA certificate of a secure cluster (default: $RINGKV_TLS_CA)')
+    .option('--tls-cert <file>', 'client certificate (default: $RINGKV_TLS_CERT)')
+    .option('--tls-key <file>', 'private key of the client certificate (default: $RINGKV_TLS_KEY)')
+    .option('--actor <name>', 'author name recorded with every version written')
 }
 
 /**
- * The commands that are needed for these arguments: one, none for `--version`, and all where the
- * answer tells of all, as help, completion and messages about mistakes do.
+ * The commands to load for these arguments: usually one, none for `--version`, and all for help,
+ * completion and usage errors.
  */
 export function commandsCalled(args: readonly string[]): readonly string[] {
   const all = Object.keys(COMMANDS)
@@ -79,7 +83,7 @@ export function commandsCalled(args: readonly string[]): readonly string[] {
     if (name === '' && probe.getOptionValue('version') === true) return []
     return Object.hasOwn(COMMANDS, name) && name !== 'completion' ? [name] : all
   } catch {
-    // An option without its value: the program itself says so.
+    // An option lacks its value. The real parse reports the error.
     return all
   }
 }

@@ -1,4 +1,6 @@
-/** How far long work is, on a terminal's last line; nothing elsewhere. */
+/**
+ * A progress bar on the last line of a terminal. It is not drawn if the stream is not a terminal.
+ */
 import { printableLines } from '../../base/printable.ts'
 import { formatSeconds } from './units.ts'
 
@@ -8,7 +10,7 @@ const BAR_WIDTH = 24
 export interface ProgressState {
   /** Rows so far. */
   readonly rows: number
-  /** 0 … 1; `undefined` where the total is unknown. */
+  /** From 0 to 1; undefined if the total is unknown. */
   readonly fraction: number | undefined
 }
 
@@ -32,7 +34,7 @@ export class ProgressLine {
   private readonly startedAt = performance.now()
   private readonly timer: NodeJS.Timeout | undefined
 
-  /** @param text what to show now, in one line */
+  /** @param text returns the current single-line status */
   constructor(stream: NodeJS.WriteStream, text: (elapsedMs: number) => string) {
     this.stream = stream
     this.text = text
@@ -43,7 +45,7 @@ export class ProgressLine {
     return performance.now() - this.startedAt
   }
 
-  /** Prints a line of its own above. */
+  /** Prints a message above the progress line. */
   note(text: string): void {
     this.erase()
     this.stream.write(`${printableLines(text)}\n`)

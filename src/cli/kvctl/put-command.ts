@@ -1,4 +1,4 @@
-/** `put`: sets the value of a key, from the command line or a file. */
+/** `kvctl put`: sets the value of a key, from the command line or a file. */
 import type { Command } from 'commander'
 import type { PutOptions, RingKvClient } from '../../client/index.ts'
 import { usageError } from './exit.ts'
@@ -26,14 +26,14 @@ interface PutFlags extends ValueFlags, OverwriteFlags {
 export function addPutCommand(program: Command, run: RunCommand): void {
   const command = program
     .command('put <key> [value]')
-    .description('set the value of a key: text unless a flag says otherwise')
+    .description('set the value of a key (as text unless --int, --bytes or --json is given)')
   addOverwriteFlags(addValueFlags(command))
-    .option('--if-absent', 'only if the key has no value (else exit code 4)')
-    .option('--ttl <duration>', 'remove it by itself after 10s, 5m, 2h, 7d …')
-    .option('--expires <time>', 'remove it by itself then: a date, or microseconds since 1970')
+    .option('--if-absent', 'write only if the key does not exist (otherwise exit code 4)')
+    .option('--ttl <duration>', 'expire the value after this duration, e.g. 10s, 5m, 2h or 7d')
+    .option('--expires <time>', 'expire the value at this time: a date, or microseconds since 1970')
     .option(
       '--from-file <path>',
-      'take the value from a file, - for standard input: UTF-8 text, or with --bytes any bytes',
+      'read the value from a file (- for standard input): UTF-8 text, or raw bytes with --bytes',
     )
     .addHelpText(
       'after',
@@ -45,7 +45,7 @@ Examples:
   kvctl put lock:job me --if-absent --ttl 30s
   kvctl put offer 42 --int --expires 2027-01-31T12:00:00Z
   kvctl put doc "$(cat doc.txt)" --context AQAG… --on-conflict text
-  kvctl put photo --from-file me.jpg --bytes      it comes back as it was by: kvctl get photo --raw
+  kvctl put photo --from-file me.jpg --bytes      read it back with: kvctl get photo --raw
   kvctl put note -- --starts-with-dashes`,
     )
     .action((name: string, text: string | undefined, flags: PutFlags, self: Command) =>
@@ -73,12 +73,12 @@ function parseExpiry(text: string, kv: RingKvClient): number {
 
 function putValue(text: string | undefined, flags: PutFlags): ReturnType<typeof parseValue> {
   if (flags.fromFile === undefined) {
-    if (text === undefined) throw usageError('give a value, or --from-file')
+    if (text === undefined) throw usageError('specify a value or --from-file')
     return parseValue(text, flags)
   }
-  if (text !== undefined) throw usageError('give a value or --from-file, not both')
+  if (text !== undefined) throw usageError('specify a value or --from-file, not both')
   const content = readInput(flags.fromFile)
   if (flags.bytes === true && flags.int !== true && flags.json !== true) return content
   const what = flags.fromFile === '-' ? 'standard input' : flags.fromFile
-  return parseValue(textOfBytes(content, what, 'add --bytes to store it as it is'), flags)
+  return parseValue(textOfBytes(content, what, 'add --bytes to store it as raw bytes'), flags)
 }

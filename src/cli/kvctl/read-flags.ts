@@ -1,10 +1,10 @@
-/** `--at` and `--stale`: which time to read at, as people write it. */
+/** The `--at` and `--stale` flags, which select a snapshot read or a bounded-staleness read. */
 import type { ReadOptions, RingKvClient } from '../../client/index.ts'
 import { usageError } from './exit.ts'
 import { parseTime } from './times.ts'
 import { parseDuration } from './units.ts'
 
-/** How old an answer may, or must, be. */
+/** The flags that select the read timestamp. */
 export interface ReadFlags {
   readonly at?: string
   readonly stale?: string | true
@@ -12,19 +12,19 @@ export interface ReadFlags {
 
 export const AT_FLAG = [
   '--at <time>',
-  'as of this time: -5m, 2026-01-31T12:00:00Z, or a version timestamp',
+  'read as of this time: -5m, 2026-01-31T12:00:00Z, or a version timestamp',
 ] as const
 
 export const STALE_FLAG = [
   '--stale [duration]',
-  'any replica may answer, at most this old (10s)',
+  'allow a stale read from any replica, at most this old (default: 10s)',
 ] as const
 
 export function readOptions(kv: RingKvClient, { at, stale }: ReadFlags): ReadOptions {
   if (stale === undefined) {
     return at === undefined ? {} : { at: parseTime(at, kv.dispatcher.clusterClock.now()) }
   }
-  if (at !== undefined) throw usageError('give --at or --stale, not both')
+  if (at !== undefined) throw usageError('specify --at or --stale, not both')
   return {
     consistency: 'stale',
     ...(stale === true ? {} : { maxStalenessMs: parseDuration(stale) }),

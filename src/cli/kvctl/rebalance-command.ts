@@ -1,4 +1,4 @@
-/** `kvctl rebalance`: shows how replicas would be spread evenly, and does exactly that. */
+/** `kvctl rebalance`: shows a rebalancing plan, or applies exactly the plan that was shown. */
 import type { Command } from 'commander'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { CliError, EXIT_CONFLICT, usageError } from './exit.ts'
@@ -16,35 +16,38 @@ interface RebalanceFlags {
 export function addRebalanceCommand(program: Command, run: RunCommand): void {
   program
     .command('rebalance')
-    .description('spread replicas evenly over the nodes')
-    .option('--plan', 'show what would move, and the name of this plan')
-    .option('--apply <plan>', 'carry out the plan of this name')
-    .option('--wait', 'wait until it is done; ctrl-C ends the waiting only')
+    .description('distribute replicas evenly over the nodes')
+    .option('--plan', 'show the planned moves and the id of the plan')
+    .option('--apply <plan>', 'apply the plan with this id')
+    .option('--wait', 'wait for completion; Ctrl-C stops waiting but does not cancel the task')
     .addHelpText(
       'after',
       `
-The cluster does this by itself, little by little, unless its setting "balance" is 0. If something has changed since a plan was shown,
-nothing moves: the command shows the difference and exits with ${EXIT_CONFLICT}. Examples:
+The cluster also rebalances gradually on its own, unless the setting "balance" is 0. If the plan
+has changed since it was shown, nothing moves: the command prints the difference and exits with
+code ${EXIT_CONFLICT}. Examples:
   kvctl rebalance --plan
   kvctl rebalance --apply 5ad8d0a3e6b0c1f2 --wait`,
     )
     .action((flags: RebalanceFlags, self: Command) =>
       run(self, async (session) => {
         const { plan = false, apply = '' } = flags
-        if (plan === (apply !== '')) throw usageError('give either --plan or --apply PLAN')
+        if (plan === (apply !== '')) throw usageError('specify either --plan or --apply PLAN')
         const answer = await session.admin().rebalance({ apply, by: session.caller })
         const planned = answer.planned ?? {}
         if (answer.changed) {
           printDifference(session.output, answer)
-          const now = planned.plan ? `the plan is ${planned.plan} now` : 'nothing has to move now'
-          throw new CliError(EXIT_CONFLICT, `plan ${apply} does not fit any more; ${now}`)
+          const now = planned.plan
+            ? `the current plan is ${planned.plan}`
+            : 'no replicas need to move now'
+          throw new CliError(EXIT_CONFLICT, `plan ${apply} is out of date; ${now}`)
         }
         await finishPlanned(session, planned, flags)
       }),
     )
 }
 
-/** Exported for tests, which bring their own output. */
+/** Exported for tests. */
 export function printDifference(
   output: Output,
   { planned, gone = [], added = [] }: wire.RebalanceResponse.$Properties,

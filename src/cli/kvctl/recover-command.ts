@@ -1,6 +1,6 @@
 /**
- * `kvctl shard recover`: says what is left of a shard that has lost its majority for good, or puts
- * a new one in its place and waits until that serves.
+ * `kvctl shard recover`: unsafe recovery from permanent quorum loss. Shows the surviving replicas,
+ * or creates a replacement shard from the best one and waits until it has a leader.
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Command } from 'commander'
@@ -21,24 +21,26 @@ interface RecoverFlags {
   readonly acceptLoss?: boolean
 }
 
-/** The surviving replica applies its log, and elects itself. */
+/** Time for the surviving replica to apply its log and elect itself. */
 const WAIT_MS = 60_000
 const LOOK_EVERY_MS = 200
 
 export function addRecoverCommand(shard: Command, run: RunCommand): void {
   shard
     .command('recover <shard>')
-    .description('put a new shard in the place of one that has lost its majority for good')
-    .option('--plan', 'only say what is left and what may be lost; so it does without --apply, too')
-    .option('--apply', 'do it; needs --accept-loss')
-    .option('--accept-loss', 'what the other replicas alone had is lost')
+    .description('replace a shard that has permanently lost its quorum; may lose data')
+    .option('--plan', 'only show the surviving replicas and what may be lost (the default)')
+    .option('--apply', 'perform the recovery; requires --accept-loss')
+    .option('--accept-loss', 'accept the loss of writes that only the lost replicas had')
     .addHelpText(
       'after',
       `
-For a shard most of whose replicas will never come back. If their nodes can be started again, do that instead: then nothing is lost.
-The new shard begins with the surviving replica that has the most, and soon gets as many replicas as any other. Everything that was
-written up to the time which the plan shows is there; later writes may be missing, also acknowledged ones. Leave the dead nodes off:
-one that comes back takes no part in the old shard, and destroys what it had of it. Asking again does nothing twice. Examples:
+Use this only if a majority of the shard's replicas will never return. If their nodes can be
+restarted, do that instead and nothing is lost. The replacement shard starts from the most
+up-to-date surviving replica and is then replicated as usual. All writes up to the time shown in
+the plan are kept; later writes may be lost, even if they were acknowledged. Keep the lost nodes
+off: one that returns does not rejoin the old shard and deletes its replica of it. The command is
+idempotent. Examples:
   kvctl shard recover 7 --plan
   kvctl shard recover 7 --apply --accept-loss`,
     )
@@ -46,7 +48,9 @@ one that comes back takes no part in the old shard, and destroys what it had of 
       run(self, async (session) => {
         const shard = parseCount(id, 'the shard id')
         if (apply && !acceptLoss) {
-          throw usageError('writes may be lost: look at --plan, then add --accept-loss')
+          throw usageError(
+            'writes may be lost: review the output of --plan, then add --accept-loss',
+          )
         }
         const answer = await session.admin().recoverShard({ shard, plan: !apply })
         printRecovery(session.output, answer)
@@ -56,7 +60,7 @@ one that comes back takes no part in the old shard, and destroys what it had of 
         }
         await waitFor(session, answer)
         if (session.output.structured || session.output.format === 'name') return
-        const done = `shard ${answer.heir} has taken the place of shard ${shard}`
+        const done = `shard ${answer.heir} has replaced shard ${shard}`
         session.output.line(`${session.output.paint('green', 'OK')} ${done}`)
       }),
     )
@@ -70,7 +74,8 @@ async function waitFor(session: CliSession, { shard, heir }: Recovery): Promise<
     if (systemClock.monotonicMs() >= untilMs) {
       throw new CliError(
         EXIT_FAILED,
-        `shard ${heir} does not serve yet; it goes on by itself: see "kvctl shard show ${heir}", or recover shard ${shard} again`,
+        `shard ${heir} has no leader yet; recovery continues in the background: ` +
+          `check "kvctl shard show ${heir}", or recover shard ${shard} again`,
       )
     }
     await pause(LOOK_EVERY_MS)
@@ -82,15 +87,15 @@ const SURVIVORS: Kind<Survivor> = {
     { title: 'node', text: ({ node }) => String(node), right: true },
     { title: 'replica', text: ({ replica }) => String(replica), right: true },
     { title: 'term', text: ({ lastTerm }) => String(lastTerm), right: true },
-    { title: 'last', text: ({ lastIndex }) => String(lastIndex), right: true },
+    { title: 'last index', text: ({ lastIndex }) => String(lastIndex), right: true },
     { title: 'committed', text: ({ committed }) => String(committed), right: true },
     { title: 'applied', text: ({ applied }) => String(applied), right: true },
-    { title: 'members', text: ({ joint }) => (joint === true ? 'changing' : 'settled') },
+    { title: 'membership', text: ({ joint }) => (joint === true ? 'joint' : 'stable') },
     { title: 'complete up to', text: ({ completeUpTo }) => formatTimestamp(completeUpTo ?? 0) },
   ],
   data: (survivor) => survivor,
   name: ({ node }) => String(node),
-  empty: 'no replica answers',
+  empty: 'no replica responded',
 }
 
 function printRecovery(output: Output, recovery: Recovery): void {
@@ -105,13 +110,13 @@ function printRecovery(output: Output, recovery: Recovery): void {
   }
   if (replaced) return
   output.list({ ...SURVIVORS, rows: survivors })
-  if (lost.length > 0) output.line(`nodes that do not answer: ${lost.join(', ')}`)
+  if (lost.length > 0) output.line(`unresponsive nodes: ${lost.join(', ')}`)
   const [best] = survivors
   if (best === undefined) return
   const time = formatTimestamp(best.completeUpTo ?? 0)
   output.line(
     time === ''
-      ? `what node ${best.node ?? 0} has is kept; it is not known what may be lost`
-      : `what was written after ${time} may be lost, also if it was acknowledged`,
+      ? `the data on node ${best.node ?? 0} is kept; which writes may be lost is unknown`
+      : `writes after ${time} may be lost, even if they were acknowledged`,
   )
 }

@@ -1,4 +1,4 @@
-/** `resolve`: finds out what became of a write whose answer was lost. */
+/** `kvctl resolve`: determines the outcome of a write that failed with OUTCOME_UNKNOWN. */
 import type { Command } from 'commander'
 import { quotedWord } from '../../base/hints.ts'
 import { timestamp, type OperationId } from '../../base/ids.ts'
@@ -9,13 +9,17 @@ import type { CliSession, RunCommand } from './session.ts'
 export function addResolveCommand(program: Command, run: RunCommand): void {
   program
     .command('resolve <operation> <key...>')
-    .description('find out what became of a write whose answer was lost')
-    .option('--user <name>', 'who made the write; fails if you are another user')
+    .description('determine the outcome of a write whose response was lost')
+    .option(
+      '--user <name>',
+      'user who made the write; the command fails if you are a different user',
+    )
     .addHelpText(
       'after',
       `
-Copy the whole command from the error. Exit code 4 if the write did not happen.
-Only the shards of the given keys are asked: with another key, keyspace, cluster or user, a write that happened is reported as aborted.
+Copy the complete command from the error message. Exits with code 4 if the write was not applied.
+Only the shards of the given keys are queried, so with a different key, keyspace, cluster or user,
+an applied write is reported as aborted.
 
 Example:
   kvctl resolve 0f5c…/17/1763856000000000 'user:1'`,
@@ -32,9 +36,9 @@ Example:
         })
         if (session.output.structured) session.output.data(resolution)
         else if (resolution.outcome === 'committed') {
-          session.output.line(`committed at ${resolution.timestamp}: it happened`)
+          session.output.line(`committed at ${resolution.timestamp}: the write was applied`)
         } else {
-          session.output.line('aborted: it did not happen and never will')
+          session.output.line('aborted: the write was not applied and never will be')
           session.output.line(session.output.paint('dim', scopeOf(keys, keyspace)))
         }
         if (resolution.outcome === 'aborted') throw new CliError(EXIT_CONFLICT, '')
@@ -42,7 +46,7 @@ Example:
     )
 }
 
-/** Each user has separate operation ids, so anybody else would be told "aborted". */
+/** Operation ids are scoped by user, so any other user would get "aborted". */
 async function checkUser(session: CliSession, expected: string): Promise<void> {
   const { user } = await session.admin().whoAmI()
   // An insecure cluster has no users.
@@ -52,7 +56,7 @@ async function checkUser(session: CliSession, expected: string): Promise<void> {
   )
 }
 
-/** A shard that has no record of an operation cannot tell that it was asked by mistake. */
+/** A shard without a record of the operation cannot tell whether the query was misdirected. */
 function scopeOf(keys: readonly string[], keyspace = 'default'): string {
   const what = keys.length === 1 ? `key ${quotedWord(keys[0]!)}` : `these ${keys.length} keys`
   return `this holds only if the write went to ${what} in keyspace ${quotedWord(keyspace)} of this cluster, as the same user`
@@ -61,7 +65,7 @@ function scopeOf(keys: readonly string[], keyspace = 'default'): string {
 function parseOperationId(text: string): OperationId {
   const match = /^([0-9a-f]{32})\/(\d+)\/(\d+)$/.exec(text)
   if (match === null) {
-    throw usageError(`"${text}" is no operation id; copy it from the error message`)
+    throw usageError(`"${text}" is not an operation id; copy it from the error message`)
   }
   return { client: match[1]!, sequence: Number(match[2]), expiry: timestamp(Number(match[3])) }
 }

@@ -1,4 +1,4 @@
-/** `kvctl cert revoke` and `revoked`: certificates that the cluster refuses from now on. */
+/** `kvctl cert revoke` and `kvctl cert revoked`: the cluster's certificate revocation list. */
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Command } from 'commander'
@@ -28,23 +28,26 @@ export function addRevokeCommands(cert: Command, run: RunCommand): void {
 function addRevoke(cert: Command, run: RunCommand): void {
   const collect = (value: string, before: readonly string[]) => [...before, value]
   withPlaces(cert.command('revoke [file...]'))
-    .description('have the cluster refuse certificates, and end what is open with them')
+    .description('revoke certificates and close the connections that use them')
     .option(
       '--serial <number>',
-      'by hexadecimal serial number, of every CA; may be repeated',
+      'revoke this hexadecimal serial number for every CA (repeatable)',
       collect,
       [],
     )
-    .option('--force', 'also your own, and those of the node that answers')
+    .option('--force', 'allow revoking your own certificate or that of the responding node')
     .addHelpText(
       'after',
       `
-A file is a path, or a name in the directory of certificates. What kvctl cert renew has replaced is in replaced/ there.
-A file revokes exactly the certificates in it. --serial revokes that number for every trusted CA; the cluster cannot check that
-such a certificate exists.
-Every node goes by it within 5 s, and nobody can take it back. A node whose certificate was stolen: renew it, copy the new one to
-its host, and then revoke the old one. So it is never shut out. Who had it could also read the keys of tokens: all users with a
-password are logged out, and programs log in again by themselves.
+Each file is a path, or a name in the certificate directory. "kvctl cert renew" moves the old
+certificates to replaced/ in that directory. A file revokes exactly the certificates in it.
+--serial revokes that number for every trusted CA; the cluster cannot check that such a
+certificate exists.
+
+Revocation takes effect on every node within 5 s and cannot be undone. If a node's certificate is
+stolen, renew it and copy the new one to the host before revoking the old one, so that the node is
+never locked out. A node certificate also gives access to the token signing keys, so revoking one
+logs out all password users; applications log in again automatically.
 
 Examples:
   kvctl cert revoke client-ada.crt
@@ -56,7 +59,7 @@ Examples:
         const { certs } = placesOf(flags)
         const named = await Promise.all(files.map((file) => certificatesOfFile(file, certs)))
         const certificates = [...named.flat(), ...flags.serial.map(certificateOf)]
-        if (certificates.length === 0) throw usageError('name the files, or say --serial')
+        if (certificates.length === 0) throw usageError('specify certificate files or --serial')
         await session.admin().revokeCertificates({ certificates, force: flags.force === true })
         const { output } = session
         if (output.structured || output.format === 'name') {
@@ -74,7 +77,7 @@ Examples:
 function addRevoked(cert: Command, run: RunCommand): void {
   const revoked = cert
     .command('revoked')
-    .description('list the revoked certificates that would still be valid')
+    .description('list the revoked certificates that have not yet expired')
     .addHelpText('after', '\nExample:\n  kvctl cert revoked -o json')
   addView(revoked, run, async (session) => {
     const rows = await session.admin().listRevoked()
@@ -85,15 +88,18 @@ function addRevoked(cert: Command, run: RunCommand): void {
 async function certificatesOfFile(file: string, directory: string): Promise<Revoked[]> {
   const path = [file, join(directory, file)].find((each) => existsSync(each))
   if (path === undefined) {
-    throw new CliError(EXIT_NOT_FOUND, `there is no ${file}, neither here nor in ${directory}`)
+    throw new CliError(
+      EXIT_NOT_FOUND,
+      `${file} not found in the current directory or in ${directory}`,
+    )
   }
-  // Loaded here, since help and completion load this file.
+  // Imported lazily, because help and completion also load this file.
   const { certificatesIn } = await import('../../security/credentials.ts')
   const { kindAndName } = await import('../../security/store.ts')
   // The file may contain the chain of its certificate as well.
   const leaves = certificatesIn(readFileSync(path, 'utf8'), path).filter(({ ca }) => !ca)
   if (leaves.length === 0) {
-    throw usageError(`${path} is a CA: docs/SECURITY.md "Change the CA" says how to retire it`)
+    throw usageError(`${path} is a CA certificate; to retire a CA, see docs/operations/security.md`)
   }
   return leaves.map((certificate) => {
     const { kind, name } = kindAndName(certificate)
@@ -107,6 +113,6 @@ function certificateOf(text: string): Revoked {
   const serial = parseSerial(text)
   if (serial !== undefined) return { serial, name: '' }
   throw usageError(
-    `"${text}" is no serial number: expected a hexadecimal integer of up to 32 bytes`,
+    `"${text}" is not a serial number: expected a hexadecimal integer of up to 32 bytes`,
   )
 }

@@ -1,4 +1,4 @@
-/** The commands about roles: list, show, add, drop, grant, revoke. */
+/** `kvctl role`: RBAC roles and their permissions. */
 import type { Command } from 'commander'
 import { printable, quoted } from '../../base/printable.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
@@ -16,19 +16,19 @@ const ON_KEYS = ['read', 'write', 'admin']
 const ON_CLUSTER = ['operate', 'security', 'observe']
 
 const RIGHTS_HELP = `
-Rights on keys, of --keyspace (all of them: '*'), and with --prefix only on keys that begin with it:
-  read       read keys, their history and conflicts; watch them
-  write      put and delete; increments and lists need read as well, as their answers show the value
-  admin      make, alter and drop the keyspace, and hold its history
-Rights on the cluster:
-  observe    status and lists
-  operate    nodes, shards, settings
-  security   users and roles: whoever has it can get all other rights`
+Permissions on keys apply to --keyspace ('*' for all keyspaces), optionally limited by --prefix:
+  read       read and watch keys, including their history and conflicts
+  write      put and delete; increments and list edits also need read, as they return the value
+  admin      create, alter and drop the keyspace, and protect its history from garbage collection
+Permissions on the cluster:
+  observe    view status and listings
+  operate    manage nodes, shards and settings
+  security   manage users and roles; this allows granting oneself any other permission`
 
 export function addRoleCommands(program: Command, run: RunCommand): void {
   const role = program
     .command('role')
-    .description('roles of a secure cluster: named sets of rights')
+    .description('manage the roles of a secure cluster (named sets of permissions)')
   const list = role
     .command('list')
     .description('list the roles')
@@ -39,16 +39,16 @@ export function addRoleCommands(program: Command, run: RunCommand): void {
   })
   const show = role
     .command('show <role>')
-    .description('one role (exit code 3 if there is none)')
+    .description('show the permissions and users of a role (exit code 3 if not found)')
     .addHelpText('after', '\nExample:\n  kvctl role show readers')
   addView(show, run, async (session, name) => {
     const found = (await session.admin().listRoles()).find((each) => each.name === name)
-    if (found === undefined) throw new CliError(EXIT_NOT_FOUND, `there is no role "${name}"`)
+    if (found === undefined) throw new CliError(EXIT_NOT_FOUND, `role "${name}" not found`)
     return { print: (output) => printRole(output, found) }
   })
   role
     .command('add <role>')
-    .description('add a role, which has no rights yet')
+    .description('create a role without permissions')
     .addHelpText('after', '\nExample:\n  kvctl role add readers')
     .action((name: string, _flags: unknown, self: Command) =>
       run(self, async (session) => {
@@ -57,7 +57,7 @@ export function addRoleCommands(program: Command, run: RunCommand): void {
     )
   role
     .command('drop <role>')
-    .description('drop a role; whoever has it loses it')
+    .description('drop a role and remove it from all users')
     .addHelpText('after', '\nExample:\n  kvctl role drop readers')
     .action((name: string, _flags: unknown, self: Command) =>
       run(self, async (session) => {
@@ -65,8 +65,13 @@ export function addRoleCommands(program: Command, run: RunCommand): void {
         session.output.line(session.output.format === 'name' ? name : `OK dropped ${name}`)
       }),
     )
-  addRightChange(role, run, 'grant', 'give rights to a role')
-  addRightChange(role, run, 'revoke', 'take rights from a role, named as they were given')
+  addRightChange(role, run, 'grant', 'grant permissions to a role')
+  addRightChange(
+    role,
+    run,
+    'revoke',
+    'revoke permissions from a role; specify them exactly as they were granted',
+  )
 }
 
 function addRightChange(
@@ -80,7 +85,7 @@ function addRightChange(
     .argument('<role>')
     .argument('<rights...>')
     .description(description)
-    .option('--prefix <prefix>', 'only on keys that begin with this')
+    .option('--prefix <prefix>', 'limit the permissions to keys with this prefix')
     .addHelpText(
       'after',
       `${RIGHTS_HELP}
@@ -109,11 +114,11 @@ function rightOf(
 ): wire.Right.$Properties {
   if (![...ON_KEYS, ...ON_CLUSTER].includes(name)) {
     const known = [...ON_KEYS, ...ON_CLUSTER].join(', ')
-    throw usageError(`there is no right ${quoted(name)}; there are ${known}`)
+    throw usageError(`unknown permission ${quoted(name)}; expected one of ${known}`)
   }
   if (ON_KEYS.includes(name)) {
     return { name, keyspace: keyspace ?? 'default', prefix: bytesOfName(prefix ?? '') }
   }
   if (keyspace === undefined && prefix === undefined) return { name }
-  throw usageError(`"${name}" is a right on the cluster: leave out --keyspace and --prefix`)
+  throw usageError(`"${name}" is a cluster permission; omit --keyspace and --prefix`)
 }

@@ -1,4 +1,4 @@
-/** `kvctl scan`: rows as a table for people, or as JSON lines that `kvctl load` reads back. */
+/** `kvctl scan`: prints rows as a table, or as JSON lines that `kvctl load` can read back. */
 import type { Command } from 'commander'
 import type { KeyedEntry, ScanOptions } from '../../client/index.ts'
 import { jsonOfKey } from './exact-json.ts'
@@ -18,26 +18,26 @@ interface ScanFlags extends ReadFlags {
   readonly keysOnly?: boolean
 }
 
-/** Tables are drawn in pieces of this many rows, since widths need all rows of a piece. */
+/** Rows per table. Long output is split into tables, since column widths depend on all rows. */
 const TABLE_ROWS = 500
 
 export function addScanCommand(program: Command, run: RunCommand): void {
   program
     .command('scan [prefix]')
-    .description('list keys and values: all, or those that begin with a prefix')
-    .option('--start <key>', 'from this key on')
-    .option('--end <key>', 'up to this key, exclusive')
-    .option('--partition-of <key>', 'only the partition of this key, in key order')
-    .option('--limit <rows>', 'at most this many rows')
+    .description('list keys and values, optionally only those with a prefix')
+    .option('--start <key>', 'first key of the range (inclusive)')
+    .option('--end <key>', 'end of the range (exclusive)')
+    .option('--partition-of <key>', 'scan only the partition of this key, in key order')
+    .option('--limit <rows>', 'maximum number of rows')
     .option(...AT_FLAG)
     .option(...STALE_FLAG)
     .option('--keys-only', 'do not fetch values')
     .addHelpText(
       'after',
       `
-Rows come in ring order; inside one partition in key order. All rows are as of one moment.
-Keys of a prefix lie among all others, so the whole keyspace is read, unless you give --partition-of.
-With -o json every row is one line that "kvctl load" reads back.
+Rows are returned in token order, and in key order within a partition. All rows are read from one
+consistent snapshot. Keys with a common prefix are spread over all shards, so the whole keyspace is
+read unless you specify --partition-of. With -o json, each row is one line that "kvctl load" accepts.
 
 Examples:
   kvctl scan
@@ -68,7 +68,7 @@ function scanOptions(prefix: string | undefined, flags: ScanFlags): ScanOptions 
   }
 }
 
-/** The line of a row in a dump. The expiry is only there if the value has one. */
+/** The JSON form of a row in a dump. `expiry` is present only if the value expires. */
 export function dumpRow(row: KeyedEntry, keysOnly: boolean): object {
   return {
     key: jsonOfKey(row.keyBytes),

@@ -1,7 +1,4 @@
-/**
- * What every command needs: the resolved global options, and connections that are made at first
- * use.
- */
+/** The context of one kvctl command: the resolved global options and lazily created connections. */
 import { existsSync, readFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import type { Command } from 'commander'
@@ -21,12 +18,12 @@ export const DEFAULT_ENDPOINTS: readonly string[] = [
   '127.0.0.1:7402',
   '127.0.0.1:7403',
 ]
-/** Longest wait for a first answer: a user at a prompt should soon learn that no node answers. */
+/** Maximum wait for the first response, so that an unreachable cluster is reported quickly. */
 const CONNECT_TIMEOUT_MS = 3000
 /** Written by `kvctl dev`. */
 export const ENDPOINTS_FILE = 'data/endpoints'
 
-/** Which cluster, and as whom. */
+/** The flags that select the cluster and the client certificate. */
 export interface CertificateFlags {
   readonly endpoints?: string
   readonly tlsCa?: string
@@ -34,7 +31,7 @@ export interface CertificateFlags {
   readonly tlsKey?: string
 }
 
-/** Options that every command knows. */
+/** Options accepted by every command. */
 export interface GlobalOptions extends CertificateFlags {
   readonly timeout: string
   readonly output: string
@@ -44,11 +41,11 @@ export interface GlobalOptions extends CertificateFlags {
 
 export interface Environment {
   readonly variables: Readonly<Record<string, string | undefined>>
-  /** Whether a person reads the output. */
+  /** Whether standard output is a terminal. */
   readonly isTerminal: boolean
   readonly isColored: boolean
   readonly write: Write
-  /** Asks the user at the terminal; undefined if there is no terminal. */
+  /** Prompts the user. Resolves to undefined if there is no terminal. */
   readonly ask: (question: string) => Promise<string | undefined>
 }
 
@@ -56,9 +53,9 @@ export class CliSession {
   readonly output: Output
   readonly timeoutMs: number
   readonly endpoints: readonly string[]
-  /** As in `Environment`. */
+  /** See `Environment.ask`. */
   readonly ask: Environment['ask']
-  /** Who calls, for the history of the cluster; empty = not known. */
+  /** The name recorded in the cluster's event history; empty if unknown. */
   readonly caller: string
   private readonly options: GlobalOptions
   private readonly tls: ClientFiles | undefined
@@ -67,7 +64,8 @@ export class CliSession {
   private adminClient: AdminClient | undefined
 
   constructor(options: GlobalOptions, environment: Environment) {
-    if (options.keyspace === '') throw usageError('--keyspace is empty; leave it out for "default"')
+    if (options.keyspace === '')
+      throw usageError('--keyspace is empty; omit it to use the default keyspace')
     this.options = options
     this.ask = environment.ask
     this.caller = options.actor ?? environment.variables['USER'] ?? ''
@@ -80,11 +78,11 @@ export class CliSession {
     this.login = findLogin(environment.variables)
   }
 
-  /** The data client, connected. */
+  /** Returns the data client, connecting on first use. */
   async kv(): Promise<RingKvClient> {
     const { keyspace, actor } = this.options
-    // Not by the library's index, which also has what kvctl does not need. Loaded here, as many
-    // commands need no connection.
+    // Imported lazily, since many commands need no connection, and not through the SDK's index,
+    // which loads modules that kvctl does not use.
     const { connect } = await import('../../client/api/connect.ts')
     this.kvClient ??= await connect(this.endpoints, {
       timeoutMs: this.timeoutMs,
@@ -109,7 +107,7 @@ export class CliSession {
     return this.adminClient
   }
 
-  /** The file with the CAs that the cluster's certificates are of; undefined if it is insecure. */
+  /** Path of the trusted CA bundle; undefined if the cluster is insecure. */
   get trustedCa(): string | undefined {
     return this.tls?.ca
   }
@@ -121,7 +119,8 @@ export class CliSession {
 }
 
 /**
- * Addresses by flag, else environment, else the file of a local cluster, else its default ports.
+ * Resolves the endpoints from the flag, the environment, a local cluster's file or the default
+ * ports.
  */
 export function findEndpoints(
   flag: string | undefined,
@@ -137,8 +136,8 @@ export function findEndpoints(
 }
 
 /**
- * The files of a certificate: each by flag, else environment; if none is named, those of a local
- * secure cluster. Throws a usage error if some are named and others are not.
+ * Resolves each TLS file from its flag or environment variable. If none is set, uses the files of a
+ * secure local cluster. Throws a usage error if only some are set.
  */
 export function findCertificate(
   options: CertificateFlags,
@@ -165,8 +164,8 @@ export function findCertificate(
 }
 
 /**
- * Who logs in without a certificate. Passwords are no arguments: everybody can see those. Throws a
- * usage error for a user without a password, or the other way round.
+ * Reads the login from the environment; arguments would be visible to other users. Throws a usage
+ * error if only one of user and password is set.
  */
 export function findLogin(variables: Environment['variables']): LoginOptions {
   const given = (name: string) => variables[name] || undefined
@@ -176,15 +175,15 @@ export function findLogin(variables: Environment['variables']): LoginOptions {
       password === undefined
         ? ['RINGKV_USER', 'RINGKV_PASSWORD']
         : ['RINGKV_PASSWORD', 'RINGKV_USER']
-    throw usageError(`${is} is set and ${isNot} is not: to log in set both, else neither`)
+    throw usageError(`${is} is set but ${isNot} is not; set both to log in, or neither`)
   }
   return { user, password, token: given('RINGKV_TOKEN') }
 }
 
-/** `where` says in errors where the addresses come from. */
+/** `where` names the source of the addresses in error messages. */
 function parseEndpoints(text: string, where: string): string[] {
   const endpoints = text.split(/[\s,]+/).filter((part) => part !== '')
-  if (endpoints.length === 0) throw usageError(`${where} is empty; give HOST:PORT,HOST:PORT,…`)
+  if (endpoints.length === 0) throw usageError(`${where} is empty; expected HOST:PORT,HOST:PORT,…`)
   for (const endpoint of endpoints) {
     const problem = addressProblem(endpoint)
     if (problem !== undefined) {
@@ -194,7 +193,7 @@ function parseEndpoints(text: string, where: string): string[] {
   return endpoints
 }
 
-/** Runs one command's work with a session of its own, and closes it afterwards. */
+/** Runs a command in a new session and closes the session afterwards. */
 export type RunCommand = (
   command: Command,
   work: (session: CliSession) => Promise<void>,

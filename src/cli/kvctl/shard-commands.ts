@@ -1,4 +1,4 @@
-/** The commands about shards. */
+/** `kvctl shard`: the command group, with `list` and `show`. */
 import type { Command } from 'commander'
 import { addCheckCommand } from './check-command.ts'
 import { CliError, EXIT_NOT_FOUND } from './exit.ts'
@@ -14,7 +14,9 @@ import { parseCount } from './units.ts'
 import { addView } from './view.ts'
 
 export function addShardCommands(program: Command, run: RunCommand): void {
-  const shard = program.command('shard').description('shards of the ring')
+  const shard = program
+    .command('shard')
+    .description('inspect, move, split, check and recover shards')
   addShardList(shard, run)
   addShardShow(shard, run)
   addMoveCommand(shard, run)
@@ -44,7 +46,7 @@ Examples:
 function addShardShow(shard: Command, run: RunCommand): void {
   const show = shard
     .command('show <shard>')
-    .description('all about one shard, with its replicas (exit code 3 if there is none)')
+    .description('show the details and replicas of a shard (exit code 3 if not found)')
     .addHelpText(
       'after',
       `
@@ -56,14 +58,14 @@ Examples:
     const id = parseCount(argument, 'the shard id')
     const found = (await session.admin().listShards()).find((each) => each.shard === id)
     if (found === undefined) {
-      throw new CliError(EXIT_NOT_FOUND, `there is no shard ${id}; "kvctl shard list" has all`)
+      throw new CliError(EXIT_NOT_FOUND, `shard ${id} not found; see "kvctl shard list"`)
     }
     const nodes = await session.admin().listNodes()
     return { print: (output) => printShard(output, found, nodes) }
   })
 }
 
-/** Exported for tests, which bring their own output. */
+/** Exported for tests. */
 export function printShard(output: Output, shard: Shard, nodes: readonly Node[]): void {
   const rows = replicasOf(shard, nodes)
   output.show(SHARDS, shard, { ...REPLICAS_OF_SHARD, rows, field: 'replicas' })

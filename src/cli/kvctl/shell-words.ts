@@ -1,20 +1,20 @@
 /**
- * Splits a line into words as a shell would: blanks separate; '…' keeps everything; "…" keeps
- * everything but \" and \\; a backslash keeps the next character. But \xHH stays, quoted or not:
- * keys are named with it. Nothing is ever expanded or executed.
+ * Splits a line into words like a shell. Whitespace separates words; '…' quotes literally; "…"
+ * quotes literally except for \" and \\; a backslash escapes the next character. \xHH is always
+ * preserved, because it denotes a byte of a key. Nothing is expanded or executed.
  */
 import { usageError } from './exit.ts'
 
-/** What separates words. Other spaces of Unicode belong to them. */
+/** The word separators. Other Unicode spaces are part of a word. */
 const BLANK = /[ \t\r\n]/
 
 export interface Word {
   readonly text: string
-  /** Whether any of it was quoted: then it is never a flag. */
+  /** Whether any part was quoted. A quoted word is never a flag. */
   readonly quoted: boolean
 }
 
-/** Throws a usage error for an open quote or a backslash at the end. */
+/** Throws a usage error for an unclosed quote or a trailing backslash. */
 export function splitWords(line: string): Word[] {
   const words: Word[] = []
   let at = 0

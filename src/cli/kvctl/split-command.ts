@@ -1,6 +1,6 @@
 /**
- * `kvctl shard split`: says what a split would do, or orders one and waits until the new shard is
- * on the map.
+ * `kvctl shard split`: shows a planned split, or requests it and waits until the right-hand shard
+ * appears in the shard map.
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Command } from 'commander'
@@ -22,26 +22,27 @@ interface SplitFlags {
   readonly wait: boolean
 }
 
-/** Longer than placement tries to split the shard. */
+/** Longer than the time for which placement retries a split. */
 const WAIT_MS = 65_000
 const LOOK_EVERY_MS = 100
 
 export function addSplitCommand(shard: Command, run: RunCommand): void {
   shard
     .command('split <shard>')
-    .description('make two shards of one, on the same nodes')
-    .option('--at <token>', 'where the upper half begins: a number, or hexadecimal with 0x')
+    .description('split a shard into two shards on the same nodes')
     .option(
-      '--key <key>',
-      'the same, by a key (see --keyspace): the upper half begins with its partition',
+      '--at <token>',
+      'first token of the right-hand shard, in decimal or as hexadecimal with 0x',
     )
-    .option('--plan', 'only say what would happen')
-    .option('--no-wait', 'do not wait until it is done')
+    .option('--key <key>', "start the right-hand shard at this key's partition (see --keyspace)")
+    .option('--plan', 'show what would change without changing it')
+    .option('--no-wait', 'return without waiting for the split to complete')
     .addHelpText(
       'after',
       `
-Without --at or --key the shard is split in the middle of its tokens. No data is copied: the halves share what is on disk, and requests
-go on meanwhile. If the command is repeated, the shard is not split again. Examples:
+Without --at or --key, the shard is split in the middle of its token range. No data is copied: both
+shards share the existing files, and they stay available. Repeating the command does not split the
+shard again. Examples:
   kvctl shard split 7 --plan
   kvctl shard split 7 --at 0x80000000
   kvctl shard split 7 --key user:17 --keyspace users`,
@@ -62,7 +63,7 @@ function requestOf(
   { at, key, plan = false }: SplitFlags,
   keyspace: string,
 ): wire.SplitShardRequest.$Properties {
-  if (at !== undefined && key !== undefined) throw usageError('give --at or --key, not both')
+  if (at !== undefined && key !== undefined) throw usageError('specify --at or --key, not both')
   const shard = numberOf(id, 1, 2 ** 31 - 1, 'a shard id')
   if (key !== undefined) {
     const name = keyspace === '' ? 'default' : keyspace
@@ -75,7 +76,7 @@ function requestOf(
 function numberOf(text: string, least: number, most: number, what: string): number {
   const value = Number(text)
   if (/^(0x[0-9a-f]+|\d+)$/i.test(text) && value >= least && value <= most) return value
-  throw usageError(`"${text}" is not ${what}: ${least} to ${most}`)
+  throw usageError(`"${text}" is not ${what}: expected ${least} to ${most}`)
 }
 
 async function waitFor(session: CliSession, { id, child }: wire.OperatorInfo.$Properties) {
@@ -115,11 +116,9 @@ function printSplit(output: Output, split: Split, { plan = false, wait }: SplitF
   output.line(`shard ${shard ?? 0}  ${hex(start)}–${hex(token - 1)}`)
   output.line(`${child}  ${hex(token)}–${hex(end - 1)}`)
   const size = formatBytes(approximateBytes)
-  output.line(
-    `both on nodes ${nodes.join(' ')}; no data is copied, about ${size} stay where they are`,
-  )
+  output.line(`both on nodes ${nodes.join(' ')}; no data is copied (about ${size} stays in place)`)
   if (plan) return
-  const state = wait ? 'split' : `operator ${operator?.id ?? 0} is at work`
+  const state = wait ? 'split' : `operator ${operator?.id ?? 0} is running`
   output.line(`${output.paint('green', 'OK')} ${state}`)
 }
 

@@ -1,3 +1,4 @@
+/** A writer for standard output that detects short writes. */
 import { fstatSync, writeFileSync } from 'node:fs'
 
 const STDOUT = 1

@@ -1,4 +1,4 @@
-/** `kvctl status`: is the cluster well? */
+/** `kvctl status`: a summary of the cluster's health. */
 import type { Command } from 'commander'
 import { printable } from '../../base/printable.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
@@ -14,12 +14,13 @@ type Status = wire.StatusResponse.$Properties
 export function addStatusCommand(program: Command, run: RunCommand): void {
   const status = program
     .command('status')
-    .description('is the cluster well?')
+    .description('show the health of the cluster and its nodes')
     .addHelpText(
       'after',
       `
-Exits with ${EXIT_UNWELL} when something is wrong: nodes that are down, nearly full, slow, out of memory or have a wrong clock,
-shards without leaders or with too few replicas, nodes that the cluster refuses. "kvctl doctor" says what to do about it.
+Exits with code ${EXIT_UNWELL} if the cluster is unhealthy: a node is down, rejected by the cluster, slow, low on
+disk space or memory, or has a wrong clock; or a shard has no leader or is under-replicated. Run
+"kvctl doctor" for remedies.
 
 Examples:
   kvctl status
@@ -36,7 +37,7 @@ Examples:
   })
 }
 
-/** Exported for tests, which bring their own output. */
+/** Exported for tests. */
 export function printStatus(output: Output, status: Status, nodes: readonly Node[]): void {
   if (output.structured) {
     output.data({ ...statusData(status), nodes: nodes.map(NODES.data) })
@@ -48,7 +49,7 @@ export function printStatus(output: Output, status: Status, nodes: readonly Node
   }
   const problems = problemsOf(status).map((text) => printable(output.hints.within(text)))
   const health =
-    problems.length === 0 ? output.paint('green', 'healthy') : output.paint('yellow', 'not well')
+    problems.length === 0 ? output.paint('green', 'healthy') : output.paint('yellow', 'unhealthy')
   const rows: [string, string][] = [
     ['cluster', `${status.clusterId ?? ''}  ${health}`],
     ['nodes', `${status.nodesUp ?? 0} of ${status.nodes ?? 0} up`],
@@ -59,9 +60,9 @@ export function printStatus(output: Output, status: Status, nodes: readonly Node
     ['placement', `led by node ${status.placementLeader || 'unknown'}`],
     [
       'stale reads',
-      `at most ${status.closedLagMs ?? 0} ms old at this node, in shards that take writes`,
+      `at most ${status.closedLagMs ?? 0} ms behind on this node, for shards with active writes`,
     ],
-    ['answered by', `node ${status.nodeId ?? 0}, version ${status.version ?? ''}`],
+    ['reported by', `node ${status.nodeId ?? 0}, version ${status.version ?? ''}`],
   ]
   const [first, ...others] = problems
   if (first !== undefined) rows.splice(1, 0, ['problems', first], ...others.map(unnamed))

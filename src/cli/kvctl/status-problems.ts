@@ -1,10 +1,10 @@
-/** What the answer of the Admin service's `Status` says is wrong. */
+/** Derives the list of health problems from the Admin service's `Status` response. */
 import type { wire } from '../../net/wire/protobuf.ts'
 import { formatSeconds } from './units.ts'
 
 type Status = wire.StatusResponse.$Properties
 
-/** What is wrong, as phrases; empty = the cluster is well. */
+/** Returns one phrase per problem. An empty list means that the cluster is healthy. */
 export function problemsOf(status: Status): string[] {
   const problems = (status.problems ?? []).map(({ text }) => text ?? '')
   const nodesDown = (status.nodes ?? 0) - (status.nodesUp ?? 0)
@@ -22,23 +22,24 @@ export function problemsOf(status: Status): string[] {
     )
   }
   if (under > 0) {
-    problems.push(`${under} ${under === 1 ? 'shard has' : 'shards have'} too few replicas alive`)
+    problems.push(`${under} ${under === 1 ? 'shard has' : 'shards have'} too few live replicas`)
   }
-  if ((status.placementLeader ?? 0) === 0) problems.push('the placement service has no leader')
+  if ((status.placementLeader ?? 0) === 0) problems.push('the placement group has no leader')
   for (const { node, aheadMs } of status.wrongClocks ?? []) {
-    problems.push(`the clock of node ${node ?? 0} is ${offText(aheadMs ?? 0)}: set it right`)
+    problems.push(`the clock of node ${node ?? 0} is ${offText(aheadMs ?? 0)}; correct it`)
   }
   if ((status.shardAhead ?? 0) > 0) {
     const off = offText(status.shardAheadMs ?? 0)
     problems.push(
-      `shard ${status.shardAhead ?? 0} is stamped ${off} of time, so no time to live ends there: see "kvctl clock adopt"`,
+      `shard ${status.shardAhead ?? 0} has timestamps ${off} of cluster time, ` +
+        'so its values do not expire; see "kvctl clock adopt"',
     )
   }
   if (status.timeAgreed === false) problems.push('no majority of nodes agrees on the time')
   return problems
 }
 
-/** How far a clock is off, for people. */
+/** Formats a clock offset, for example `250 ms ahead`. */
 export function offText(aheadMs: number): string {
   const span = formatSeconds(Math.round(Math.abs(aheadMs) / 1000))
   const exact = Math.abs(aheadMs) < 10_000 ? `${Math.abs(aheadMs)} ms` : span

@@ -1,6 +1,6 @@
 /**
- * Takes text from outside exactly, or refuses it. Decoders put U+FFFD in place of bytes that are no
- * UTF-8, and the stored text would not be the given one.
+ * Strict decoding of input text. Ordinary decoders replace invalid UTF-8 with U+FFFD, which would
+ * silently store different text; these functions reject it instead.
  */
 import { isUtf8 } from 'node:buffer'
 import { readFileSync } from 'node:fs'
@@ -10,8 +10,8 @@ import { usageError } from './exit.ts'
 const REPLACEMENT_BYTES = Buffer.from(REPLACEMENT)
 
 /**
- * Throws a usage error that names the first wrong byte. `advice` says what to do with bytes that
- * are no text.
+ * Throws a usage error that names the first invalid byte. `advice` explains how to pass binary
+ * data.
  */
 export function textOfBytes(bytes: Buffer, what: string, advice: string): string {
   const text = bytes.toString('utf8')
@@ -21,14 +21,16 @@ export function textOfBytes(bytes: Buffer, what: string, advice: string): string
   throw usageError(`${what} is not UTF-8 text (byte 0x${byte} at position ${position}); ${advice}`)
 }
 
-/** As `textOfBytes`, for a file that an editor has saved: also UTF-16, and without its mark. */
+/** Like `textOfBytes`, but also accepts UTF-16 and strips a byte order mark. */
 export function textOfFile(bytes: Buffer, what: string, advice: string): string {
   const { name, markBytes } = encodingOf(bytes)
   if (name === 'utf-8') return textOfBytes(bytes.subarray(markBytes), what, advice)
   try {
     return new TextDecoder(name, { fatal: true }).decode(bytes)
   } catch {
-    throw usageError(`${what} begins as ${name.toUpperCase()} but is not valid in it`)
+    throw usageError(
+      `${what} starts as ${name.toUpperCase()} but is not valid ${name.toUpperCase()}`,
+    )
   }
 }
 
@@ -42,9 +44,9 @@ export function readInput(path: string): Buffer {
 }
 
 /**
- * Throws a usage error for an argument that was not UTF-8. Node.js has decoded the arguments
- * already, so the original bytes are read from the system, if it has them.
- * @param commandLine the arguments as they were given, each with a NUL behind it
+ * Throws a usage error for an argument that was not valid UTF-8. Node.js has already decoded the
+ * arguments, so the original bytes are read from the operating system where possible.
+ * @param commandLine returns the raw arguments, each terminated by a NUL
  */
 export function checkArguments(
   args: readonly string[],
@@ -58,7 +60,7 @@ export function checkArguments(
     return
   }
   const advice =
-    'name such bytes of a key as \\xHH, and give a value as base64 with --bytes or by --from-file'
+    'write such bytes in a key as \\xHH, and pass a value as base64 with --bytes or with --from-file'
   for (let start = 0; start < given.length;) {
     const end = given.indexOf(0, start)
     const bytes = given.subarray(start, end < 0 ? given.length : end)
@@ -67,13 +69,13 @@ export function checkArguments(
   }
 }
 
-/** `text` is what a decoder made of the bytes. */
+/** `text` is the lossy decoding of `bytes`. */
 function firstWrongByte(bytes: Buffer, text: string): number {
   let position = 0
   for (let from = 0; ; from++) {
     const next = text.indexOf(REPLACEMENT, from)
     position += Buffer.byteLength(text.slice(from, next))
-    // The text may have held this character itself.
+    // The input may contain a genuine U+FFFD.
     if (!bytes.subarray(position, position + 3).equals(REPLACEMENT_BYTES)) return position
     position += 3
     from = next

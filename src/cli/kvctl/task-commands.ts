@@ -1,4 +1,4 @@
-/** The commands about tasks, and the history of what has been done. */
+/** `kvctl task` and `kvctl events`: long-running administrative tasks and the event history. */
 import type { Command } from 'commander'
 import { EVENTS, TASKS, WAITING } from './kinds/task.ts'
 import type { RunCommand } from './session.ts'
@@ -7,7 +7,9 @@ import { parseCount } from './units.ts'
 import { addView } from './view.ts'
 
 export function addTaskCommands(program: Command, run: RunCommand): void {
-  const task = program.command('task').description('what people have asked of the cluster')
+  const task = program
+    .command('task')
+    .description('inspect and cancel long-running tasks, such as drains and rebalances')
   addTaskList(task, run)
   addTaskShow(task, run)
   addTaskWait(task, run)
@@ -17,11 +19,12 @@ export function addTaskCommands(program: Command, run: RunCommand): void {
 export function addEventsCommand(program: Command, run: RunCommand): void {
   const events = program
     .command('events')
-    .description('what has been done to nodes and shards lately')
+    .description('list recent changes to nodes and shards')
     .addHelpText(
       'after',
       `
-Tasks of people, and the operators by which placement changes shards: the last few hundred, the newest at the end. Examples:
+Lists the last few hundred finished tasks and placement operators (the multi-step changes of one
+shard), oldest first. Examples:
   kvctl events
   kvctl events -o json`,
     )
@@ -34,13 +37,13 @@ Tasks of people, and the operators by which placement changes shards: the last f
 function addTaskList(task: Command, run: RunCommand): void {
   const list = task
     .command('list')
-    .description('list the tasks that run, and the last ones that ended')
+    .description('list running and recently finished tasks')
     .addHelpText(
       'after',
       `
 Examples:
   kvctl task list --watch
-  kvctl task list -o wide       also who asked, and when`,
+  kvctl task list -o wide       include the requester and times`,
     )
   addView(list, run, async (session) => {
     const rows = await session.admin().listTasks()
@@ -51,7 +54,7 @@ Examples:
 function addTaskShow(task: Command, run: RunCommand): void {
   const show = task
     .command('show <task>')
-    .description('one task, and why what waits waits (exit code 3 if there is none)')
+    .description('show a task and what it is waiting for (exit code 3 if not found)')
     .addHelpText(
       'after',
       `
@@ -72,7 +75,7 @@ function addTaskWait(task: Command, run: RunCommand): void {
     .addHelpText(
       'after',
       `
-ctrl-C ends the waiting, not the task. Example:
+Ctrl-C stops waiting but does not cancel the task. Example:
   kvctl task wait 3`,
     )
     .action((id: string, _flags: object, self: Command) =>
@@ -89,11 +92,11 @@ ctrl-C ends the waiting, not the task. Example:
 function addTaskCancel(task: Command, run: RunCommand): void {
   task
     .command('cancel <task>')
-    .description('end a task; what it has done stays')
+    .description('cancel a task; completed moves are not undone')
     .addHelpText(
       'after',
       `
-A replica that is about to change places still does. Example:
+A replica move that is about to complete is not interrupted. Example:
   kvctl task cancel 3`,
     )
     .action((id: string, _flags: object, self: Command) =>
@@ -103,7 +106,7 @@ A replica that is about to change places still does. Example:
         const { output } = session
         if (output.structured) output.data(TASKS.data(ended))
         else if (output.format === 'name') output.line(TASKS.name(ended))
-        else output.line(`task ${id} is ${ended.state ?? 'over'}`)
+        else output.line(`task ${id} is ${ended.state ?? 'finished'}`)
       }),
     )
 }

@@ -1,4 +1,7 @@
-/** Waits for a task. The task does not depend on that: it goes on when the person leaves. */
+/**
+ * Waits for a task by polling. The task runs in the cluster and continues if the user stops
+ * waiting.
+ */
 import { setTimeout as pause } from 'node:timers/promises'
 import {
   CliError,
@@ -16,32 +19,32 @@ const LOOK_EVERY_MS = 500
 const CLEAR_LINE = '\r\x1b[K'
 
 /**
- * Resolves when the task is done. Throws if it failed or was cancelled, and on ctrl-C. A cluster
- * that does not answer for a while does not end it.
+ * Resolves when the task is done. Throws if it failed or was cancelled, and on Ctrl-C. Keeps
+ * waiting while the cluster is temporarily unavailable.
  */
 export async function waitForTask(session: CliSession, id: number): Promise<Task> {
   let interrupt = (): void => undefined
   const looking = new AbortController()
   const interrupted = new Promise<never>((_, reject) => {
-    const again = `task ${id} goes on; "kvctl task wait ${id}" waits for it again`
+    const again = `task ${id} is still running; to wait for it, run "kvctl task wait ${id}"`
     interrupt = () => reject(new CliError(EXIT_INTERRUPTED, again))
   })
   process.once('SIGINT', interrupt)
   try {
     return await Promise.race([ended(session, id, looking.signal), interrupted])
   } finally {
-    // The process ends when nothing is left to do.
+    // Stop polling, so that the process can exit.
     looking.abort()
     process.removeListener('SIGINT', interrupt)
     showProgress(session, '')
   }
 }
 
-/** Throws `EXIT_NOT_FOUND`. */
+/** Throws a `CliError` with `EXIT_NOT_FOUND` if the task does not exist. */
 export async function taskNamed(session: CliSession, id: number): Promise<Task> {
   const found = (await session.admin().listTasks()).find((task) => task.id === id)
   if (found !== undefined) return found
-  throw new CliError(EXIT_NOT_FOUND, `there is no task ${id}, or it ended long ago`)
+  throw new CliError(EXIT_NOT_FOUND, `task ${id} not found; it may have finished long ago`)
 }
 
 async function ended(session: CliSession, id: number, signal: AbortSignal): Promise<Task> {
@@ -52,7 +55,10 @@ async function ended(session: CliSession, id: number, signal: AbortSignal): Prom
       if (state === 'done') return task
       if (state !== 'running') {
         const why = task.note ? `: ${task.note}` : ''
-        throw new CliError(EXIT_FAILED, `task ${id} is ${state}${why}`)
+        throw new CliError(
+          EXIT_FAILED,
+          `task ${id} ${state === 'cancelled' ? 'was cancelled' : state}${why}`,
+        )
       }
       showProgress(session, progressText(task))
     } catch (error) {
@@ -65,7 +71,7 @@ async function ended(session: CliSession, id: number, signal: AbortSignal): Prom
 /** Earlier releases record a task whose moves were dropped as `done`, with this note. */
 function stateOf({ state, note }: Task): string {
   const hasDropped = state === 'done' && (note ?? '').endsWith('moves did not fit any more')
-  return hasDropped ? 'failed' : (state ?? 'over')
+  return hasDropped ? 'failed' : (state ?? 'ended')
 }
 
 function progressText(task: Task): string {
@@ -75,7 +81,7 @@ function progressText(task: Task): string {
   return `${left}${rest === '' ? '' : `, about ${rest}`}${waits === '' ? '' : `; ${waits}`}`
 }
 
-/** On a person's last line, which standard output does not share. */
+/** Draws on the terminal's last line through standard error, keeping standard output clean. */
 function showProgress({ output }: CliSession, text: string): void {
   if (output.isTerminal && process.stderr.isTTY) process.stderr.write(`${CLEAR_LINE}${text}`)
 }

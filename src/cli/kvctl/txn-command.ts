@@ -1,4 +1,4 @@
-/** `kvctl txn`: several operations over any number of shards, atomically. */
+/** `kvctl txn`: runs a one-shot transaction over any number of shards. */
 import type { Command } from 'commander'
 import type { OneShotResult, Operation, OperationResult } from '../../client/index.ts'
 import { addDecideCommands } from './decide-commands.ts'
@@ -28,7 +28,7 @@ Conditions (--if, all must hold; in a file: lines that begin with "if"):
   'KEY exists'   'KEY absent'   'KEY = VALUE'   'KEY != VALUE'
   'KEY < 5 --int'   'KEY version = TIME'
 
-Either everything happens or nothing. Exit code 4 if a condition does not hold and there is no --else.
+The transaction is atomic. Exit code 4 if a condition does not hold and there is no --else.
 
 Examples:
   kvctl txn 'put a 1 --int' 'incr b 5' 'get c'
@@ -40,10 +40,21 @@ export function addTransactionCommand(program: Command, run: RunCommand): void {
   const collect = (text: string, previous: string[] = []): string[] => [...previous, text]
   const txn = program
     .command('txn [operation...]')
-    .description('do several operations atomically, on any shards')
-    .option('--if <condition>', 'only if this holds (repeatable)', collect)
-    .option('--else <operation>', 'do this if a condition does not hold (repeatable)', collect)
-    .option('-f, --file <path>', 'read operations and conditions from a file, - for standard input')
+    .description('run several operations as one atomic transaction, across any shards')
+    .option(
+      '--if <condition>',
+      'run the operations only if this condition holds (repeatable)',
+      collect,
+    )
+    .option(
+      '--else <operation>',
+      'operation to run instead if a condition does not hold (repeatable)',
+      collect,
+    )
+    .option(
+      '-f, --file <path>',
+      'read operations and conditions from a file (- for standard input)',
+    )
     .addHelpText('after', HELP)
     .action((lines: string[], flags: TxnFlags, self: Command) =>
       run(self, async (session) => {
@@ -71,7 +82,7 @@ function scriptOf(lines: readonly string[], flags: TxnFlags): Script {
     script.else.push(...fromFile.else)
   }
   if (script.then.length === 0) {
-    throw usageError("give at least one operation, for example: kvctl txn 'put a 1' 'get b'")
+    throw usageError("specify at least one operation, for example: kvctl txn 'put a 1' 'get b'")
   }
   return script
 }
@@ -116,12 +127,15 @@ function printResult(output: Output, script: Script, result: OneShotResult): voi
 function headline(output: Output, script: Script, result: OneShotResult): string {
   if (result.succeeded) return output.paint('green', `committed at ${result.timestamp}`)
   return script.else.length === 0
-    ? output.paint('yellow', 'nothing done: a condition does not hold')
-    : output.paint('yellow', `a condition does not hold: did the else part at ${result.timestamp}`)
+    ? output.paint('yellow', 'not applied: a condition does not hold')
+    : output.paint(
+        'yellow',
+        `a condition does not hold: committed the else branch at ${result.timestamp}`,
+      )
 }
 
 function describeResult(result: OperationResult | undefined): string {
-  if (result === undefined) return 'done (the answer was lost; it was found to have happened)'
+  if (result === undefined) return 'committed (the result was lost with the response)'
   if (result.kind === 'read') {
     return result.entry === undefined ? '(no value)' : displayValue(result.entry.value)
   }

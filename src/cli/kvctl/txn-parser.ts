@@ -1,14 +1,16 @@
 /**
- * The language of `kvctl txn`: one operation or condition a line (or argument), in words.
+ * The parser of `kvctl txn` scripts. Each line or argument is one operation or condition.
  *
- *   put KEY VALUE [--int|--bytes|--json] [--if-absent] [--ttl 10s]     del KEY       get KEY incr
- *   KEY [BY]      append|prepend|remove KEY ELEMENT… [--int|--bytes|--json]
+ * ```
+ * Operations:  put KEY VALUE [--int|--bytes|--json] [--if-absent] [--ttl 10s]
+ *              get KEY | del KEY | incr KEY [BY]
+ *              append|prepend|remove KEY ELEMENT… [--int|--bytes|--json]
+ * Conditions:  KEY exists | KEY absent | KEY version =|!=|<|> TIME
+ *              KEY =|!=|<|> VALUE [--int|--bytes|--json]
+ * ```
  *
- * Conditions: KEY exists | KEY absent | KEY =|!=|<|> VALUE [--int|--bytes|--json] | KEY version
- * =|!=|<|> TIME
- *
- * In a file, a line with a condition begins with `if`, a line with an operation for the case that a
- * condition does not hold with `else`, and a comment with `#`.
+ * In a file, a condition starts with `if`, an operation of the else branch with `else`, and a
+ * comment with `#`.
  */
 import type { Compare, Operation, Relation } from '../../client/index.ts'
 import { intOfText } from './exact-json.ts'
@@ -28,12 +30,12 @@ export interface Script {
 const RELATIONS: readonly Relation[] = ['=', '!=', '<', '>']
 
 interface Parts {
-  /** Words that are no flags. */
+  /** The positional words. */
   readonly words: readonly string[]
   readonly flags: ReadonlyMap<string, string | true>
 }
 
-/** Flags of an operation, and whether a word follows. */
+/** The flags of an operation, and whether each takes a value. */
 const FLAGS: Readonly<Record<string, boolean>> = {
   '--int': false,
   '--bytes': false,
@@ -42,7 +44,7 @@ const FLAGS: Readonly<Record<string, boolean>> = {
   '--ttl': true,
 }
 
-/** One operation. Throws a usage error that shows what is wrong and how it is written. */
+/** Parses one operation. Throws a usage error that quotes the line. */
 export function parseOperation(line: string): Operation {
   const { words, flags } = partsOf(splitWords(line), line)
   const [name, keyName, ...rest] = words
@@ -51,13 +53,14 @@ export function parseOperation(line: string): Operation {
   const key = keyOfArgument(keyName)
   const allowed = (...names: string[]): void => {
     for (const flag of flags.keys()) {
-      if (!names.includes(flag)) throw wrong(line, `${name} does not know ${flag}`)
+      if (!names.includes(flag)) throw wrong(line, `${name} does not accept ${flag}`)
     }
   }
   switch (name) {
     case 'put':
       allowed(...Object.keys(FLAGS))
-      if (rest.length !== 1) throw wrong(line, 'put needs a key and one value (quote blanks)')
+      if (rest.length !== 1)
+        throw wrong(line, 'put needs a key and one value (quote values with spaces)')
       return {
         op: 'put',
         key,
@@ -87,11 +90,11 @@ export function parseOperation(line: string): Operation {
         elements: rest.map((text) => parseElement(text, valueFlags(flags))),
       }
     default:
-      throw wrong(line, `"${name}" is no operation`)
+      throw wrong(line, `unknown operation "${name}"`)
   }
 }
 
-/** One condition. Throws a usage error that shows what is wrong and how it is written. */
+/** Parses one condition. Throws a usage error that shows the valid forms. */
 export function parseCondition(line: string): Compare {
   const { words, flags } = partsOf(splitWords(line), line)
   const [keyName, verb, ...rest] = words
@@ -109,7 +112,7 @@ export function parseCondition(line: string): Compare {
   return { key, is: relationOf(verb, line), value: parseValue(rest[0]!, valueFlags(flags)) }
 }
 
-/** A whole script, line by line; errors name the line. */
+/** Parses a whole script. Errors include the line number. */
 export function parseScript(text: string): Script {
   const script: Script = { compare: [], then: [], else: [] }
   text.split(text.includes('\n') ? '\n' : '\r').forEach((raw, index) => {
@@ -135,7 +138,7 @@ function partsOf(all: readonly Word[], line: string): Parts {
     if (literal || quoted || !text.startsWith('--')) words.push(text)
     else if (text === '--') literal = true
     else if (FLAGS[text] === undefined) {
-      throw wrong(line, `${text} is not known; quote it or write -- before it if it is a value`)
+      throw wrong(line, `unknown flag ${text}; if it is a value, quote it or put -- before it`)
     } else if (!FLAGS[text]) flags.set(text, true)
     else {
       const next = all[++i]

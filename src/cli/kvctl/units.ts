@@ -1,36 +1,36 @@
-/** Counts, durations and sizes on the command line, as they are given and shown. */
+/** Parses and formats counts, durations and sizes for the command line. */
 import { quoted } from '../../base/printable.ts'
 import { durationOf, sizeOf } from '../../base/quantities.ts'
 import { usageError } from './exit.ts'
 
-/**
- * The whole number after a flag, written in digits. Throws a usage error for anything else, or less
- * than `least`.
- */
+/** Parses a decimal integer. Throws a usage error if it is invalid or less than `least`. */
 export function parseCount(text: string, flag: string, least = 1): number {
   const count = Number(text)
   if (/^\d+$/.test(text) && Number.isSafeInteger(count) && count >= least) return count
-  throw usageError(`${flag} must be a whole number from ${least} on, not ${quoted(text)}`)
+  throw usageError(`${flag} must be an integer of at least ${least}, not ${quoted(text)}`)
 }
 
-/** Milliseconds of `500ms`, `10s`, `5m`, `2h`, `7d`; a bare number counts `bareMs`. */
+/**
+ * Parses `500ms`, `10s`, `5m`, `2h` or `7d` into milliseconds. A bare number is in units of
+ * `bareMs`.
+ */
 export function parseDuration(text: string, bareMs = 1000): number {
   const milliseconds = durationOf(text, bareMs)
   if (milliseconds !== undefined) return milliseconds
-  throw usageError(`${quoted(text)} is not a duration; write for example 500ms, 10s, 5m, 2h or 7d`)
+  throw usageError(`${quoted(text)} is not a duration; use for example 500ms, 10s, 5m, 2h or 7d`)
 }
 
-/** Bytes of `500`, `64MiB`, `1.5GiB`. Throws a usage error for anything else. */
+/** Parses `500`, `64MiB` or `1.5GiB` into bytes. Throws a usage error for anything else. */
 export function parseBytes(text: string): number {
   const bytes = sizeOf(text)
   if (bytes === undefined) {
-    throw usageError(`${quoted(text)} is not a size; write for example 500KiB, 64MiB or 1.5GiB`)
+    throw usageError(`${quoted(text)} is not a size; use for example 500KiB, 64MiB or 1.5GiB`)
   }
-  if (!Number.isSafeInteger(bytes)) throw usageError(`${text} is more than can be counted`)
+  if (!Number.isSafeInteger(bytes)) throw usageError(`${text} is too large`)
   return bytes
 }
 
-/** `1.2 MiB` and the like. */
+/** For example `1.2 MiB`. */
 export function formatBytes(bytes: number): string {
   const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB']
   let value = bytes
@@ -42,7 +42,7 @@ export function formatBytes(bytes: number): string {
   return `${unit === 0 ? value : value.toFixed(1)} ${units[unit]!}`
 }
 
-/** `3d 4h`, `5m 6s`: the two largest units. */
+/** Formats the two largest units, for example `3d 4h` or `5m 6s`. */
 export function formatSeconds(seconds: number): string {
   const whole = Math.max(0, Math.round(seconds))
   const parts: [number, string][] = [

@@ -1,4 +1,4 @@
-/** The commands about users: list, show, add, drop, passwd, grant, revoke; and whoami. */
+/** `kvctl user` and `kvctl whoami`: RBAC users, their passwords and their roles. */
 import type { Command } from 'commander'
 import { CliError, EXIT_NOT_FOUND, usageError } from './exit.ts'
 import { printCaller, printUser, USERS } from './kinds/user.ts'
@@ -18,24 +18,27 @@ interface PasswordFlags {
 const collect = (value: string, before: readonly string[]): readonly string[] => [...before, value]
 
 export function addUserCommands(program: Command, run: RunCommand): void {
-  const user = program.command('user').description('users of a secure cluster, and their roles')
+  const user = program
+    .command('user')
+    .description('manage the users of a secure cluster and their roles')
   addList(user, run)
   addShow(user, run)
   addAdd(user, run)
   addDrop(user, run)
   addPasswd(user, run)
-  addRoleChange(user, run, 'grant', 'give roles to a user', 'kvctl user grant ada readers')
-  addRoleChange(user, run, 'revoke', 'take roles from a user', 'kvctl user revoke ada readers')
+  addRoleChange(user, run, 'grant', 'grant roles to a user', 'kvctl user grant ada readers')
+  addRoleChange(user, run, 'revoke', 'revoke roles from a user', 'kvctl user revoke ada readers')
 }
 
 export function addWhoAmICommand(program: Command, run: RunCommand): void {
   const whoami = program
     .command('whoami')
-    .description('who you are to the cluster, and what you may do')
+    .description('show your user name, roles and permissions')
     .addHelpText(
       'after',
       `
-You are the user in your certificate; or, without one, $RINGKV_USER with $RINGKV_PASSWORD, or who got $RINGKV_TOKEN.
+You are authenticated by $RINGKV_USER and $RINGKV_PASSWORD, by $RINGKV_TOKEN, or otherwise by your
+client certificate.
 
 Example:
   kvctl whoami`,
@@ -60,11 +63,11 @@ function addList(user: Command, run: RunCommand): void {
 function addShow(user: Command, run: RunCommand): void {
   const show = user
     .command('show <user>')
-    .description('one user (exit code 3 if there is none)')
+    .description('show the roles and authentication methods of a user (exit code 3 if not found)')
     .addHelpText('after', '\nExample:\n  kvctl user show ada')
   addView(show, run, async (session, name) => {
     const found = (await session.admin().listUsers()).find((each) => each.name === name)
-    if (found === undefined) throw new CliError(EXIT_NOT_FOUND, `there is no user "${name}"`)
+    if (found === undefined) throw new CliError(EXIT_NOT_FOUND, `user "${name}" not found`)
     return { print: (output) => printUser(output, found) }
   })
 }
@@ -72,13 +75,13 @@ function addShow(user: Command, run: RunCommand): void {
 function addAdd(user: Command, run: RunCommand): void {
   user
     .command('add <user>')
-    .description('add a user')
-    .option('--role <role>', 'a role that it gets; may be given again', collect, [])
-    .option('--password', 'ask for a password; from a pipe: the first line of standard input')
+    .description('create a user')
+    .option('--role <role>', 'role to grant (repeatable)', collect, [])
+    .option('--password', 'prompt for a password, or read it from the first line of piped input')
     .addHelpText(
       'after',
       `
-Without a password the user shows a certificate with its name, which you make by kvctl cert create-client.
+A user without a password authenticates with a certificate; see "kvctl cert create-client".
 
 Examples:
   kvctl user add ada --role readers
@@ -96,11 +99,12 @@ Examples:
 function addDrop(user: Command, run: RunCommand): void {
   user
     .command('drop <user>')
-    .description('drop a user, who is shut out within seconds')
+    .description('drop a user, who loses access within seconds')
     .addHelpText(
       'after',
       `
-The last user with the role root stays. Whoever gets the same name later can use a certificate that was made for it.
+The last user with the role root cannot be dropped. The user's certificates are not revoked: they
+become valid again if a user with the same name is created.
 
 Example:
   kvctl user drop ada`,
@@ -116,13 +120,14 @@ Example:
 function addPasswd(user: Command, run: RunCommand): void {
   user
     .command('passwd [user]')
-    .description('change your password, or give a user another one')
-    .option('--none', 'take its password away: from now on it shows a certificate')
+    .description("change your own password, or set another user's password")
+    .option('--none', "remove the user's password, leaving only certificate authentication")
     .addHelpText(
       'after',
       `
-Without a name it asks for your password and a new one; from a pipe: two lines. Tokens that you have got before are void.
-With a name it takes the right "security".
+Without a user name, prompts for your current and new password, or reads them as two lines of
+piped input. Previously issued tokens become invalid. With a user name, the command requires the
+"security" permission.
 
 Examples:
   kvctl user passwd
@@ -134,9 +139,9 @@ Examples:
       run(self, async (session) => {
         const admin = session.admin()
         if (name === undefined) {
-          if (flags.none === true) throw usageError('name the user that shall have no password')
+          if (flags.none === true) throw usageError('--none requires a user name')
           const { user } = await admin.whoAmI()
-          if (user === '') throw usageError('this cluster is insecure: nobody has a password')
+          if (user === '') throw usageError('this cluster is insecure and has no passwords')
           const { old, password } = await readChangedPassword(user)
           printUser(session.output, await admin.setPassword(user, password, old))
           return

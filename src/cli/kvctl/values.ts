@@ -1,4 +1,4 @@
-/** Values on the command line: how arguments become values, and how values are shown. */
+/** Converts values from and to their command-line and JSON forms. */
 import { printableJson } from '../../base/printable.ts'
 import { textPrefix } from '../../base/text.ts'
 import { shown } from '../../base/shown.ts'
@@ -9,7 +9,7 @@ import { usageError } from './exit.ts'
 type JsonScalar = string | number | { readonly int: string } | { readonly bytes: string }
 export type JsonValue = JsonScalar | readonly JsonScalar[]
 
-/** How an argument is to be read. Without any: as text. */
+/** The flags that select an argument's type. The default is text. */
 export interface ValueFlags {
   readonly int?: boolean
   /** Base64. */
@@ -17,10 +17,10 @@ export interface ValueFlags {
   readonly json?: boolean
 }
 
-/** Throws a usage error for text that is not what the flag says, or more than one flag. */
+/** Throws a usage error if the text does not match the flag, or if several flags are set. */
 export function parseValue(text: string, flags: ValueFlags): Value {
   const chosen = [flags.int, flags.bytes, flags.json].filter((flag) => flag === true).length
-  if (chosen > 1) throw usageError('give only one of --int, --bytes and --json')
+  if (chosen > 1) throw usageError('specify only one of --int, --bytes and --json')
   if (flags.int === true) return intOfText(text)
   if (flags.bytes === true) return bytesOfBase64(text)
   if (flags.json !== true) return text
@@ -33,14 +33,14 @@ export function parseValue(text: string, flags: ValueFlags): Value {
   return valueOfJson(json)
 }
 
-/** As `parseValue`, for a list's element. */
+/** Like `parseValue`, for a list element. */
 export function parseElement(text: string, flags: ValueFlags): Scalar {
   const value = parseValue(text, flags)
   if (isList(value)) throw usageError(`an element cannot be a list: ${text}`)
   return value
 }
 
-/** For scripts: text and integers as they are, bytes as base64, a list's elements one a line. */
+/** Formats for scripts: text and integers verbatim, bytes as base64, one list element per line. */
 export function plainValue(value: Value): string {
   return isList(value) ? value.map(plainScalar).join('\n') : plainScalar(value)
 }
@@ -50,16 +50,13 @@ function plainScalar(value: Scalar): string {
   return typeof value === 'bigint' ? value.toString() : value
 }
 
-/**
- * The bytes of a value alone: those of text and of an integer's digits, too. Throws a usage error
- * for a list.
- */
+/** The raw bytes of a value, or of its text or decimal digits. Throws a usage error for a list. */
 export function rawValue(value: Value): Uint8Array {
   if (isList(value)) throw usageError('a list has no raw bytes: use -o json')
   return value instanceof Uint8Array ? value : Buffer.from(plainScalar(value))
 }
 
-/** For people, on one line: text in quotes, so that types can be told apart. */
+/** Formats on one line for display. Text is quoted, so that types can be distinguished. */
 export function displayValue(value: Value): string {
   if (typeof value === 'bigint') return value.toString()
   if (value instanceof Uint8Array) return `bytes(${Buffer.from(value).toString('base64')})`
@@ -68,7 +65,7 @@ export function displayValue(value: Value): string {
 
 const CELL_WIDTH = 60
 
-/** For a table: a long value is cut. */
+/** Formats for a table cell, truncating long values. */
 export function valueCell(value: Value): string {
   const text = displayValue(value)
   return text.length <= CELL_WIDTH ? text : `${textPrefix(text, CELL_WIDTH - 1)}…`
@@ -77,8 +74,8 @@ export function valueCell(value: Value): string {
 // ---- JSON ---------------------------------------------------------------------------------------
 
 /**
- * The value that parsed JSON means: a string, an integer, `{"bytes": base64}`, `{"int": digits}`,
- * or an array of those. Throws a usage error that says what is wrong.
+ * Converts parsed JSON into a value: a string, an integer, `{"bytes": base64}`, `{"int": digits}`,
+ * or an array of those. Throws a usage error for anything else.
  */
 export function valueOfJson(json: unknown): Value {
   return Array.isArray(json) ? json.map(scalarOfJson) : scalarOfJson(json)
@@ -93,11 +90,11 @@ function scalarOfJson(json: unknown): Scalar {
     if (typeof int === 'string') return intOfText(int)
   }
   throw usageError(
-    `${printableJson(shown(JSON.stringify(json)))} is not a value: give a string, an integer, {"bytes":"<base64>"}, or a list of those`,
+    `${printableJson(shown(JSON.stringify(json)))} is not a value: expected a string, an integer, {"bytes":"<base64>"}, or a list of those`,
   )
 }
 
-/** A value as `valueOfJson` reads it back. */
+/** The inverse of `valueOfJson`. */
 export function jsonOfValue(value: Value): JsonValue {
   return isList(value) ? value.map(jsonOfScalar) : jsonOfScalar(value)
 }

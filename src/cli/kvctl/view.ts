@@ -1,6 +1,6 @@
 /**
- * Commands that show something. They fetch it and say how it is printed; `--watch`, which all of
- * them have, does both again and again.
+ * The shared implementation of read-only commands. Each fetches a view and prints it; `--watch`
+ * repeats both every second.
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Command } from 'commander'
@@ -8,20 +8,20 @@ import { CliError, EXIT_UNAVAILABLE, exitCodeOf } from './exit.ts'
 import type { Output } from './output.ts'
 import type { CliSession, RunCommand } from './session.ts'
 
-/** What has been fetched. */
+/** The fetched result of a read-only command. */
 export interface View {
   readonly print: (output: Output) => void
-  /** How the command ends after printing; undefined = well. */
+  /** The exit code after printing; undefined means success. */
   readonly exitCode?: number | undefined
 }
 
-/** Nodes report once a second. */
+/** The refresh interval. Nodes report their status once per second. */
 const REPEAT_MS = 1000
 
 interface Screen {
-  /** Lines that fit on it. */
+  /** The number of lines that fit on the screen. */
   readonly rows: () => number
-  /** Between two looks. */
+  /** Waits between two refreshes. */
   readonly wait: () => Promise<unknown>
 }
 
@@ -36,33 +36,31 @@ const CLEAR_LINE_END = '\x1b[K'
 const CLEAR_BELOW = '\x1b[J'
 
 /**
- * Makes `command` one that shows what `fetch` finds.
- * @param fetch gets the command's argument; `''` without one
+ * Makes `command` print the view that `fetch` returns, and adds `--watch`.
+ * @param fetch receives the command's argument, or `''` if it has none
  */
 export function addView(
   command: Command,
   run: RunCommand,
   fetch: (session: CliSession, argument: string) => Promise<View>,
 ): void {
-  command
-    .option('--watch', 'show it again every second, until ctrl-C')
-    .action((...given: unknown[]) => {
-      const { watch = false } = command.opts<{ watch?: boolean }>()
-      const argument = typeof given[0] === 'string' ? given[0] : ''
-      return run(command, async (session) => {
-        const look = () => fetch(session, argument)
-        if (watch) await watchView(session.output, look)
-        const { print, exitCode } = await look()
-        print(session.output)
-        if (exitCode !== undefined) throw new CliError(exitCode, '')
-      })
+  command.option('--watch', 'refresh every second until Ctrl-C').action((...given: unknown[]) => {
+    const { watch = false } = command.opts<{ watch?: boolean }>()
+    const argument = typeof given[0] === 'string' ? given[0] : ''
+    return run(command, async (session) => {
+      const look = () => fetch(session, argument)
+      if (watch) await watchView(session.output, look)
+      const { print, exitCode } = await look()
+      print(session.output)
+      if (exitCode !== undefined) throw new CliError(exitCode, '')
     })
+  })
 }
 
 /**
- * Shows what `look` finds until the process is interrupted: on a terminal in place, else one after
- * the other, as lines of JSON or items of a YAML list. A cluster that does not answer for a while
- * is what people watch for, so that does not end it.
+ * Prints the view repeatedly until the process is interrupted: in place on a terminal, otherwise
+ * appended as JSON lines or YAML list items. It continues while the cluster is unavailable, since
+ * outages are what users watch for.
  */
 export async function watchView(
   output: Output,
@@ -77,7 +75,7 @@ export async function watchView(
       text = output.rendered(print)
     } catch (error) {
       if (exitCodeOf(error) !== EXIT_UNAVAILABLE) throw error
-      // What a program reads has only data in it.
+      // Structured output in a pipe must contain only data.
       text = output.isTerminal || !output.structured ? await messageOf(error, output) : ''
     }
     output.text(output.isTerminal ? inPlace(text, screen.rows()) : text)
@@ -90,7 +88,7 @@ async function messageOf(error: unknown, { hints }: Output): Promise<string> {
   return `${describeError(error, hints)}\n`
 }
 
-/** Written over what stands there, so that nothing flickers, and not longer than the screen. */
+/** Overwrites the previous frame to avoid flicker, and truncates to the screen height. */
 function inPlace(text: string, rows: number): string {
   const lines = text.trimEnd().split('\n')
   const hidden = lines.length - (rows - 1)

@@ -1,4 +1,4 @@
-/** `kvctl watch`: what changes, a line an event, until it is interrupted. */
+/** `kvctl watch`: streams change events, one per line, until it is interrupted. */
 import type { Command } from 'commander'
 import { printable } from '../../base/printable.ts'
 import type { WatchChange, WatchEvent, WatchOptions, WatchProgress } from '../../client/index.ts'
@@ -21,22 +21,27 @@ interface WatchFlags {
 export function addWatchCommand(program: Command, run: RunCommand): void {
   program
     .command('watch [key]')
-    .description('print what changes: of a key, of a prefix, or of everything')
-    .option('--prefix <prefix>', 'all keys with this prefix')
+    .description('stream changes to a key, a prefix or the whole keyspace')
+    .option('--prefix <prefix>', 'watch all keys with this prefix')
     .option(
       '--from <token|timestamp>',
-      'begin behind this, not now: a token of -o json, or a time (-5m, a date, a timestamp)',
+      'start after this point instead of now: a token from -o json, or a time (-5m, a date, a timestamp)',
     )
-    .option('--limit <events>', 'end after this many events')
-    .option('--progress', 'also print, about once a second, up to when everything has come')
+    .option('--limit <events>', 'exit after this many events')
+    .option(
+      '--progress',
+      'also print the resolved timestamp (all events up to it are delivered) about once per second',
+    )
     .addHelpText(
       'after',
       `
-Versions of one key come in the order in which they were written. When the connection breaks, or a node dies, the watch goes
-on; some events may then come again. With -o json each line has a token: --from TOKEN goes on after that line, on any node, without
-a gap; events that came together with that line come again.
-If history does not go back so far, the error is SNAPSHOT_TOO_OLD: watch from now on, and scan for the present values.
-There is no event when a value expires: the line of its put says when it will.
+The versions of a key arrive in the order in which they were written. The watch resumes after a
+broken connection or a node failure, and may then repeat some events. With -o json, each line has a
+resume token: --from TOKEN continues after that line on any node without a gap, but repeats the
+events of the same batch.
+
+If the history is no longer retained, the watch fails with SNAPSHOT_TOO_OLD; start a new watch and
+scan for the current values. Expiry produces no event; the put event includes the expiry time.
 
 Examples:
   kvctl watch greeting
@@ -59,7 +64,7 @@ Examples:
 
 function watchOptions(key: string | undefined, flags: WatchFlags, now: number): WatchOptions {
   if (key !== undefined && flags.prefix !== undefined) {
-    throw usageError('give a key or --prefix, not both')
+    throw usageError('specify a key or --prefix, not both')
   }
   return {
     ...(key === undefined ? {} : { key: keyOfArgument(key) }),
@@ -69,9 +74,9 @@ function watchOptions(key: string | undefined, flags: WatchFlags, now: number): 
   }
 }
 
-/** Tokens are base64, and never begin like a time. */
+/** Tokens are base64 and never start like a time. */
 function fromOf(text: string, now: number): Uint8Array | number {
-  if (text === '') throw usageError('--from is empty; leave it out to begin now')
+  if (text === '') throw usageError('--from is empty; omit it to start now')
   return /^-?\d/.test(text) ? parseTime(text, now) : bytesOfBase64(text)
 }
 
@@ -86,12 +91,10 @@ function printEvent(output: Output, event: WatchEvent): void {
 function progressLine({ resolved, uncovered = [] }: WatchProgress): string {
   const shards = uncovered.map(({ shard }) => shard)
   const waiting =
-    shards.length === 0
-      ? ''
-      : `; nothing comes now from shards without a leader: ${shards.join(' ')}`
+    shards.length === 0 ? '' : `; waiting for shards without a leader: ${shards.join(' ')}`
   return resolved === 0
-    ? `up to when everything has come is not known yet${waiting}`
-    : `everything up to ${formatTimestamp(resolved)} has come${waiting}`
+    ? `no resolved timestamp yet${waiting}`
+    : `all events up to ${formatTimestamp(resolved)} delivered${waiting}`
 }
 
 function changeLine(output: Output, event: WatchChange): string {

@@ -1,4 +1,6 @@
-/** `why`: a key's recent conflicts, and how each ended. */
+/**
+ * `kvctl why`: explains a key's recent conflicts and their outcomes, from the shard's conflict log.
+ */
 import type { Command } from 'commander'
 import type { ConflictHistory, ConflictSide, KeyInput, LoggedConflict } from '../../client/index.ts'
 import {
@@ -28,10 +30,10 @@ export function addWhyCommand(program: Command, run: RunCommand): void {
   program
     .command('why <key>')
     .description('explain the recent conflicts of a key: both sides, the reason and the outcome')
-    .option('--limit <count>', 'how many to explain, the newest ones', '5')
+    .option('--limit <count>', 'maximum number of conflicts to explain, newest first', '5')
     .option(
       '--at <time>',
-      'only this one, by the time or version in an earlier answer, its values whole',
+      'explain only the conflict with this time or version, with its values in full',
     )
     .addHelpText(
       'after',
@@ -53,7 +55,7 @@ Examples:
     )
 }
 
-/** Exported for tests, which bring their own output. */
+/** Exported for tests. */
 export function printHistory(
   output: Output,
   key: KeyInput,
@@ -73,10 +75,10 @@ export function printHistory(
   }
   const reach =
     since === 0
-      ? 'the log of its shard is empty'
-      : `the log of its shard reaches back to ${describeTime(since)}`
+      ? "the shard's conflict log is empty"
+      : `the shard's conflict log goes back to ${describeTime(since)}`
   if (conflicts.length === 0) {
-    output.line(output.paint('dim', `no conflicts of "${nameOfKey(key)}" are known; ${reach}`))
+    output.line(output.paint('dim', `no conflicts recorded for "${nameOfKey(key)}"; ${reach}`))
     return
   }
   conflicts.forEach((conflict) => {
@@ -90,7 +92,7 @@ export function printHistory(
 }
 
 function headline({ at, outcome, policy, reason }: LoggedConflict): string {
-  const how = outcome === undefined ? `refused (${reason})` : HOW[outcome]
+  const how = outcome === undefined ? `rejected (${reason})` : HOW[outcome]
   return `${describeTime(at)}  ${how}, policy ${policy}`
 }
 
@@ -98,7 +100,7 @@ const HOW = {
   APPLIED: 'applied',
   MERGED: 'merged',
   WON: 'mine won, theirs stays in history',
-  LOST: 'mine lost and is kept here only',
+  LOST: 'mine lost and is kept only in the conflict log',
 } as const
 
 function mergedLines({ base, merged }: LoggedConflict): string[] {

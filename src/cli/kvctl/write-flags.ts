@@ -1,4 +1,4 @@
-/** Flags that the writing commands share: the type of a value, and how to overwrite. */
+/** Flags shared by the write commands: the value type and conflict handling. */
 import { Option, type Command } from 'commander'
 import type { OverwriteOptions } from '../../client/index.ts'
 import { POLICIES, type Policy } from '../../versions/version.ts'
@@ -10,7 +10,7 @@ export interface OverwriteFlags {
   readonly onConflict?: Policy
 }
 
-/** `--int`, `--bytes`, `--json`. */
+/** Adds `--int`, `--bytes` and `--json`. */
 export function addValueFlags(command: Command): Command {
   return command
     .option('--int', 'the value is a 64-bit integer')
@@ -20,11 +20,15 @@ export function addValueFlags(command: Command): Command {
 
 export function addOverwriteFlags(command: Command): Command {
   return command
-    .option('--context <text>', 'build on this version (from get --context): conflicts are noticed')
+    .option(
+      '--context <text>',
+      'context of the version this write is based on (from get --context), to detect conflicts',
+    )
     .addOption(
-      new Option('--on-conflict <policy>', "how to resolve (default: the keyspace's)").choices(
-        POLICIES,
-      ),
+      new Option(
+        '--on-conflict <policy>',
+        "conflict resolution policy (default: the keyspace's policy)",
+      ).choices(POLICIES),
     )
 }
 
@@ -36,10 +40,9 @@ export function overwriteOptions(flags: OverwriteFlags): OverwriteOptions {
 }
 
 /**
- * Without a context a write overwrites: an empty one, of a variable that is not set, must not mean
- * that.
+ * Rejects an empty context, such as an unset shell variable, which would overwrite unconditionally.
  */
 function contextOf(text: string): Uint8Array {
-  if (text === '') throw usageError('--context is empty; leave it out to overwrite')
+  if (text === '') throw usageError('--context is empty; omit it to overwrite')
   return bytesOfBase64(text)
 }

@@ -1,11 +1,11 @@
-/** Prints what became of a write. */
+/** Prints the result of a write. */
 import type { KeyInput, WriteResult } from '../../client/index.ts'
 import { jsonOfKey } from './exact-json.ts'
 import { nameOfKey } from './key-names.ts'
 import type { Output } from './output.ts'
 import { displayValue, jsonOfValue } from './values.ts'
 
-/** What a write did; quiet for scripts beyond one line. */
+/** Prints one line, or structured data. */
 export function printWrite(output: Output, key: KeyInput, result: WriteResult): void {
   if (output.structured) output.data(writeData(key, result))
   else if (output.format === 'name') output.line(nameOfKey(key))
@@ -15,7 +15,7 @@ export function printWrite(output: Output, key: KeyInput, result: WriteResult): 
   }
 }
 
-/** `OK`, or what the store made of the write. */
+/** Returns `OK`, or how a conflict was resolved. */
 export function describeWrite(result: WriteResult): string {
   switch (result.outcome) {
     case 'APPLIED':
@@ -25,7 +25,7 @@ export function describeWrite(result: WriteResult): string {
     case 'WON':
       return 'WON against another write'
     case 'LOST':
-      return 'LOST against a later write, which stays'
+      return 'LOST against a later write, which is kept'
   }
 }
 

@@ -1,4 +1,4 @@
-/** `kvd`: runs one node until it is told to stop. Exit codes: docs/ERRORS.md. */
+/** `kvd`: runs one node until it receives a stop signal. Exit codes: docs/reference/errors.md. */
 import { systemScheduler } from '../../base/clock.ts'
 import { FATAL_EXIT_CODES, FatalError } from '../../base/errors.ts'
 import { VERSION } from '../../base/version.ts'
@@ -23,15 +23,16 @@ import { offlineConfig, placementRecover, type RecoverFlags } from './placement-
 import { buildProgram } from './program.ts'
 import { tellServiceManager } from './service-manager.ts'
 
-/** It then waits for a word of the node, and ends it. */
+/** Without notifications, systemd times out and kills the node. */
 const NOT_TOLD =
-  'systemd cannot be told that this node is well, and will restart it: "systemd-notify" must work here, or the unit must not say Type=notify'
+  'cannot notify systemd, which will restart this node: make sure that "systemd-notify" works, ' +
+  'or remove Type=notify from the unit'
 
-/** Exit code for a bug. Failures of the environment have other codes. */
+/** Exit code for an internal error. Failures of the environment have other codes. */
 const EXIT_BUG = 99
 
-// The log's writes must not wait behind the engine's reads: libuv's four threads are too few for
-// both. libuv reads this variable when it starts its first thread, which is later.
+// Log writes must not queue behind engine reads, and libuv's default of four threads is too few for
+// both. libuv reads this variable later, when it starts its first thread.
 process.env.UV_THREADPOOL_SIZE ??= '8'
 
 const standardError = standardErrorOutput()
@@ -57,7 +58,7 @@ for (const command of [program, ...program.commands]) {
 }
 await program.parseAsync()
 
-/** A name and a version on each line. */
+/** The output of `--version`: one component and its version per line. */
 function whatRuns(): string {
   const versions = { ringkv: VERSION, node: process.versions.node, ...FORMATS }
   const lines = Object.entries(versions).map(([name, version]) => `${name} ${version}`)
@@ -86,7 +87,7 @@ async function recover(flags: Flags, how: RecoverFlags): Promise<void> {
   }
 }
 
-/** From the strongest to the weakest. */
+/** The configuration sources, highest precedence first. */
 function sourcesOf(flags: Flags): readonly Source[] {
   const all = flags as unknown as Readonly<Record<string, unknown>>
   const settings: Record<string, unknown> = {}
@@ -117,7 +118,7 @@ async function serve(config: Config): Promise<void> {
   const manager = tellServiceManager(
     process.env,
     systemScheduler,
-    () => (node === undefined ? 'the node starts' : node.notReadyBecause),
+    () => (node === undefined ? 'the node is starting' : node.notReadyBecause),
     (reason) => log('warn', NOT_TOLD, { reason }),
   )
   const stop = async (signal: string): Promise<void> => {
@@ -134,13 +135,13 @@ async function serve(config: Config): Promise<void> {
     processLog.exit(0)
   }
   for (const signal of ['SIGTERM', 'SIGINT']) process.on(signal, () => void stop(signal))
-  // A node of `kvctl dev` stops with it, even if `kvctl` ended before this line.
+  // A node of `kvctl dev` stops with its parent, even if the parent exited before this line.
   process.on('disconnect', () => void stop('disconnect'))
   if (isOrphan()) void stop('disconnect')
   try {
     node = await running
   } catch (error) {
-    // The signal's handler ends the process.
+    // The signal handler exits the process.
     if (error instanceof StartCancelled) return
     processLog.finish()
     processLog.exit(explain(error))
@@ -157,12 +158,12 @@ function exitWith(error: unknown): never {
   process.exit(explain(error))
 }
 
-/** Prints a line for each mistake, and returns a distinct exit code for scripts. */
+/** Prints the error, one problem per line, and returns the exit code for its kind. */
 function explain(error: unknown): number {
   const isKnown = error instanceof FatalError
   const text = isKnown
     ? error.message.replaceAll(/^/gm, 'kvd: ')
-    : `kvd: a bug: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`
+    : `kvd: internal error: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`
   writeBeforeExit(standardError, Buffer.from(`${text}\n`))
   return isKnown ? error.exitCode : EXIT_BUG
 }

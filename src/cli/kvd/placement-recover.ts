@@ -1,4 +1,6 @@
-/** What `kvd placement-recover` says. */
+/**
+ * `kvd placement-recover`: offline, unsafe recovery of a placement group that has lost its quorum.
+ */
 import { systemClock } from '../../base/clock.ts'
 import { FatalError } from '../../base/errors.ts'
 import type { Config } from '../../config/config.ts'
@@ -42,28 +44,29 @@ export async function placementRecover(
   { apply = false, acceptLoss = false }: RecoverFlags,
 ): Promise<string> {
   if (apply && !acceptLoss) {
-    const message = 'changes may be lost: look at what is left first, then add --accept-loss'
+    const message =
+      'changes may be lost: review the output without --apply first, then add --accept-loss'
     throw new FatalError('bad-configuration', message)
   }
   const left = await recoverPlacement(config, apply)
   const { node, members, epoch } = left
   const others = members.filter((member) => member !== node)
   if (apply) {
-    return `OK node ${node} alone holds placement from its next start on, in epoch ${epoch}; others join it by themselves
+    return `OK node ${node} will start as the only member of the placement group, in epoch ${epoch}; other nodes are added automatically.
 Start it now, and do not run this command on another node.
 `
   }
   return `${remainsText(left)}
-Nothing was changed. If most of the nodes ${members.join(', ')} can be started again, do that instead: then nothing is lost.
-Else keep those of ${others.join(', ')} that are lost switched off, and run the command again with --apply --accept-loss, on one node only.
-Check the clock first: if this node reaches no other one, the cluster takes its time from it.
+Nothing was changed. If a majority of nodes ${members.join(', ')} can be restarted, do that instead and nothing is lost.
+Otherwise keep the lost ones among nodes ${others.join(', ')} switched off, and run this command with --apply --accept-loss on one node only.
+Check the clock first: if this node cannot reach any other, its clock sets the cluster time.
 `
 }
 
 function remainsText({ clusterId, node, members, view, epoch, ...log }: PlacementLeft): string {
   const { lastTerm, lastIndex, committed } = log
   return `cluster      ${clusterId}
-placement    held by nodes ${members.join(', ')}; this is node ${node}
+placement    members are nodes ${members.join(', ')}; this is node ${node}
 log          up to entry ${lastIndex} of term ${lastTerm}; known to be committed up to ${committed}
 map          ${view.nodes().length} nodes, ${view.shards.size} shards, ${view.keyspaces().length} keyspaces
 epoch        ${epoch} after a recovery on this node

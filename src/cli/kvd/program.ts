@@ -1,38 +1,34 @@
-/** kvd's flags and help, made of the settings, without side effects: nothing runs here. */
+/** Defines kvd's flags and help from the settings table. Has no side effects. */
 import { Command, Option } from 'commander'
 import { SETTINGS, type SettingEntry } from '../../config/names.ts'
 import type { RecoverFlags } from './placement-recover.ts'
 import { VERSION } from '../../base/version.ts'
 
-/** What the program does. */
+/** The handlers of kvd's commands. */
 export interface Actions {
   readonly serve: () => Promise<void>
   readonly recoverPlacement: (flags: RecoverFlags) => Promise<void>
 }
 
-/** Nothing, for who only wants to know what the program takes. */
+/** No-op handlers, for callers that only inspect the commands and flags. */
 const NO_ACTIONS: Actions = {
   serve: () => Promise.resolve(),
   recoverPlacement: () => Promise.resolve(),
 }
 
-/** @param version what `--version` says */
+/** @param version the output of `--version` */
 export function buildProgram(actions = NO_ACTIONS, version = VERSION): Command {
   const program = new Command('kvd')
     .description('Runs a RingKV node.')
-    .version(
-      version,
-      '-V, --version',
-      'say what runs here: versions of RingKV, Node.js and formats',
-    )
-    .option('--config <FILE>', 'settings in YAML; flags and RINGKV_… variables override it')
-    .option('--print-config', 'print every setting and where it comes from, and exit')
+    .version(version, '-V, --version', 'print the versions of RingKV, Node.js and the data formats')
+    .option('--config <FILE>', 'YAML configuration file; flags and RINGKV_… variables override it')
+    .option('--print-config', 'print every setting with its source, and exit')
     .addOption(
-      new Option('-o, --output <FORMAT>', 'how --print-config prints')
+      new Option('-o, --output <FORMAT>', 'output format of --print-config')
         .choices(['yaml', 'json'])
         .default('yaml'),
     )
-    .option('--check', 'check the configuration and exit')
+    .option('--check', 'validate the configuration and exit')
     .configureOutput({ outputError: (text, write) => write(`kvd: ${oneLine(text)}\n`) })
   for (const setting of SETTINGS) {
     const { flag, value } = setting
@@ -41,15 +37,19 @@ export function buildProgram(actions = NO_ACTIONS, version = VERSION): Command {
   program.addHelpText(
     'after',
     `
-Each setting is also a key of the file and a variable of the environment: --log-max is logMax and RINGKV_LOG_MAX.
-A flag wins over the environment, the environment over the file.
-TIME is a number with ms, s, min, h or d, such as 500ms; SIZE one with B, KiB, MiB, GiB or TiB, such as 64MiB.`,
+Each setting is also a configuration file key and an environment variable: --log-max is logMax and
+RINGKV_LOG_MAX. Flags override the environment, which overrides the file.
+TIME is a number with ms, s, min, h or d, such as 500ms. SIZE is a number with B, KiB, MiB, GiB or
+TiB, such as 64MiB.`,
   )
   const recover = program
     .command('placement-recover')
-    .description('begin placement anew with what this node has, as most of its members are lost')
-    .option('--apply', 'do it; without it, only say what is left')
-    .option('--accept-loss', 'what the other members alone had is lost')
+    .description("recover the placement group from this node's replica after permanent quorum loss")
+    .option(
+      '--apply',
+      'perform the recovery; without this flag, only show the state of the replica',
+    )
+    .option('--accept-loss', 'accept the loss of changes that only the other members had')
     .addHelpText('after', RECOVER_HELP)
   program.action(actions.serve)
   recover.action(actions.recoverPlacement)
@@ -57,20 +57,23 @@ TIME is a number with ms, s, min, h or d, such as 500ms; SIZE one with B, KiB, M
 }
 
 const RECOVER_HELP = `
-For a placement group most of whose nodes will never come back: "kvctl" then says that placement has no leader. Reads and writes go on
-without it. Stop one of its nodes that are left, and run this there. If several are left, look at each, and take the one
-whose log goes furthest, by term and then by entry. The node is named by its data directory, or by the settings that it is started with:
+Use this only if a majority of the placement group's nodes will never return; "kvctl" then reports
+that the placement group has no leader. Reads and writes continue without it. Stop a surviving
+member and run this command on its host. If several survive, inspect each and choose the one with
+the most up-to-date log, by term and then by entry. Identify the node by its data directory or by
+its usual settings:
   kvd placement-recover --data /var/lib/ringkv
   kvd placement-recover --data /var/lib/ringkv --apply --accept-loss
-Apply it on one node only. It needs no TLS settings. Nodes that held placement and come back later give up what they have of it.`
+Apply it on one node only. No TLS settings are needed. Former members that return later discard
+their placement replicas.`
 
-/** The help of a setting: what it does, the values that it takes, and its default. */
+/** The help text of a setting: its description, valid values and default. */
 function explained({ description, bounds, initial }: SettingEntry): string {
   const facts = [bounds, initial === '' ? '' : `default ${initial}`].filter((fact) => fact !== '')
   return facts.length === 0 ? description : `${description} (${facts.join('; ')})`
 }
 
-/** What commander says about wrong flags, without its prefix and on one line. */
+/** Strips the prefix from a commander error and joins it into one line. */
 function oneLine(text: string): string {
   return text
     .replace(/^error: /, '')

@@ -1,24 +1,27 @@
 /**
- * Tells systemd how the node is, where systemd has started it (sd_notify(3)). The event loop sends
- * the beats, so a loop that is stuck sends none, and systemd starts the node again.
+ * Sends readiness and watchdog notifications to systemd (sd_notify(3)), if systemd started the
+ * node. The event loop sends the watchdog pings, so systemd restarts a node whose loop is stuck.
  *
- * Node.js has no datagram sockets: `systemd-notify` sends. A small shell calls it, for to fork a
- * large process would stop it for milliseconds, beat for beat.
+ * Node.js has no Unix datagram sockets, so `systemd-notify` does the sending. A small helper shell
+ * runs it, because forking this large process would block it for milliseconds on every ping.
  */
 import { spawn } from 'node:child_process'
 import { Socket } from 'node:net'
 import type { Scheduler, Timer } from '../../base/clock.ts'
 
-/** How soon systemd hears that the node is ready. */
+/** Interval at which readiness is polled during startup. */
 const LOOK_MS = 200
-/** Where the unit has no watchdog. */
+/** Notification interval if the unit has no watchdog. */
 const BEAT_MS = 20_000
-/** How much longer than since the last beat a start may take: a node may wait for others. */
+/**
+ * Each notification during startup extends systemd's timeout by this much, since a node may be
+ * waiting for its peers.
+ */
 const START_MS = 90_000
 
 /**
- * A line has fields, a bar and the status. It says what has failed, and ends with this process.
- * It ignores SIGHUP, which "systemctl kill" sends to all processes of the unit.
+ * The helper shell. It reads lines of the form `fields|status`, prints failures, and exits with
+ * this process. It ignores SIGHUP, which "systemctl kill" sends to all processes of the unit.
  */
 const SPEAKER = `trap '' HUP
 while IFS='|' read -r fields status; do
@@ -26,13 +29,13 @@ while IFS='|' read -r fields status; do
 done`
 
 export interface ServiceManager {
-  /** The node is about to stop, for whatever reason. */
+  /** Reports that the node is about to stop. */
   stopping(): void
 }
 
 /**
- * @param notReadyBecause undefined = the node is ready
- * @param failed is told once why systemd hears nothing
+ * @param notReadyBecause returns undefined when the node is ready
+ * @param failed called at most once, with the reason why systemd cannot be notified
  */
 export function tellServiceManager(
   environment: Readonly<Record<string, string | undefined>>,
@@ -42,7 +45,7 @@ export function tellServiceManager(
 ): ServiceManager {
   if (environment['NOTIFY_SOCKET'] === undefined) return { stopping: () => undefined }
   const speaker = spawn('sh', ['-c', SPEAKER], {
-    // To inherit standard error would put it into blocking mode, for this process too.
+    // Inheriting standard error would switch it to blocking mode, for this process too.
     stdio: ['pipe', 'pipe', 'ignore'],
     env: environment,
   })
@@ -55,7 +58,7 @@ export function tellServiceManager(
   speaker.stdin.on('error', ({ message }) => fail(message))
   speaker.stdout.setEncoding('utf8').on('data', (text: string) => fail(text.trim()))
   speaker.unref()
-  // Nothing of it keeps this process alive.
+  // The helper must not keep this process alive.
   if (speaker.stdout instanceof Socket) speaker.stdout.unref()
   const tell = (fields: string, status: string): void => {
     speaker.stdin.write(`${fields}|${status.replaceAll('\n', ' ')}\n`)
@@ -70,7 +73,7 @@ export function tellServiceManager(
     const isNews = !wasReady && reason === undefined
     wasReady ||= reason === undefined
     if (isNews || silentMs >= beatMs) {
-      // What holds is said each time: a message may be lost.
+      // Repeat the full state every time, because a datagram may be lost.
       const fields = wasReady ? 'READY=1 WATCHDOG=1' : `EXTEND_TIMEOUT_USEC=${START_MS * 1000}`
       tell(fields, reason ?? 'ready')
       silentMs = 0

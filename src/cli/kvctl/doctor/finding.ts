@@ -1,4 +1,4 @@
-/** A finding of `kvctl doctor`, and words that the rules share. */
+/** The finding type of `kvctl doctor`, and helpers shared by its rules. */
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { Node } from '../kinds/node.ts'
 import type { Shard } from '../kinds/shard.ts'
@@ -7,21 +7,21 @@ export const SEVERITIES = ['error', 'warning', 'note'] as const
 
 export interface Finding {
   /**
-   * - `error`: something does not work, or may not work soon.
-   * - `warning`: it works, and one more failure could change that.
-   * - `note`: good to know.
+   * - `error`: something has failed or is about to.
+   * - `warning`: the cluster works, but one more failure could change that.
+   * - `note`: informational.
    */
   readonly severity: (typeof SEVERITIES)[number]
-  /** Names the rule, for programs. */
+  /** A stable identifier of the rule, for scripts. */
   readonly kind: string
-  /** What it concerns. */
+  /** The affected nodes and shards. */
   readonly nodes: readonly number[]
   readonly shards: readonly number[]
-  /** A sentence that says what is wrong. */
+  /** A description of the problem. */
   readonly problem: string
-  /** A sentence that says what to do. */
+  /** The suggested remedy. */
   readonly advice: string
-  /** What to type next. */
+  /** The command to run next. */
   readonly next: string
 }
 
@@ -29,7 +29,7 @@ export interface Cluster {
   readonly status: wire.StatusResponse.$Properties
   readonly nodes: readonly Node[]
   readonly shards: readonly Shard[]
-  /** Undefined: the nodes are older than cluster versions. */
+  /** Undefined if the nodes predate cluster versions. */
   readonly version?: wire.VersionInfo.$Properties | undefined
 }
 
@@ -40,12 +40,12 @@ export function finding(severity: Finding['severity'], kind: string, details: De
   return { severity, kind, nodes: [], shards: [], ...details }
 }
 
-/** The nodes of a shard's replicas that have a vote. */
+/** The nodes of a shard's voting replicas. */
 export function votersOf({ replicas }: Shard): number[] {
   return (replicas ?? []).flatMap(({ node, learner }) => (learner === true ? [] : [node ?? 0]))
 }
 
-/** One finding for all these shards; none if there are none. */
+/** Returns one finding that covers all these shards, or none if the list is empty. */
 export function some(shards: readonly Shard[], describe: (ids: number[]) => Finding): Finding[] {
   if (shards.length === 0) return []
   return [describe(shards.map(({ shard }) => shard ?? 0).sort((left, right) => left - right))]
@@ -53,7 +53,7 @@ export function some(shards: readonly Shard[], describe: (ids: number[]) => Find
 
 const IDS_SHOWN = 8
 
-/** The shards and a verb; `have` becomes `has` for one. */
+/** Lists shard ids, followed by a verb. `have` becomes `has` for a single shard. */
 export function listed(ids: readonly number[], verb = ''): string {
   const more = ids.length - IDS_SHOWN
   const shown = ids.slice(0, IDS_SHOWN).join(' ')

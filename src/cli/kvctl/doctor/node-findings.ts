@@ -1,4 +1,4 @@
-/** What `kvctl doctor` finds at single nodes: their state, disks, clocks and versions. */
+/** `kvctl doctor` rules for individual nodes: liveness, disks, clocks and versions. */
 import { offText } from '../status-problems.ts'
 import { counted, finding, votersOf, type Cluster, type Finding } from './finding.ts'
 import { silentNodeAdvice, timeAdvice } from './recovery-findings.ts'
@@ -13,18 +13,21 @@ export function nodeFindings(cluster: Cluster): Finding[] {
   ]
 }
 
-/** By the kinds of the Admin service's `Problem`. */
+/** Severity and advice for each kind of `Problem` that the Admin service reports. */
 const REPORTED: Readonly<Record<string, readonly [Finding['severity'], advice: string]>> = {
-  refused: ['error', 'Its log says which setting or data directory does not belong here.'],
-  'no-map': ['error', 'It must reach other nodes of the cluster: look at its addresses.'],
-  'no-reports': ['error', 'Ask again by another node, with --endpoints.'],
-  'disk-full': ['error', 'Give it more room, or keep less history: see --retention.'],
-  'disk-stalled': ['error', 'Look at its disk and the log of its system; a restart may be needed.'],
-  memory: ['warning', 'Give it more memory, or raise the limit if there is more.'],
-  certificate: ['warning', 'Make new ones by kvctl cert renew, and copy them there: no restart.'],
+  refused: ['error', 'Check its log for the setting or data directory that does not match.'],
+  'no-map': ['error', 'It cannot reach the other nodes. Check its address settings.'],
+  'no-reports': ['error', 'Query a different node with --endpoints.'],
+  'disk-full': ['error', 'Free or add disk space, or shorten the history with --retention.'],
+  'disk-stalled': ['error', 'Check its disk and the system log. A restart may be needed.'],
+  memory: ['warning', 'Add memory, or raise its memory limit if the host has more.'],
+  certificate: [
+    'warning',
+    'Run kvctl cert renew and copy the new files to it. No restart is needed.',
+  ],
   audit: [
     'warning',
-    'Make room on its disk, or see who owns the audit file; its log has the reason.',
+    'Free disk space, or check the owner of the audit file. Its log has the cause.',
   ],
   log: ['warning', 'Free space on its log disk, or restart the program that reads its log.'],
   'open-files': [
@@ -35,13 +38,13 @@ const REPORTED: Readonly<Record<string, readonly [Finding['severity'], advice: s
     'error',
     'Correct its --advertise and restart it, or open the firewall for connections to that address.',
   ],
-  stopping: ['warning', 'Wait until it has stopped, and start it again.'],
-  stranger: ['warning', 'Stop it there, or start it with the settings of this cluster.'],
+  stopping: ['warning', 'Wait until it has stopped, then start it again.'],
+  stranger: ['warning', 'Stop that node, or restart it with the settings of this cluster.'],
 }
 
 function reportedProblems({ status }: Cluster): Finding[] {
   return (status.problems ?? []).map(({ kind, node, text }) => {
-    const [severity, advice] = REPORTED[kind ?? ''] ?? ['warning', 'Its log may tell more.']
+    const [severity, advice] = REPORTED[kind ?? ''] ?? ['warning', 'Check its log for details.']
     const isMember = (node ?? 0) !== 0 && kind !== 'stranger'
     return finding(severity, kind ?? '', {
       nodes: node ? [node] : [],
@@ -54,14 +57,14 @@ function reportedProblems({ status }: Cluster): Finding[] {
 
 function silentNodes(cluster: Cluster): Finding[] {
   const { nodes, shards, status } = cluster
-  // An unreachable node is running: the advice to start it, or to give it up, would be wrong.
+  // An unreachable node is running, so advice to start or remove it would be wrong.
   const unreachable = (status.problems ?? []).filter(({ kind }) => kind === 'unreachable')
   return nodes.flatMap((node) => {
     const { id = 0, liveness: state, intent } = node
     if (intent === 'removed' || unreachable.some((problem) => problem.node === id)) return []
     if (state !== 'down' && state !== 'suspect' && state !== 'unknown') return []
     const missing = shards.filter((shard) => votersOf(shard).includes(id ?? 0)).length
-    const how = state === 'down' ? 'is down' : 'does not answer'
+    const how = state === 'down' ? 'is down' : 'is not responding'
     return finding(state === 'down' ? 'error' : 'warning', `node-${state}`, {
       nodes: [id ?? 0],
       problem: `node ${id ?? 0} at ${node.address ?? ''} ${how}: ${counted(missing, 'shard')} ${missing === 1 ? 'lacks' : 'lack'} a replica`,
@@ -80,8 +83,8 @@ function smallDisks({ status, nodes }: Cluster): Finding[] {
     if ((diskTotalBytes ?? 0) === 0 || part >= FREE_PART_MIN || isFull.has(id)) return []
     return finding('warning', 'disk-small', {
       nodes: [id ?? 0],
-      problem: `the disk of node ${id ?? 0} has ${Math.round(part * 100)} % left`,
-      advice: 'Give it more room before writes are refused, or see which keyspace grows.',
+      problem: `the disk of node ${id ?? 0} has ${Math.round(part * 100)}% free space`,
+      advice: 'Add disk space before writes are rejected, or check which keyspace is growing.',
       next: 'kvctl keyspace list -o wide',
     })
   })
@@ -95,7 +98,7 @@ function clocks(cluster: Cluster): Finding[] {
     finding('warning', 'clock-wrong', {
       nodes: [node ?? 0],
       problem: `the clock of node ${node ?? 0} is ${offText(aheadMs ?? 0)}`,
-      advice: 'Set it right, and see that a time service keeps it so.',
+      advice: 'Correct the clock, and keep it synchronized with a time service such as NTP.',
       next: `kvctl node show ${node ?? 0}`,
     }),
   )
@@ -113,8 +116,8 @@ function clocks(cluster: Cluster): Finding[] {
     wrong.push(
       finding('warning', 'shard-ahead', {
         shards: [shardAhead],
-        problem: `shard ${shardAhead} is stamped ${offText(shardAheadMs ?? 0)} of time, so no value expires there`,
-        advice: 'When all clocks are right, cluster time can be moved on to there.',
+        problem: `shard ${shardAhead} has timestamps ${offText(shardAheadMs ?? 0)} of cluster time, so its values do not expire`,
+        advice: 'After correcting all clocks, advance cluster time to those timestamps.',
         next: 'kvctl clock adopt',
       }),
     )
@@ -128,7 +131,7 @@ function versions({ nodes }: Cluster): Finding[] {
   return [
     finding('note', 'versions', {
       problem: `nodes run different versions: ${known.join(', ')}`,
-      advice: 'Finish the upgrade, one node after the other.',
+      advice: 'Finish the rolling upgrade.',
       next: 'kvctl node list -o wide',
     }),
   ]

@@ -1,4 +1,4 @@
-/** What `kvctl doctor` finds in the placement of replicas and leaders. */
+/** `kvctl doctor` rules for the placement of replicas and leaders. */
 import { DOMAINS, type Node } from '../kinds/node.ts'
 import type { Shard } from '../kinds/shard.ts'
 import { finding, listed, some, votersOf, type Cluster, type Finding } from './finding.ts'
@@ -26,15 +26,15 @@ function stoppedShards(cluster: Cluster): Finding[] {
         finding('warning', 'leader-unknown', {
           shards: ids,
           problem: `node ${status.nodeId ?? 0} does not know the leader of ${listed(ids)}`,
-          advice: 'It hears too few other nodes. Ask again by another one, with --endpoints.',
+          advice: 'It is in contact with too few nodes. Query a different node with --endpoints.',
           next: 'kvctl node list',
         }),
     ),
     ...some(idle, (ids) =>
       finding('error', 'no-leader', {
         shards: ids,
-        problem: `${listed(ids, 'have')} no leader, though most of the replicas are on nodes that run`,
-        advice: 'An election takes a second or two. If it lasts, look at the logs of these nodes.',
+        problem: `${listed(ids, 'have')} no leader, although a majority of replicas is on live nodes`,
+        advice: "An election takes a second or two. If this persists, check those nodes' logs.",
         next: `kvctl shard show ${ids[0]!} --watch`,
       }),
     ),
@@ -54,8 +54,8 @@ function weakShards(cluster: Cluster): Finding[] {
     ...some(shards.filter(isAtLimit), (ids) =>
       finding('warning', 'next-failure-stops', {
         shards: ids,
-        problem: `${listed(ids, 'have')} just a majority left: the next node that fails stops them`,
-        advice: 'Bring the missing nodes back before you stop any other.',
+        problem: `${listed(ids, 'have')} a bare quorum: one more node failure causes an outage`,
+        advice: 'Restore the missing nodes before stopping any other node.',
         next: 'kvctl placement show',
       }),
     ),
@@ -64,8 +64,8 @@ function weakShards(cluster: Cluster): Finding[] {
       (ids) =>
         finding('warning', 'few-replicas', {
           shards: ids,
-          problem: `${listed(ids, 'have')} fewer than the ${wanted} replicas that are wanted`,
-          advice: 'Each replica needs a node of its own: if there are too few, add a node.',
+          problem: `${listed(ids, 'have')} fewer than the configured ${wanted} replicas`,
+          advice: 'Each replica needs a separate node. Add a node if there are too few.',
           next: 'kvctl placement show',
         }),
     ),
@@ -83,20 +83,20 @@ function sharedDomains({ nodes, shards }: Cluster): Finding[] {
     return some(shards.filter(isShared), (ids) =>
       finding('warning', `${domain}-shared`, {
         shards: ids,
-        problem: `${listed(ids, 'have')} several replicas in one ${domain}, though there are others`,
-        advice: `The loss of one ${domain} may stop them.`,
+        problem: `${listed(ids, 'have')} several replicas in one ${domain}, although another ${domain} is available`,
+        advice: `Losing one ${domain} may make them unavailable.`,
         next: `kvctl shard show ${ids[0]!}`,
       }),
     )
   })
 }
 
-/** Whether the node lives, and shall hold data. */
+/** Whether the node is up and eligible to host replicas. */
 function isMember({ liveness, intent }: Node): boolean {
   return liveness === 'up' && intent === 'member'
 }
 
-/** A node leads too much if it has twice its part and at least this many more. */
+/** A node has too many leaders if it has twice its fair share, and at least this many above it. */
 const LEADERS_MORE = 4
 
 function crowdedLeaders({ nodes, shards }: Cluster): Finding[] {
@@ -109,7 +109,8 @@ function crowdedLeaders({ nodes, shards }: Cluster): Finding[] {
       nodes: [id ?? 0],
       problem: `node ${id ?? 0} leads ${led} of ${shards.length} shards`,
       advice:
-        'After a restart leaders spread again by themselves, within some seconds. Where nodes share too few processors, one leads all busy shards on purpose.',
+        'Leaders rebalance automatically within seconds of a restart. When nodes share too few ' +
+        'CPUs, one node deliberately leads all busy shards.',
       next: 'kvctl placement show --watch',
     })
   })
@@ -122,7 +123,7 @@ function emptyNodes({ nodes, shards }: Cluster): Finding[] {
     finding('note', 'node-empty', {
       nodes: [id ?? 0],
       problem: `node ${id ?? 0} has no replicas`,
-      advice: 'It answers clients, and holds no data.',
+      advice: 'It serves clients but stores no data.',
       next: 'kvctl placement show',
     }),
   )

@@ -1,4 +1,4 @@
-/** Lost majorities in `kvctl doctor`: which procedure of docs/OPERATIONS.md applies. */
+/** `kvctl doctor` rules for quorum loss: which procedure of docs/operations/recovery.md applies. */
 import type { Shard } from '../kinds/shard.ts'
 import { finding, listed, some, votersOf, type Cluster, type Finding } from './finding.ts'
 
@@ -6,7 +6,7 @@ export function recoveryFindings(cluster: Cluster): Finding[] {
   return [...placementWithoutLeader(cluster), ...shardsWithoutMajority(cluster)]
 }
 
-/** Ids of the nodes that are up; one that is leaving serves until it has left. */
+/** Ids of the nodes that are up, including draining nodes, which serve until they are removed. */
 export function living({ nodes }: Cluster): ReadonlySet<number> {
   return new Set(nodes.filter(({ liveness }) => liveness === 'up').map(({ id }) => id ?? 0))
 }
@@ -22,16 +22,16 @@ export function silentNodeAdvice(cluster: Cluster, node: number): string {
   const isBlocked =
     isPlacementLost(cluster) ||
     cluster.shards.map(votersOf).some((each) => each.includes(node) && !hasMajority(each, alive))
-  const when = isBlocked ? 'recover the lost majorities first, then give' : 'give'
-  return `Start it again with its data: it catches up by itself. If that is lost, ${when} it up: "kvctl node remove ${node} --lost"`
+  const when = isBlocked ? 'recover the lost quorums first, then remove' : 'remove'
+  return `Restart it with its data and it will catch up. If the data is lost, ${when} the node: "kvctl node remove ${node} --lost"`
 }
 
 /** What to do when no majority agrees on the time. */
 export function timeAdvice(cluster: Cluster): string {
   const all = cluster.nodes.map(({ id }) => id ?? 0)
   return hasMajority(all, living(cluster))
-    ? 'Set the clocks of the nodes right.'
-    : 'Nodes that do not answer count in this majority: start them, or remove those that are lost.'
+    ? 'Correct the clocks of the nodes.'
+    : 'Unresponsive nodes count toward this majority. Start them, or remove those that are lost.'
 }
 
 function isPlacementLost(cluster: Cluster): boolean {
@@ -54,19 +54,19 @@ function placementWithoutLeader(cluster: Cluster): Finding[] {
 }
 
 const ELECTION =
-  'An election takes a few seconds. The only placement node of a cluster waits for --node-down-after when it starts alone. ' +
-  'If it lasts, check that the placement nodes reach each other.'
+  'An election takes a few seconds. A sole placement node that starts alone waits for ' +
+  '--node-down-after. If this persists, check that the placement nodes can reach each other.'
 
 function placementRecovery(cluster: Cluster): Pick<Finding, 'nodes' | 'advice' | 'next'> {
   const alive = living(cluster)
   const voters = cluster.status.placementNodes ?? []
   const dead = sorted(voters.filter((node) => !alive.has(node)))
   const left = sorted(voters.filter((node) => alive.has(node)))
-  const start = `Start these placement nodes again: ${dead.join(' ')}. If they are gone for good,`
+  const start = `Restart these placement nodes: ${dead.join(' ')}. If they are permanently lost,`
   const where = left.length === 1 ? `node ${left[0]!}` : `one of the nodes ${left.join(' ')}`
   const advice =
     left.length === 0
-      ? `${start} no copy of placement is left: found a new cluster, and load a backup.`
+      ? `${start} no placement replica remains: bootstrap a new cluster and load a backup.`
       : `${start} stop ${where} and run "kvd placement-recover" on its data directory.`
   return { nodes: dead, advice, next: 'kvctl placement show' }
 }
@@ -80,15 +80,15 @@ function shardsWithoutMajority(cluster: Cluster): Finding[] {
   const describe = (shards: readonly Shard[], isRecoverable: boolean): Finding[] =>
     some(shards, (ids) => {
       const dead = sorted([...new Set(shards.flatMap(votersOf))].filter((id) => !alive.has(id)))
-      const first = isWaiting ? 'recover placement first, then ' : ''
+      const first = isWaiting ? 'recover the placement group first, then ' : ''
       const otherwise = isRecoverable
         ? `${first}recover each shard with kvctl shard recover.`
-        : 'no replica is left to recover from: found a new cluster, and load a backup.'
+        : 'no replica remains to recover from: bootstrap a new cluster and load a backup.'
       return finding('error', 'majority-lost', {
         shards: ids,
         nodes: dead,
-        problem: `${listed(ids)} cannot be written: ${isRecoverable ? 'most' : 'all'} of the replicas are on nodes that do not answer`,
-        advice: `Start one of these nodes again: ${dead.join(' ')}. If they are gone for good, ${otherwise}`,
+        problem: `${listed(ids)} cannot accept writes: ${isRecoverable ? 'most' : 'all'} replicas are on unresponsive nodes`,
+        advice: `Restart one of these nodes: ${dead.join(' ')}. If they are permanently lost, ${otherwise}`,
         next:
           isRecoverable && !isWaiting
             ? `kvctl shard recover ${ids[0]!} --plan`

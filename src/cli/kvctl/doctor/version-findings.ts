@@ -1,4 +1,4 @@
-/** What `kvctl doctor` finds in the version of the cluster. */
+/** `kvctl doctor` rules for the cluster version. */
 import { finding, type Cluster, type Finding } from './finding.ts'
 
 export function versionFindings({ version: info }: Cluster): Finding[] {
@@ -6,8 +6,8 @@ export function versionFindings({ version: info }: Cluster): Finding[] {
   if (held !== true || (reachable ?? 0) <= (version ?? 0)) return []
   return [
     finding('note', 'version-held', {
-      problem: `the cluster is held at version ${version}, though every node speaks ${reachable}`,
-      advice: 'New behaviour stays off. If no node has to go back to older software, raise it.',
+      problem: `the cluster version is pinned at ${version}, although all nodes support ${reachable}`,
+      advice: 'New features stay disabled. Finalize the upgrade if no rollback is needed.',
       next: 'kvctl cluster finalize',
     }),
   ]

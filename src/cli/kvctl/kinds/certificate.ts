@@ -1,20 +1,20 @@
-/** How certificates are shown. */
+/** Output layout for certificates. */
 import type { Stored } from '../../../security/store.ts'
 import type { Kind } from '../output.ts'
 import { formatSeconds } from '../units.ts'
 
-/** From here on a certificate should be renewed. */
+/** A certificate with less remaining validity than this should be renewed. */
 const EXPIRES_SOON_MS = 30 * 24 * 3600 * 1000
 
-/** Certificates as they are at `nowMs`. */
+/** The layout, with remaining validity computed at `nowMs`. */
 export function certificatesAt(nowMs: number): Kind<Stored> {
   return {
     columns: [
       { title: 'file', text: ({ file }) => file },
       { title: 'kind', text: ({ kind }) => kind },
-      { title: 'for', text: ({ name }) => name },
+      { title: 'subject', text: ({ name }) => name },
       { title: 'expires', text: ({ expiresMs }) => new Date(expiresMs).toISOString().slice(0, 10) },
-      { title: 'left', text: ({ expiresMs }) => leftText(expiresMs - nowMs), right: true },
+      { title: 'remaining', text: ({ expiresMs }) => leftText(expiresMs - nowMs), right: true },
       { title: 'state', text: (certificate) => stateOf(certificate, nowMs) },
     ],
     data: (certificate) => ({
@@ -26,7 +26,7 @@ export function certificatesAt(nowMs: number): Kind<Stored> {
       state: stateOf(certificate, nowMs),
     }),
     name: ({ file }) => file,
-    empty: 'no certificates; begin with kvctl cert create-ca',
+    empty: 'no certificates; start with kvctl cert create-ca',
   }
 }
 

@@ -1,4 +1,4 @@
-/** How invitations of new machines are shown. */
+/** Output layout for node invitations. */
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { Kind } from '../output.ts'
 import { formatTimestamp } from '../times.ts'
@@ -8,8 +8,8 @@ type Invitation = wire.InvitationInfo.$Properties
 export const INVITATIONS: Kind<Invitation> = {
   columns: [
     { title: 'id', text: ({ id }) => id ?? '' },
-    { title: 'for', text: ({ hosts }) => (hosts ?? []).join(', ') },
-    { title: 'good until', text: ({ until }) => formatTimestamp(until ?? 0) },
+    { title: 'hosts', text: ({ hosts }) => (hosts ?? []).join(', ') },
+    { title: 'expires', text: ({ until }) => formatTimestamp(until ?? 0) },
     { title: 'state', text: ({ taken }) => (taken === true ? 'used' : 'open') },
   ],
   data: ({ id, hosts, until, taken }) => ({
@@ -19,5 +19,5 @@ export const INVITATIONS: Kind<Invitation> = {
     taken: taken ?? false,
   }),
   name: ({ id }) => id ?? '',
-  empty: 'no invitations; kvctl node invite makes one',
+  empty: 'no invitations; create one with kvctl node invite',
 }

@@ -1,4 +1,4 @@
-/** How keyspaces are shown. */
+/** Output layouts for keyspaces. */
 import { decodePartitionRule } from '../../../client/dispatch/routes.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import { POLICIES } from '../../../versions/version.ts'
@@ -34,7 +34,7 @@ const SHARDS_OF_KEYSPACE: Kind<wire.KeyspaceShard.$Properties> = {
   ],
   data: shardData,
   name: ({ shard }) => String(shard),
-  empty: 'it is empty',
+  empty: 'the keyspace is empty',
 }
 
 export function printKeyspace(
@@ -88,15 +88,15 @@ function historyText({ historyBytes }: { historyBytes?: number | null }): string
 }
 
 const DAY_SECONDS = 86_400
-/** Growth that was measured over less time says nothing about a day. */
+/** Minimum measurement period from which daily growth is extrapolated. */
 const MEASURED_SECONDS_MIN = 60
 
 function growthText({ writtenBytes, writtenSeconds }: Keyspace): string {
   const [bytes, seconds] = [writtenBytes ?? 0, writtenSeconds ?? 0]
-  if (bytes === 0) return 'nothing was written lately'
-  if (seconds < MEASURED_SECONDS_MIN) return 'not known yet, ask again in a minute'
+  if (bytes === 0) return 'no recent writes'
+  if (seconds < MEASURED_SECONDS_MIN) return 'not yet known; try again in a minute'
   const aDay = Math.round((bytes / seconds) * DAY_SECONDS)
-  return `${formatBytes(aDay)} a day, as in the last ${formatSeconds(seconds)}`
+  return `${formatBytes(aDay)} per day, based on the last ${formatSeconds(seconds)}`
 }
 
 function shardData(shard: wire.KeyspaceShard.$Properties): object {

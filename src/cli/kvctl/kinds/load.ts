@@ -1,4 +1,4 @@
-/** How much of the cluster each node carries. */
+/** Output layout for the replicas, leaders and data on each node. */
 import type { Kind } from '../output.ts'
 import { formatBytes } from '../units.ts'
 import { DOMAINS, stateText, type Node } from './node.ts'
@@ -9,7 +9,7 @@ interface Load {
   readonly replicas: number
   readonly learners: number
   readonly leaders: number
-  /** Of all its replicas, by what their leaders report. */
+  /** Total size of the node's replicas, as reported by their leaders. */
   readonly bytes: number
 }
 

@@ -1,4 +1,4 @@
-/** How maintenance windows are shown. */
+/** Output layout for maintenance windows. */
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { Kind } from '../output.ts'
 import { formatTimestamp } from '../times.ts'
@@ -12,5 +12,5 @@ export const MAINTENANCE: Kind<wire.MaintenanceInfo.$Properties> = {
   ],
   data: ({ labels, until, nodes }) => ({ labels: { ...labels }, until, nodes }),
   name: ({ labels }) => labelsText(labels),
-  empty: 'no maintenance',
+  empty: 'no maintenance windows',
 }

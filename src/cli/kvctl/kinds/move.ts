@@ -1,4 +1,4 @@
-/** How moves of replicas are shown, and what keeps nodes from going. */
+/** Output layouts for planned replica moves and for problems that block a node's removal. */
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { Kind } from '../output.ts'
 import { formatBytes } from '../units.ts'
@@ -14,21 +14,25 @@ export const MOVES: Kind<Move> = {
   ],
   data: ({ shard, from, to, bytes }) => ({ shard, from, to, bytes }),
   name: ({ shard }) => String(shard),
-  empty: 'nothing has to move',
+  empty: 'no replicas need to move',
 }
 
 export const REMOVAL_PROBLEMS: Kind<wire.RemovalProblem.$Properties> = {
   columns: [
-    { title: 'shard', text: ({ shard }) => (shard ? String(shard) : 'placement'), right: true },
+    {
+      title: 'shard',
+      text: ({ shard }) => (shard ? String(shard) : 'placement group'),
+      right: true,
+    },
     { title: 'reason', text: ({ code }) => REASONS[code ?? ''] ?? code ?? '' },
     { title: 'domain', text: ({ domain }) => domain ?? '' },
   ],
   data: ({ shard, code, domain }) => ({ shard, code, domain }),
   name: ({ shard }) => String(shard),
-  empty: 'nothing stands in the way',
+  empty: 'no blocking problems',
 }
 
 const REASONS: Readonly<Record<string, string>> = {
-  NO_QUORUM: 'would have no majority',
-  NO_TARGET: 'no node could take the replica',
+  NO_QUORUM: 'would lose its quorum',
+  NO_TARGET: 'no node can take the replica',
 }

@@ -1,4 +1,4 @@
-/** How nodes are shown. */
+/** Output layout for nodes. */
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { Kind } from '../output.ts'
 import { offText } from '../status-problems.ts'
@@ -20,7 +20,7 @@ export const NODES: Kind<Node> = {
     { title: 'clock', text: clockText },
     { title: 'memory', text: (node) => known(node.memoryBytes, formatBytes), right: true },
     { title: 'disk free', text: (node) => known(node.diskFreeBytes, formatBytes), right: true },
-    { title: 'up for', text: (node) => known(node.uptimeSeconds, formatSeconds), right: true },
+    { title: 'uptime', text: (node) => known(node.uptimeSeconds, formatSeconds), right: true },
     { title: 'version', text: (node) => node.version ?? '', wide: true },
     { title: 'labels', text: (node) => labelsText(node.labels), wide: true },
   ],
@@ -29,7 +29,7 @@ export const NODES: Kind<Node> = {
   empty: 'no nodes',
 }
 
-/** A node that is down tells nothing of itself. */
+/** A node that is down reports no values. */
 function known(value: number | null | undefined, format: (value: number) => string): string {
   return value ? format(value) : '?'
 }
@@ -38,21 +38,23 @@ export function byId(left: Node, right: Node): number {
   return (left.id ?? 0) - (right.id ?? 0)
 }
 
-/** `up`, or `down, draining`. */
+/** For example `up` or `down, draining`. */
 export function stateText({ liveness, intent, restsUntil }: Node): string {
   if (intent === 'removed') return intent
   if (intent === 'draining') return `${liveness}, ${intent}`
-  return restsUntil ? `${liveness}, resting until ${minuteOf(restsUntil)}` : (liveness ?? '')
+  return restsUntil
+    ? `${liveness}, leaders evicted until ${minuteOf(restsUntil)}`
+    : (liveness ?? '')
 }
 
-/** `14:05Z`: a rest is over within hours. */
+/** For example `14:05Z`. The date is omitted because a leader eviction lasts hours at most. */
 function minuteOf(timestamp: number): string {
   return `${formatTimestamp(timestamp).slice(11, 16)}Z`
 }
 
 function clockText({ clockKnown, clockAheadMs, clockWrong }: Node): string {
   if (clockKnown !== true) return '?'
-  return clockWrong === true ? offText(clockAheadMs ?? 0) : 'right'
+  return clockWrong === true ? offText(clockAheadMs ?? 0) : 'ok'
 }
 
 export function labelsText(labels: Node['labels']): string {

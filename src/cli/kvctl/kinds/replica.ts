@@ -1,4 +1,4 @@
-/** How replicas are shown: those of a shard with their nodes, those of a node with their shards. */
+/** Output layouts for the replicas of a shard and the replicas on a node. */
 import type { Kind } from '../output.ts'
 import { stateText, type Node } from './node.ts'
 import { type Shard, SHARDS } from './shard.ts'
@@ -7,7 +7,7 @@ interface Replica {
   readonly replica: number
   readonly node: number
   readonly role: 'leader' | 'follower' | 'learner'
-  /** Of its node. */
+  /** The address and state of the replica's node. */
   readonly address: string
   readonly state: string
 }
@@ -18,7 +18,7 @@ export const REPLICAS_OF_SHARD: Kind<Replica> = {
     { title: 'node', text: ({ node }) => String(node), right: true },
     { title: 'role', text: ({ role }) => role },
     { title: 'address', text: ({ address }) => address },
-    { title: 'state of node', text: ({ state }) => state },
+    { title: 'node state', text: ({ state }) => state },
   ],
   data: ({ replica, node, role, address, state }) => ({
     ...{ replica, node, learner: role === 'learner', role },
@@ -58,7 +58,7 @@ export const REPLICAS_OF_NODE: Kind<ShardOfNode> = {
   ],
   data: ({ shard, role }) => ({ shard: shard.shard, role }),
   name: ({ shard }) => String(shard.shard),
-  empty: 'it has no replicas',
+  empty: 'no replicas on this node',
 }
 
 export function replicasOn(node: number, shards: readonly Shard[]): ShardOfNode[] {

@@ -1,4 +1,4 @@
-/** How revoked certificates are shown. */
+/** Output layout for revoked certificates. */
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { Kind } from '../output.ts'
 
@@ -7,15 +7,15 @@ type Revoked = wire.RevokedCertificate.$Properties
 export const REVOKED_CERTIFICATES: Kind<Revoked> = {
   columns: [
     { title: 'serial', text: ({ serial }) => serial ?? '' },
-    { title: 'for', text: ({ name }) => name || '?' },
-    { title: 'kept until', text: ({ endsAt }) => dateOf(endsAt).slice(0, 10) },
+    { title: 'subject', text: ({ name }) => name || '?' },
+    { title: 'listed until', text: ({ endsAt }) => dateOf(endsAt).slice(0, 10) },
   ],
   data: ({ serial, name, endsAt }) => ({ serial, name: name ?? '', until: dateOf(endsAt) }),
   name: ({ serial }) => serial ?? '',
   empty: 'no revoked certificates',
 }
 
-/** Empty where only the cluster knows how long it keeps the number. */
+/** Empty if only the cluster knows how long the serial number stays listed. */
 function dateOf(micros: number | null | undefined): string {
   return micros ? new Date(micros / 1000).toISOString() : ''
 }

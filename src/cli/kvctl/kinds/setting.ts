@@ -1,4 +1,4 @@
-/** How settings of the cluster, and changes of them, are shown. */
+/** Output layouts for cluster settings and changes to them. */
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { Kind } from '../output.ts'
 import { formatBytes, formatSeconds } from '../units.ts'
@@ -7,15 +7,15 @@ export const SETTINGS: Kind<wire.SettingInfo.$Properties> = {
   columns: [
     { title: 'setting', text: ({ name }) => name ?? '' },
     { title: 'value', text: ({ name, value }) => settingText(name, value), right: true },
-    { title: 'initially', text: ({ name, initial }) => settingText(name, initial), right: true },
+    { title: 'default', text: ({ name, initial }) => settingText(name, initial), right: true },
     {
-      title: 'least',
+      title: 'minimum',
       text: ({ name, least }) => settingText(name, least),
       right: true,
       wide: true,
     },
     {
-      title: 'greatest',
+      title: 'maximum',
       text: ({ name, greatest }) => settingText(name, greatest),
       right: true,
       wide: true,
@@ -34,10 +34,10 @@ export const SETTING_CHANGES: Kind<wire.SettingChange.$Properties> = {
   ],
   data: ({ name, from, to }) => ({ name, from, to }),
   name: ({ name }) => name ?? '',
-  empty: 'nothing changes: the settings have these values already',
+  empty: 'no changes: the settings already have these values',
 }
 
-/** What a setting counts in stands at the end of its name. */
+/** The suffix of a setting's name gives its unit. */
 export function unitOf(name: string): 'bytes' | 'ms' | undefined {
   if (name.endsWith('Bytes')) return 'bytes'
   return name.endsWith('Ms') ? 'ms' : undefined

@@ -1,4 +1,4 @@
-/** How shards are shown. */
+/** Output layout for shards. */
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { Kind } from '../output.ts'
 import { formatBytes } from '../units.ts'
@@ -32,7 +32,7 @@ function leaderText({ leader, leaderUnknown }: Shard): string {
   return leader ? String(leader) : leaderUnknown === true ? 'unknown' : 'none'
 }
 
-/** The nodes of the replicas; learners in brackets. */
+/** The nodes of the replicas, with learners in parentheses. */
 function nodesText(shard: Shard): string {
   return (shard.replicas ?? [])
     .map(({ node, learner }) => (learner === true ? `(${node ?? 0})` : String(node)))

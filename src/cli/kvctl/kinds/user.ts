@@ -1,4 +1,4 @@
-/** How users, roles and rights are shown. */
+/** Output layouts for RBAC users, roles and permissions. */
 import { keyOfBytes, keyText } from '../../../base/ids.ts'
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { Kind, Output } from '../output.ts'
@@ -14,7 +14,7 @@ export const USERS: Kind<User> = {
   columns: [
     { title: 'user', text: ({ name }) => name ?? '' },
     { title: 'roles', text: ({ roles }) => (roles ?? []).join(', ') || 'none' },
-    { title: 'shows', text: ({ hasPassword }) => shownBy(hasPassword === true) },
+    { title: 'authentication', text: ({ hasPassword }) => shownBy(hasPassword === true) },
   ],
   data: (user) => ({
     name: user.name,
@@ -28,7 +28,7 @@ export const USERS: Kind<User> = {
 export const ROLES: Kind<Role> = {
   columns: [
     { title: 'role', text: ({ name }) => name ?? '' },
-    { title: 'rights', text: rightsText },
+    { title: 'permissions', text: rightsText },
     { title: 'users', text: ({ users }) => (users ?? []).join(', ') || 'none' },
   ],
   data: ({ name, rights, users }) => ({
@@ -47,7 +47,7 @@ export function printUser(output: Output, user: User): void {
     output.fields([
       ['user', user.name ?? ''],
       ['roles', (user.roles ?? []).join(', ') || 'none'],
-      ['shows', shownBy(user.hasPassword === true)],
+      ['authentication', shownBy(user.hasPassword === true)],
     ])
   }
 }
@@ -58,32 +58,32 @@ export function printRole(output: Output, role: Role): void {
   else {
     output.fields([
       ['role', role.name ?? ''],
-      ['rights', rightsText(role)],
+      ['permissions', rightsText(role)],
       ['users', (role.users ?? []).join(', ') || 'none'],
     ])
   }
 }
 
-/** Who calls, as the cluster sees it. */
+/** Prints the caller's identity as the cluster sees it. */
 export function printCaller(output: Output, caller: wire.WhoAmIResponse): void {
   const { user, roles, rights, shown, expiresAt } = caller
   if (output.structured) {
     output.data({ user, roles, rights: rights.map(rightData), shown, expiresAt })
   } else if (output.format === 'name') output.line(user)
   else if (user === '') {
-    output.line('nobody: this cluster is insecure, and everybody may do everything')
+    output.line('anonymous: this cluster is insecure, and every client has full access')
   } else {
     output.fields([
       ['user', user],
       ['roles', roles.join(', ') || 'none'],
-      ['rights', roles.includes(ROOT) ? 'all' : rights.map(rightText).join(', ') || 'none'],
-      ['shown by', `a ${shown}, until ${formatTimestamp(expiresAt)}`],
+      ['permissions', roles.includes(ROOT) ? 'all' : rights.map(rightText).join(', ') || 'none'],
+      ['authentication', `${shown}, valid until ${formatTimestamp(expiresAt)}`],
     ])
   }
 }
 
 function shownBy(hasPassword: boolean): string {
-  return hasPassword ? 'a password or a certificate' : 'a certificate'
+  return hasPassword ? 'password or certificate' : 'certificate'
 }
 
 function rightsText({ name, rights }: Role): string {

@@ -1,4 +1,4 @@
-/** How the version of the cluster is shown, and who keeps it from rising. */
+/** Output layout for the nodes that block a cluster version upgrade. */
 import type { wire } from '../../../net/wire/protobuf.ts'
 import type { Kind } from '../output.ts'
 
@@ -7,12 +7,12 @@ export const VERSION_HOLDERS: Kind<wire.VersionHolder.$Properties> = {
     { title: 'node', text: ({ node }) => String(node ?? 0), right: true },
     { title: 'RingKV', text: ({ software }) => software ?? '' },
     {
-      title: 'speaks up to',
-      text: ({ newest }) => (newest ? String(newest) : 'not heard'),
+      title: 'max version',
+      text: ({ newest }) => (newest ? String(newest) : 'unknown'),
       right: true,
     },
   ],
   data: ({ node, software, newest }) => ({ node, software, newest }),
   name: ({ node }) => String(node ?? 0),
-  empty: 'no node holds it back',
+  empty: 'no node blocks the upgrade',
 }

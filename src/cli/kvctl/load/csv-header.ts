@@ -1,4 +1,6 @@
-/** Finds the header of a CSV file, and with it the delimiter. Rows above it are titles. */
+/**
+ * Detects the header and the delimiter of a CSV file. Rows above the header are treated as titles.
+ */
 import { parse, type Options } from 'csv-parse/sync'
 import { quoted } from '../../../base/printable.ts'
 import { usageError } from '../exit.ts'
@@ -13,9 +15,9 @@ export interface CsvLayout {
   readonly line: number
   /** Empty for a file without a header. */
   readonly header: readonly string[]
-  /** By column. Undefined = without a name, or left out on purpose. */
+  /** The field of each column; undefined if the column is unnamed or deliberately ignored. */
   readonly fields: readonly (Field | undefined)[]
-  /** Whether the header has spaces around its names: then cells are trimmed too. */
+  /** Whether the header names are padded with spaces, in which case cells are trimmed too. */
   readonly isPadded: boolean
 }
 
@@ -23,7 +25,9 @@ export const DELIMITERS = [',', ';', '\t', '|']
 const COLUMNS_MAX = 16_384
 const LINE = /([^\r\n]*)(?:\r\n?|\n|$)/g
 
-/** One character per byte, as in text-stream.ts. Rows of any width get an error of their own. */
+/**
+ * Parses one character per byte, as in text-stream.ts. Column counts are checked later, per row.
+ */
 export function parserOptions(delimiter: string, ltrim: boolean): Options {
   return {
     ...{ delimiter, ltrim, encoding: 'latin1', record_delimiter: ['\r\n', '\n', '\r'] },
@@ -33,8 +37,8 @@ export function parserOptions(delimiter: string, ltrim: boolean): Options {
 }
 
 /**
- * The layout by the first line of `head` that names both the key and the value column; undefined if
- * there is none. Throws a usage error for a header with unknown or repeated columns.
+ * Derives the layout from the first line of `head` that names both the key and the value column, or
+ * returns undefined. Throws a usage error for a header with unknown or duplicate columns.
  */
 export function layoutByHeader(
   head: string,
@@ -66,7 +70,7 @@ export function layoutWithoutHeader(head: string, delimiters: readonly string[])
   const [delimiter, another] =
     delimiters.length === 1 || first === '' ? delimiters.slice(0, 1) : fitting
   if (delimiter === undefined || another !== undefined) {
-    throw usageError('--no-header needs two columns, key and value: name their --delimiter')
+    throw usageError('--no-header requires two columns, key and value; specify their --delimiter')
   }
   return { delimiter, offset: 0, line: 1, header: [], fields: ['key', 'value'], isPadded: false }
 }
@@ -79,7 +83,7 @@ function checkHeader(
 ): void {
   try {
     for (const [column, field] of fields.entries()) {
-      // A column without a name is checked in each row: a spreadsheet exports its empty ones.
+      // Unnamed columns are checked per row, because spreadsheets export empty columns.
       if (names[column]!.trim() === '') continue
       if (field === undefined) checkUnused(names[column]!, options)
       else if (fields.indexOf(field) < column) throw usageError(`${quoted(field)} is given twice`)
@@ -93,7 +97,7 @@ function cellsOf(line: string, delimiter: string, ltrim: boolean): string[] {
   try {
     return parse(line, parserOptions(delimiter, ltrim))[0] ?? []
   } catch {
-    // A title may have any quotation marks.
+    // A title line may contain unbalanced quotes.
     return []
   }
 }

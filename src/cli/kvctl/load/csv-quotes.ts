@@ -1,12 +1,13 @@
 /**
- * The parser is lenient about quotation marks, because `5" disk` is an ordinary cell. It keeps the
- * opening mark of a cell that goes on after its closing one, even if that has swallowed other rows.
+ * Detects unbalanced quotes in CSV cells. The parser is lenient about quotes, because `5" disk` is
+ * a valid cell. When a cell continues after its closing quote, the parser keeps the opening quote,
+ * even if that cell has swallowed other rows.
  */
 import { quoted } from '../../../base/printable.ts'
 import { shown } from '../../../base/shown.ts'
 import { usageError } from '../exit.ts'
 
-/** The cell as it was meant. Throws a usage error if its quotation marks do not match. */
+/** Returns the intended content of a cell. Throws a usage error if its quotes are unbalanced. */
 export function checkedCell(cell: string, rawRow: string, delimiter: string): string {
   if (!cell.startsWith('"') || rawRow.includes(inQuotes(cell))) return cell
   // Most programs write TSV without any quoting.
@@ -19,7 +20,7 @@ export function checkedCell(cell: string, rawRow: string, delimiter: string): st
   )
 }
 
-/** `a` for `"a" `, which is what the parser makes of spaces after a closing mark. */
+/** Returns `a` for `"a" `: the parser keeps the quotes when spaces follow the closing one. */
 export function withoutPaddedQuotes(cell: string): string {
   const text = cell.trimEnd()
   return text !== cell && text.startsWith('"') && text.endsWith('"') ? text.slice(1, -1) : cell

@@ -1,4 +1,4 @@
-/** The rows of a CSV or TSV file, as one record for each line of the file. */
+/** Reads the rows of a CSV or TSV file, yielding one record per line of the file. */
 import { finished } from 'node:stream/promises'
 import { CsvError, parse } from 'csv-parse'
 import { usageError } from '../exit.ts'
@@ -62,7 +62,7 @@ async function* parsedRows(chunks: Chunks, layout: CsvLayout): AsyncGenerator<Pa
   const parser = parse({
     ...parserOptions(layout.delimiter, layout.isPadded),
     raw: true,
-    // The library's types do not know what `raw` does to a record.
+    // The library's types do not reflect how `raw` changes a record.
     on_record: (row: unknown) => void rows.push(row as ParsedRow),
   })
   const ended = finished(parser.resume()).catch((error: unknown) => error as Error)
@@ -85,7 +85,7 @@ async function* parsedRows(chunks: Chunks, layout: CsvLayout): AsyncGenerator<Pa
   if (failure) throw failure
 }
 
-/** @param width the most cells that a row may have, empty ones included */
+/** @param width maximum number of cells in a row, including empty ones */
 function loadRowOf(
   { record, raw }: ParsedRow,
   width: number,
@@ -109,7 +109,7 @@ function loadRowOf(
     if (field === undefined) {
       if (options.valueColumn !== undefined || !CONTENT.test(cells[column] ?? '')) continue
       throw usageError(
-        `column ${column + 1} has no name; with --value-column, other columns are left out`,
+        `column ${column + 1} has no name; use --value-column to ignore other columns`,
       )
     }
     const bytes = Buffer.from(cells[column] ?? '', 'latin1')
@@ -119,7 +119,7 @@ function loadRowOf(
   return rowOf(texts.key!, parseValue(texts.value!, options), texts, options)
 }
 
-/** Files that were joined have their header, and perhaps a byte order mark, in the middle. */
+/** Concatenated files repeat their header, possibly with a byte order mark, in the middle. */
 function repeatsHeader(cells: readonly string[], header: readonly string[]): boolean {
   const bare = (cell = ''): string => cell.replace(/^\xef\xbb\xbf(?:"(.*)"$)?/, '$1')
   return header.length > 0 && header.every((name, column) => name === bare(cells[column]))

@@ -18,7 +18,7 @@ export function dryRunTarget(output: Output): PutTarget {
   let rows = 0
   return {
     put(key: KeyInput, value: Value, { keyspace, expiry, ttlMs }: PutOptions): Promise<void> {
-      // What the client rejects before it sends a put.
+      // Apply the checks that the client makes before it sends a put.
       checkTexts(value, toKey(key))
       if (ttlMs !== undefined) expiryAfter(ttlMs, systemClock.wallMicros())
       if (++rows <= ROWS_SHOWN && !output.structured) {

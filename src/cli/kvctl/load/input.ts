@@ -13,10 +13,10 @@ import { peek, utf8Chunks, type Chunks } from './text-stream.ts'
 export const INPUT_FORMATS = ['json', 'csv', 'tsv'] as const
 
 export interface InputOptions extends RowOptions, ValueFlags {
-  /** Undefined = by the content. */
+  /** Undefined detects the format from the content. */
   readonly format?: (typeof INPUT_FORMATS)[number] | undefined
   readonly delimiter?: string | undefined
-  /** False = the input is CSV with two unnamed columns, key and value. */
+  /** False means that the input is CSV with two unnamed columns, key and value. */
   readonly header?: boolean | undefined
 }
 
@@ -26,7 +26,7 @@ export interface LoadInput {
   readonly records: AsyncIterable<InputRecord>
 }
 
-/** The format and the CSV header must show within this many bytes. */
+/** The format and the CSV header must be recognizable within this number of bytes. */
 const HEAD_BYTES = 1 << 16
 const JSON_ARRAY = /^\s*\[\s*(?:[{[\]]|$)/
 const MULTILINE_OBJECT = /^\s*\{\s*[\r\n]\s*"/
@@ -49,7 +49,7 @@ export async function openInput(bytes: Chunks, options: InputOptions): Promise<L
   )
   if (format !== 'json' && !isJson(head) && head.trim() !== '') {
     const delimiters = delimitersOf(options)
-    // The last line of a long head may be cut.
+    // The last line of a long head may be truncated.
     const lines = head.length < HEAD_BYTES ? head : wholeLinesOf(head)
     const layout = header
       ? layoutByHeader(lines, delimiters, options)
@@ -58,7 +58,7 @@ export async function openInput(bytes: Chunks, options: InputOptions): Promise<L
     if (isCsv || !SOME_JSON_LINE.test(head)) throw noHeader(head, options)
   }
   if (!isCsv && (options.int ?? options.bytes ?? options.json) && head.trim() !== '') {
-    throw usageError('--int, --bytes and --json are for CSV: values in JSON have their own types')
+    throw usageError('--int, --bytes and --json are for CSV only: JSON values have their own types')
   }
   return JSON_ARRAY.test(head) || MULTILINE_OBJECT.test(head)
     ? { unit: 'element', records: elementRecords(all(0), options) }
@@ -81,6 +81,6 @@ function wholeLinesOf(head: string): string {
 function noHeader(head: string, { keyColumn = 'key', valueColumn = 'value' }: RowOptions): Error {
   const first = Buffer.from(/\S[^\r\n]*/.exec(head)![0], 'latin1').toString()
   return usageError(
-    `the input is neither JSON objects nor CSV with the columns ${quoted(keyColumn)} and ${quoted(valueColumn)}; it begins with ${quoted(shown(first))}\nname its columns with --key-column and --value-column, or say --no-header`,
+    `the input is neither JSON objects nor CSV with the columns ${quoted(keyColumn)} and ${quoted(valueColumn)}; it begins with ${quoted(shown(first))}\nname its columns with --key-column and --value-column, or use --no-header`,
   )
 }

@@ -9,7 +9,7 @@ import { NOT_UTF8_ADVICE, RECORD_BYTES_MAX, recordTooLong, type InputRecord } fr
 import { rowOfJson, type LoadRow, type RowOptions } from './row.ts'
 import type { Chunks } from './text-stream.ts'
 
-/** Undefined for a blank line. Throws a usage error that says what is wrong with the line. */
+/** Returns undefined for a blank line. Throws a usage error for an invalid line. */
 export function parseLoadLine(line: string, options: RowOptions = {}): LoadRow | undefined {
   // This also removes the byte order mark of a file that was appended to another.
   const text = line.trim()
@@ -68,11 +68,11 @@ class ElementSplitter {
   private line = 1
   private previous = ''
   private isInArray = false
-  /** Brackets that are open in the current element; 0 = between elements. */
+  /** Number of open brackets in the current element; 0 between elements. */
   private depth = 0
   private isInString = false
   private isEscaped = false
-  /** The part of the current element that earlier chunks held, and its first line. */
+  /** The part of the current element from earlier chunks, and its first line. */
   private begun = ''
   private beginLine = 1;
 

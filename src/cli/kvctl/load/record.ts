@@ -1,4 +1,4 @@
-/** What the readers of all input formats hand to the loader. */
+/** The record type that the readers of all input formats pass to the loader. */
 import { usageError, type CliError } from '../exit.ts'
 import { formatBytes } from '../units.ts'
 import type { LoadRow } from './row.ts'
@@ -8,7 +8,7 @@ import type { LoadRow } from './row.ts'
  * interrupted load resumes by that count.
  */
 export interface InputRecord {
-  /** The line on which it begins, from 1. */
+  /** The 1-based line on which the record starts. */
   readonly line: number
   /** Bytes of input. */
   readonly size: number
@@ -16,10 +16,10 @@ export interface InputRecord {
   parse(): LoadRow | undefined
 }
 
-/** Holds the largest request in base64. A reader never buffers more than one such record. */
+/** Large enough for the largest request in base64. A reader buffers at most one such record. */
 export const RECORD_BYTES_MAX = 32 << 20
 
-/** Ends the load: the rest of the record is not read. */
+/** A fatal error for the load: the rest of the record is not read. */
 export function recordTooLong(line: number): CliError {
   return usageError(
     `line ${line}: too long; the limit for a row is ${formatBytes(RECORD_BYTES_MAX)}`,

@@ -15,17 +15,17 @@ import { valueOfJson } from '../values.ts'
 export interface LoadRow {
   readonly key: KeyInput
   readonly value: Value
-  /** Absolute hybrid timestamp, microseconds; 0 = none. */
+  /** Absolute hybrid timestamp in microseconds; 0 means no expiry. */
   readonly expiry: number
-  /** 0 = none. */
+  /** 0 means no TTL. */
   readonly ttlMs: number
-  /** Undefined = that of the command. */
+  /** Undefined selects the keyspace of the command. */
   readonly keyspace: string | undefined
 }
 
 export interface RowOptions {
   readonly keyColumn?: string | undefined
-  /** Naming it also says that unknown fields are left out on purpose. */
+  /** If set, unknown fields are ignored instead of rejected. */
   readonly valueColumn?: string | undefined
   /** The `--keyspace` of the command. */
   readonly keyspace?: string | undefined
@@ -35,7 +35,9 @@ export type Field = 'key' | 'value' | 'expiry' | 'ttl' | 'keyspace'
 export type Fields = Partial<Record<Field, unknown>>
 
 const OPTIONAL: readonly Field[] = ['expiry', 'ttl', 'keyspace']
-/** What `get` and `watch` print beside a row. It describes the old version, and cannot be set. */
+/**
+ * Fields that `get` and `watch` print with a row. They describe the old version and are ignored.
+ */
 const OUTPUT_ONLY = ['timestamp', 'author', 'context', 'clock', 'token', 'type']
 
 /**
@@ -53,15 +55,15 @@ export function fieldNamed(name: string, options: RowOptions): Field | undefined
   return OPTIONAL.find((field) => field === plain)
 }
 
-/** Throws a usage error unless a name that is no field may be left out. */
+/** Throws a usage error unless unknown fields may be ignored. */
 export function checkUnused(name: string, { valueColumn }: RowOptions): void {
   if (valueColumn !== undefined) return
   throw usageError(
-    `${quoted(shown(name))} is not one of key, value, ${OPTIONAL.join(', ')}; with --value-column, other fields are left out`,
+    `${quoted(shown(name))} is not one of key, value, ${OPTIONAL.join(', ')}; use --value-column to ignore other fields`,
   )
 }
 
-/** Throws a usage error that says what is wrong. */
+/** Throws a usage error for an invalid row. */
 export function rowOfJson(json: unknown, options: RowOptions): LoadRow {
   if (!isRecord(json)) throw usageError('not a JSON object with "key" and "value"')
   const fields: Fields = {}
@@ -83,7 +85,7 @@ export function rowOfJson(json: unknown, options: RowOptions): LoadRow {
 export function rowOf(key: KeyInput, value: Value, fields: Fields, options: RowOptions): LoadRow {
   const expiry = expiryOf(textOf(fields, 'expiry'))
   const ttlMs = ttlOf(textOf(fields, 'ttl'))
-  if (expiry > 0 && ttlMs > 0) throw usageError('give "expiry" or "ttl", not both')
+  if (expiry > 0 && ttlMs > 0) throw usageError('specify "expiry" or "ttl", not both')
   const keyspace = textOf(fields, 'keyspace') || undefined
   if (keyspace !== undefined && keyspace !== (options.keyspace ?? keyspace)) {
     throw usageError(`"keyspace" is ${quoted(shown(keyspace))}, but --keyspace names another one`)
@@ -115,7 +117,8 @@ function expiryOf(text: string): number {
       : Math.round(Number(text) * (MICROS_BY_DIGITS[digits.length] ?? NaN))
   if (Number.isSafeInteger(micros)) return micros
   throw usageError(
-    `"expiry" is ${quoted(shown(text))}: give a time with its zone, such as 2030-01-31T12:00:00Z, or a Unix time before 2255 in seconds, milliseconds or microseconds; for a duration use "ttl"`,
+    `"expiry" is ${quoted(shown(text))}: expected a time with a zone, such as 2030-01-31T12:00:00Z, ` +
+      'or a Unix time before 2255 in seconds, milliseconds or microseconds; for a duration use "ttl"',
   )
 }
 
@@ -138,7 +141,7 @@ function ttlOf(text: string): number {
   const ttlMs = durationOf(text, 1000) ?? 0
   if (ttlMs > 0) return ttlMs
   throw usageError(
-    `"ttl" is ${quoted(shown(text))}: give a duration above 0, such as 30m, or a number of seconds`,
+    `"ttl" is ${quoted(shown(text))}: expected a positive duration, such as 30m, or a number of seconds`,
   )
 }
 

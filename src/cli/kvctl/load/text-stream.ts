@@ -7,7 +7,7 @@ import { usageError } from '../exit.ts'
 
 export type Chunks = AsyncIterable<string>
 
-/** Files that people mistake for text, by their first bytes. */
+/** Signatures of binary formats that are often passed by mistake. */
 const SIGNATURES: readonly (readonly [start: string, problem: string])[] = [
   ['\x1f\x8b', 'is compressed with gzip: pipe it through gunzip'],
   ['PK\x03\x04', 'is a spreadsheet or a ZIP archive: save it as CSV'],
@@ -57,7 +57,9 @@ async function* transcoded(chunks: Chunks, encoding: string): Chunks {
       const text = decoder.decode(Buffer.from(chunk, 'latin1'), { stream })
       return Buffer.from(text).toString('latin1')
     } catch {
-      throw usageError(`the input begins as ${encoding.toUpperCase()} but is not valid in it`)
+      throw usageError(
+        `the input starts as ${encoding.toUpperCase()} but is not valid ${encoding.toUpperCase()}`,
+      )
     }
   }
   for await (const chunk of chunks) yield convert(chunk, true)
