@@ -1,6 +1,6 @@
 /**
- * The certificates of a cluster, in a folder beside its topology file: `certs/` has those of hosts
- * and users, `ca/` the key that signs them. That key never leaves this machine.
+ * The certificates of a cluster, in a directory next to its topology file: `certs/` holds the host
+ * and user certificates, and `ca/` the CA key. The CA key never leaves this machine.
  */
 import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
@@ -13,12 +13,12 @@ import type { Host, Topology } from '../topology/topology.ts'
 const DAY_MS = 24 * 3600 * 1000
 export const CERTIFICATE_LIFE_MS = 365 * DAY_MS
 export const AUTHORITY_LIFE_MS = 3650 * DAY_MS
-/** From here on a certificate is renewed. */
+/** A certificate with less remaining validity than this is due for renewal. */
 const ENDS_SOON_MS = 30 * DAY_MS
-/** The user of whoever deploys the cluster. */
+/** The user created for the administrator who deploys the cluster. */
 const FIRST_USER = 'admin'
 
-/** What a host gets, as PEM. */
+/** The TLS files of a host, as PEM. */
 export interface HostCertificate {
   /** The trusted CAs. */
   readonly ca: string
@@ -29,7 +29,7 @@ export interface HostCertificate {
 export class CertificateFolder {
   readonly path: string
 
-  /** @param topologyFile the folder is named after the cluster, as the file may be renamed */
+  /** @param topologyFile the directory is named after the cluster, since the file may be renamed */
   constructor(topologyFile: string, cluster: string) {
     this.path = join(resolve(dirname(topologyFile)), `${cluster}-tls`)
   }
@@ -38,7 +38,7 @@ export class CertificateFolder {
     return existsSync(this.authorityKey)
   }
 
-  /** What the first user shows. */
+  /** The TLS files of the first user. */
   get userFiles(): CredentialFiles {
     return {
       ca: this.fileOf('ca.crt'),
@@ -51,7 +51,10 @@ export class CertificateFolder {
     return join(this.path, 'ca', 'ca.key')
   }
 
-  /** Makes what is missing: the CA, the first user, and hosts that are new or have new names. */
+  /**
+   * Creates missing certificates: for the CA, the first user, and hosts that are new or have new
+   * names.
+   */
   async complete({ cluster, hosts }: Topology): Promise<void> {
     const store = await this.store()
     if (!this.exists) await store.createAuthority(`RingKV ${cluster.name}`, AUTHORITY_LIFE_MS)
@@ -62,7 +65,7 @@ export class CertificateFolder {
     for (const host of hosts) {
       const names = namesOf(host)
       const file = `node-${host.address}.crt`
-      // That of a machine that was invited has no key here.
+      // The key of a machine that joined by invitation is not stored here.
       const hasKey = existsSync(this.fileOf(`node-${host.address}.key`))
       if (hasKey && known.get(file) === names.join(', ')) continue
       rmSync(this.fileOf(file), { force: true })
@@ -70,7 +73,7 @@ export class CertificateFolder {
     }
   }
 
-  /** Undefined if it is not made yet. */
+  /** Returns undefined if the host's certificate does not exist yet. */
   of({ address }: Host): HostCertificate | undefined {
     const files = ['ca.crt', `node-${address}.crt`, `node-${address}.key`].map((file) =>
       this.fileOf(file),
@@ -80,7 +83,7 @@ export class CertificateFolder {
     return { ca: ca!, certificate: certificate!, key: key! }
   }
 
-  /** Those of hosts and users, without that of the CA. */
+  /** The certificate files of hosts and users, excluding the CA. */
   files(): readonly string[] {
     return readdirSync(this.certificates).filter((file) => {
       return file.endsWith('.crt') && file !== 'ca.crt'
@@ -91,7 +94,9 @@ export class CertificateFolder {
     return (await this.store()).list()
   }
 
-  /** Certificates that end soon, all, or those of hosts; never the CA's. */
+  /**
+   * Selects the certificates that expire soon, all certificates, or those of hosts; never the CA's.
+   */
   async due(which: 'ending' | 'all' | 'hosts'): Promise<readonly Stored[]> {
     const soon = systemClock.wallMicros() / 1000 + ENDS_SOON_MS
     return (await this.list()).filter(({ kind, expiresMs }) => {
@@ -100,16 +105,19 @@ export class CertificateFolder {
     })
   }
 
-  /** Makes new ones of those that are due. */
+  /** Renews the certificates that `due` selects. */
   async renew(which: 'ending' | 'all' | 'hosts'): Promise<void> {
     const files = (await this.due(which)).map(({ file }) => file)
     const store = await this.store()
     if (files.length > 0) await store.renew(files, CERTIFICATE_LIFE_MS)
   }
 
-  /** With another key, certificates are signed by that. Throws `NOT_FOUND` if it lies elsewhere. */
+  /**
+   * Opens the store, signing with `authorityKey`. Signing throws `NOT_FOUND` if that key is
+   * missing.
+   */
   async store(authorityKey = this.authorityKey): Promise<CertificateStore> {
-    // Loaded here, since it takes long, and most commands need no certificate to be made.
+    // Imported lazily: the module loads slowly, and most commands create no certificates.
     const { CertificateStore } = await import('../../security/store.ts')
     const nowMs = systemClock.wallMicros() / 1000
     return new CertificateStore({ directory: this.certificates, authorityKey, nowMs })
@@ -120,11 +128,11 @@ export class CertificateFolder {
     if (this.exists) return
     throw new RingKvError(
       'NOT_FOUND',
-      `the certificates of the cluster are not here: bring ${this.path} from where it was deployed`,
+      `the cluster's certificates were not found: copy ${this.path} from the machine that deployed it`,
     )
   }
 
-  /** The cluster is gone, and nobody needs them any more. */
+  /** Deletes the directory. Call it after the cluster is destroyed. */
   remove(): void {
     rmSync(this.path, { recursive: true, force: true })
   }

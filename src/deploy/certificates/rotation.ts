@@ -1,15 +1,15 @@
 /**
- * Changes the CA of a cluster that serves, in three steps. Between them users get their files, so a
- * person decides when the next one begins.
+ * Rotates the CA of a running cluster in three steps. Users must receive new files between the
+ * steps, so an administrator starts each one.
  *
- *   1. A second CA is trusted beside the first.
- *   2. The second one signs all certificates.
- *   3. The first one is trusted no longer.
+ * 1. A second CA is trusted in addition to the first.
+ * 2. The second CA re-signs all certificates.
+ * 3. The first CA is no longer trusted.
  *
- * Where the change stands follows from the files, so it goes on after an interruption:
- * `ca/next.key` is the second CA's key up to the end of step 1, and `ca.crt` has both CAs up to the
- * end of step 3. Step 1 gives hosts new certificates, though the old ones would do: a node that
- * shows its new one has taken the CAs that came with it.
+ * The state of the rotation is derived from the files, so it survives an interruption:
+ * `ca/next.key` holds the second CA's key until step 2 starts, and `ca.crt` contains both CAs until
+ * step 3 ends. Step 1 also renews the host certificates, although the old ones are still valid: a
+ * node that presents its new certificate has provably loaded the CAs that came with it.
  */
 import type { X509Certificate } from 'node:crypto'
 import { existsSync, readFileSync, renameSync, rmSync } from 'node:fs'
@@ -17,7 +17,7 @@ import { join } from 'node:path'
 import { certificatesIn, parseKey } from '../../security/credentials.ts'
 import { AUTHORITY_LIFE_MS, CERTIFICATE_LIFE_MS, type CertificateFolder } from './folder.ts'
 
-/** The step that was begun last; 0 = none is under way. */
+/** The most recently started step; 0 if no rotation is in progress. */
 export type Begun = 0 | 1 | 2
 
 export class Rotation {
@@ -32,16 +32,16 @@ export class Rotation {
     return this.authorities().length > 1 ? 2 : 0
   }
 
-  /** Step 1, before hosts get their files. */
+  /** Step 1. Call before distributing files to the hosts. */
   async trustSecond(name: string): Promise<void> {
-    // One that is not trusted was left by an interruption, and has signed nothing.
+    // An untrusted key is left over from an interruption and has signed nothing.
     rmSync(this.nextKey, { force: true })
     await this.folder.renew('hosts')
     const store = await this.folder.store(this.nextKey)
     await store.createAuthority(`RingKV ${name}`, AUTHORITY_LIFE_MS)
   }
 
-  /** Step 2, before hosts get their files. All of them trust both CAs by now. */
+  /** Step 2. Call before distributing files; all hosts must already trust both CAs. */
   async signBySecond(): Promise<void> {
     if (existsSync(this.nextKey)) renameSync(this.nextKey, this.folder.authorityKey)
     const left = this.signedByFirst()
@@ -54,12 +54,12 @@ export class Rotation {
     return this.signedByFirst().length === 0
   }
 
-  /** The CA that signs now, alone: what hosts trust after step 3. */
+  /** Only the currently signing CA, which is what hosts trust after step 3. */
   signerOnly(): string {
     return this.signer().toString()
   }
 
-  /** Step 3, after hosts have got their files. */
+  /** Step 3. Call after distributing files to the hosts. */
   async retireFirst(): Promise<void> {
     const store = await this.folder.store()
     store.retireOtherAuthorities()
@@ -69,7 +69,7 @@ export class Rotation {
     return join(this.folder.path, 'ca', 'next.key')
   }
 
-  /** Files of certificates that an interruption of step 2 has left. */
+  /** Certificate files that an interrupted step 2 has not re-signed. */
   private signedByFirst(): string[] {
     const { publicKey } = this.signer()
     return this.folder.files().filter((file) => {

@@ -1,4 +1,6 @@
-/** Finds out which certificate a node uses: a file that was copied is not in use yet. */
+/**
+ * Checks by TLS handshake which certificate a node presents, since a copied file is not yet in use.
+ */
 import { createHash, X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { setTimeout as pause } from 'node:timers/promises'
@@ -11,9 +13,9 @@ const ASK_EVERY_MS = 300
 const ANSWER_WITHIN_MS = 5000
 
 /**
- * Resolves when the node shows exactly this certificate. Then it trusts the CAs that came with it,
- * too, as it takes all of its files at once. Throws after `timeoutMs`.
- * @param files what the node is shown
+ * Resolves when the node presents exactly this certificate. It then also trusts the CAs that came
+ * with it, because a node reloads all its TLS files together. Throws after `timeoutMs`.
+ * @param files the client credentials for the handshake
  */
 export async function awaitShown(
   node: Pick<Node, 'host' | 'port' | 'address'>,
@@ -28,13 +30,13 @@ export async function awaitShown(
     try {
       const shown = fingerprintOf(await shownBy(node, files))
       if (shown === wanted) return
-      found = 'it still uses the one before'
+      found = 'it still presents the previous one'
     } catch (error) {
       found = (error as Error).message
     }
     await pause(ASK_EVERY_MS)
   }
-  throw new Error(`${node.address} does not take its new certificate: ${found}; see its log`)
+  throw new Error(`${node.address} has not loaded its new certificate: ${found}; see its log`)
 }
 
 function shownBy(
@@ -46,7 +48,8 @@ function shownBy(
       ...{ host, port, timeout: ANSWER_WITHIN_MS, ALPNProtocols: ['h2'] },
       cert: readFileSync(files.certificate),
       key: readFileSync(files.key),
-      // The certificate is compared with the one that is wanted, which says more than a check.
+      // The certificate is compared with the expected one, which is stricter than chain
+      // verification.
       rejectUnauthorized: false,
     })
     const end = (error: Error): void => {
@@ -57,7 +60,7 @@ function shownBy(
       resolve(socket.getPeerCertificate().raw)
       socket.destroy()
     })
-    socket.once('timeout', () => end(new Error('it does not answer')))
+    socket.once('timeout', () => end(new Error('the connection timed out')))
     socket.once('error', end)
   })
 }

@@ -1,4 +1,7 @@
-/** What `deploy/host/check.sh` prints: a line for each fact, with its name, its subject, values. */
+/**
+ * The parsed output of `deploy/host/check.sh`: one fact per line, with a name, a subject and
+ * values.
+ */
 
 export class Facts {
   private readonly values = new Map<string, readonly string[]>()
@@ -10,12 +13,12 @@ export class Facts {
     }
   }
 
-  /** Empty if the host could not say. */
+  /** Returns an empty list if the host could not determine the fact. */
   of(name: string, subject = '-'): readonly string[] {
     return this.values.get(`${name} ${subject}`) ?? []
   }
 
-  /** Its first value as a number; undefined if it is none. */
+  /** Returns a value of the fact as a number; undefined if it is missing or not numeric. */
   number(name: string, subject = '-', index = 0): number | undefined {
     const text = this.of(name, subject)[index]
     const number = text === undefined ? NaN : Number.parseFloat(text)

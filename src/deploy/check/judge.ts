@@ -1,4 +1,4 @@
-/** Says of each fact about a host whether a node can live with it, and what helps if not. */
+/** The preflight rules: evaluates each fact about a host as pass, warn or fail, with a remedy. */
 import type { Host, Node, Topology } from '../topology/topology.ts'
 import type { Facts } from './facts.ts'
 
@@ -8,27 +8,30 @@ export interface Finding {
   readonly host: string
   readonly check: string
   readonly verdict: Verdict
-  /** What was found, and if it is not well what to do. */
+  /** What was found and, unless the check passed, the remedy. */
   readonly text: string
-  /** The hosts that do not reach this one, where that is what was found. */
+  /** For a failed reachability check, the hosts that cannot reach this one. */
   readonly callers?: readonly string[]
 }
 
 const KIB_PER_GIB = 2 ** 20
-/** Node.js and the engine are built against these. */
+/** The minimum versions that Node.js and the storage engine are built for. */
 const KERNEL_LEAST = 4.18
 const LIBC_LEAST = 2.28
 const FILES_LEAST = 1_048_576
-/** Clocks further apart refuse each other's stamps (docs/design/04-versions-and-conflicts.md). */
+/** Clock offset thresholds. Beyond the second, nodes reject each other's timestamps. */
 const OFFSET_WARNS_MS = 250
 const OFFSET_FAILS_MS = 500
-/** A put waits for two such writes, its own leader's and a follower's. */
+/**
+ * The fsync latency that causes a warning. Each put waits for an fsync on the leader and a
+ * follower.
+ */
 const SYNC_WARNS_MICROS = 20_000
 const REMOTE_SYSTEMS = /^(nfs|cifs|smb|fuse|9p|ceph|gluster)/
 
 type Judged = readonly [verdict: Verdict, text: string]
 
-/** @param offsetMs by how much its clock is ahead of most hosts; undefined = not measured */
+/** @param offsetMs how far the host's clock is ahead of the median; undefined if not measured */
 export function judgeHost(
   { cluster }: Pick<Topology, 'cluster'>,
   host: Host,
@@ -64,21 +67,22 @@ function least(version: string | undefined, wanted: number, name: string): Judge
       .exec(version ?? '')
       ?.slice(1)
       .map(Number) ?? []
-  if (major === undefined || minor === undefined) return ['fail', `no ${name} that is known`]
+  if (major === undefined || minor === undefined)
+    return ['fail', `cannot determine the ${name} version`]
   const [wantedMajor, wantedMinor] = String(wanted).split('.').map(Number)
   const isEnough = major > wantedMajor! || (major === wantedMajor && minor >= wantedMinor!)
   return isEnough ? ['pass', version!] : ['fail', `${version!}; needs ${name} ${wanted} or newer`]
 }
 
 function libatomic(facts: Facts): Judged {
-  if (facts.of('libatomic')[0] === 'yes') return ['pass', 'is there']
+  if (facts.of('libatomic')[0] === 'yes') return ['pass', 'installed']
   return ['fail', 'libatomic.so.1 is missing; install the package libatomic1 (or libatomic)']
 }
 
 function systemd(facts: Facts): Judged {
   const found = facts.number('systemd')
   return found === undefined
-    ? ['fail', 'there is none, and it runs the nodes']
+    ? ['fail', 'not found; it is required to run the nodes']
     : ['pass', `${found}`]
 }
 
@@ -86,43 +90,46 @@ function clock(facts: Facts, offsetMs: number | undefined): Judged {
   if (offsetMs === undefined) return ['warn', 'its offset could not be measured']
   const offset = Math.round(offsetMs)
   const apart = `${Math.abs(offset)} ms ${offset < 0 ? 'behind' : 'ahead of'} most hosts`
-  if (Math.abs(offset) > OFFSET_FAILS_MS) return ['fail', `${apart}; synchronise it, as by chrony`]
-  if (Math.abs(offset) > OFFSET_WARNS_MS) return ['warn', `${apart}; synchronise it, as by chrony`]
-  if (facts.of('synchronised')[0] === 'yes') return ['pass', `synchronised, ${apart}`]
-  return ['warn', `${apart}, but nothing seems to synchronise it; install chrony`]
+  if (Math.abs(offset) > OFFSET_FAILS_MS)
+    return ['fail', `${apart}; synchronize it, e.g. with chrony`]
+  if (Math.abs(offset) > OFFSET_WARNS_MS)
+    return ['warn', `${apart}; synchronize it, e.g. with chrony`]
+  if (facts.of('synchronised')[0] === 'yes') return ['pass', `synchronized, ${apart}`]
+  return ['warn', `${apart}, but no time synchronization was detected; install chrony`]
 }
 
 function cores({ nodes }: Host, facts: Facts): Judged {
   const found = facts.number('cores') ?? 0
   const named = nodes.flatMap((node) => (node.cores ?? '').split(/[,-]/).map(Number))
   const highest = Math.max(...named)
-  if (highest >= found) return ['fail', `${found}; core ${highest} of the topology is not there`]
+  if (highest >= found)
+    return ['fail', `${found}; the topology uses core ${highest}, which does not exist`]
   if (found >= 2 * nodes.length) return ['pass', `${found}`]
-  return ['warn', `${found} for ${nodes.length} nodes; a node keeps two busy`]
+  return ['warn', `${found} for ${nodes.length} nodes; 2 per node are recommended`]
 }
 
 function memory({ nodes }: Host, facts: Facts): Judged {
   const found = (facts.number('memory') ?? 0) / KIB_PER_GIB
   const text = `${found.toFixed(1)} GiB`
   if (found / nodes.length >= 2) return ['pass', text]
-  return ['warn', `${text} for ${nodes.length} nodes; 2 GiB each are advisable`]
+  return ['warn', `${text} for ${nodes.length} nodes; 2 GiB per node are recommended`]
 }
 
 function swap(facts: Facts): Judged {
   if (facts.number('swap') === 0) return ['pass', 'none']
-  return ['warn', 'in use; a node that is swapped out looks dead: swapoff -a, and /etc/fstab']
+  return ['warn', 'enabled; a swapped-out node appears dead: run swapoff -a and edit /etc/fstab']
 }
 
 function hugePages(facts: Facts): Judged {
   const [found = 'unknown'] = facts.of('hugepages')
   if (found !== 'always') return ['pass', found]
-  return ['warn', 'always; set transparent_hugepage/enabled to madvise, else pauses are longer']
+  return ['warn', 'always; set transparent_hugepage/enabled to madvise for shorter pauses']
 }
 
 function files(facts: Facts): Judged {
   const found = facts.number('files') ?? 0
-  if (found >= FILES_LEAST) return ['pass', `${found} a process`]
-  return ['fail', `${found} a process; sysctl fs.nr_open=${FILES_LEAST}`]
+  if (found >= FILES_LEAST) return ['pass', `${found} per process`]
+  return ['fail', `${found} per process; run sysctl fs.nr_open=${FILES_LEAST}`]
 }
 
 function nodeChecks(node: Node, facts: Facts, cluster: string): (readonly [string, Judged])[] {
@@ -137,17 +144,18 @@ function nodeChecks(node: Node, facts: Facts, cluster: string): (readonly [strin
 function portFree(facts: Facts, port: number): Judged {
   const [state] = facts.of('port', `${port}`)
   if (state === 'free') return ['pass', 'free']
-  if (state === 'ours') return ['pass', 'served by its node']
-  return ['fail', 'another program listens there; stop it, or give the node another port']
+  if (state === 'ours') return ['pass', 'in use by this node']
+  return ['fail', 'in use by another program; stop it, or choose another port']
 }
 
 function leftovers(facts: Facts, data: string, cluster: string): Judged {
   const [what, owner] = facts.of('data', data)
   if (what === 'empty') return ['pass', 'empty']
   if (what === 'ringkv' && owner === cluster) return ['pass', 'has data of this cluster']
-  if (what === 'ringkv' && owner === 'none') return ['pass', 'of a first start']
-  const owned = what === 'ringkv' ? `data of the cluster ${owner ?? ''}` : 'files of something else'
-  return ['fail', `has ${owned}; empty it, or name another directory`]
+  if (what === 'ringkv' && owner === 'none')
+    return ['pass', 'initialized, but not yet part of a cluster']
+  const owned = what === 'ringkv' ? `data of cluster ${owner ?? ''}` : 'unrelated files'
+  return ['fail', `contains ${owned}; empty it, or choose another directory`]
 }
 
 function disk(facts: Facts, data: string): Judged {
@@ -155,17 +163,21 @@ function disk(facts: Facts, data: string): Judged {
   const free = (facts.number('space', data) ?? 0) / KIB_PER_GIB
   const text = `${type}, ${free.toFixed(1)} GiB free`
   if (options.split(',').includes('ro')) return ['fail', `${text}, read-only; mount it writable`]
-  if (REMOTE_SYSTEMS.test(type)) return ['fail', `${text}; it must be a disk of the host`]
-  if (free < 1) return ['fail', `${text}; needs 1 GiB to start at all`]
-  if (type === 'tmpfs') return ['warn', `${text}; everything is lost when the host restarts`]
-  return free < 10 ? ['warn', `${text}; see "Plan the disk" in docs/OPERATIONS.md`] : ['pass', text]
+  if (REMOTE_SYSTEMS.test(type)) return ['fail', `${text}; it must be a local disk`]
+  if (free < 1) return ['fail', `${text}; at least 1 GiB is required`]
+  if (type === 'tmpfs') return ['warn', `${text}; all data is lost when the host restarts`]
+  return free < 10
+    ? ['warn', `${text}; for disk sizing, see docs/operations/deploy.md`]
+    : ['pass', text]
 }
 
 function writes(facts: Facts, data: string): Judged {
   const [half, most] = [facts.number('sync', data), facts.number('sync', data, 1)]
-  if (half === undefined || most === undefined) return ['fail', 'nothing can be written there']
-  const text = `4 KiB are durable after ${shownMs(half)} (p50), ${shownMs(most)} (p99)`
-  return most > SYNC_WARNS_MICROS ? ['warn', `${text}; every put waits for that`] : ['pass', text]
+  if (half === undefined || most === undefined) return ['fail', 'not writable']
+  const text = `a synchronous 4 KiB write takes ${shownMs(half)} (p50), ${shownMs(most)} (p99)`
+  return most > SYNC_WARNS_MICROS
+    ? ['warn', `${text}; every put incurs this latency`]
+    : ['pass', text]
 }
 
 function shownMs(micros: number): string {
@@ -177,11 +189,13 @@ function sharedDisks({ nodes }: Host, facts: Facts): (readonly [string, Judged])
   return nodes.flatMap(({ data }, index) => {
     const other = nodes.slice(0, index).find((node) => device(node.data) === device(data))
     if (other === undefined) return []
-    return [[`disk ${data}`, ['warn', `shares its disk with ${other.data}; one each is faster`]]]
+    return [
+      [`disk ${data}`, ['warn', `shares its disk with ${other.data}; separate disks are faster`]],
+    ]
   })
 }
 
-/** Whether nodes of other hosts get through to this one. */
+/** Checks whether the other hosts can connect to each host's nodes. */
 export function judgeReach(
   { hosts }: Pick<Topology, 'hosts'>,
   factsOf: ReadonlyMap<string, Facts>,
@@ -204,7 +218,7 @@ export function judgeReach(
       failed.length > 0
         ? ['fail', `cannot be reached: ${failed.join(', ')}; open the port in the firewall`]
         : isUnknown
-          ? ['warn', 'not measured everywhere, as that needs bash']
+          ? ['warn', 'not checked from all hosts, because the check needs bash']
           : ['pass', 'from all other hosts']
     const found = { host: host.address, check: 'reachable', verdict: result[0], text: result[1] }
     return { ...found, callers }

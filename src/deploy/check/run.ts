@@ -1,4 +1,4 @@
-/** Asks all hosts what they are like, and judges it. Nothing is changed. */
+/** Runs the preflight checks: collects facts from all hosts and evaluates them. Changes nothing. */
 import { systemClock } from '../../base/clock.ts'
 import { inParallel } from '../remote/parallel.ts'
 import type { Remote } from '../remote/ssh.ts'
@@ -8,7 +8,7 @@ import { judgeHost, judgeReach, type Finding } from './judge.ts'
 
 const CLOCK_QUESTIONS = 5
 
-/** What a host answered, and its clock against this machine's. */
+/** A host's facts and its clock offset from this machine. */
 interface Answer {
   readonly facts: Facts
   /** Undefined where `date` has no nanoseconds. */
@@ -16,8 +16,8 @@ interface Answer {
 }
 
 /**
- * @param hosts those of the topology that are to be checked
- * @param writes how many small ones are timed on each disk
+ * @param hosts the hosts of the topology to check
+ * @param writes the number of small synchronous writes to time on each disk
  */
 export async function checkHosts(
   remote: Remote,
@@ -34,7 +34,7 @@ export async function checkHosts(
   const failures = results.flatMap((result, index): Finding[] => {
     if (result.status === 'fulfilled') return []
     const text = result.reason instanceof Error ? result.reason.message : String(result.reason)
-    // In a table it has one line.
+    // A table cell must be a single line.
     const onOneLine = text.replaceAll('\n', '; ')
     return [{ host: hosts[index]!.address, check: 'ssh', verdict: 'fail', text: onOneLine }]
   })
@@ -67,8 +67,8 @@ async function factsOf(
 }
 
 /**
- * By questions over the open connection. The one that was answered soonest counts: half of its way
- * is the error.
+ * Estimates the clock offset with Cristian's algorithm over the open SSH connection. The probe with
+ * the shortest round trip is used; the error is at most half of that round trip.
  */
 async function clockAhead(remote: Remote, host: Host): Promise<number | undefined> {
   let best: { readonly tookMs: number; readonly aheadMs: number } | undefined

@@ -1,24 +1,24 @@
-/** The cluster, as commands that change its hosts need it. */
+/** The Admin service as deployment commands use it, with retries. */
 import { setTimeout as pause } from 'node:timers/promises'
 import { systemClock } from '../../base/clock.ts'
 import { ERROR_TABLE, RingKvError } from '../../base/errors.ts'
 import type { AdminClient } from '../../client/api/admin.ts'
 
-/** What is needed of the Admin service; tests bring their own. */
+/** The required subset of the Admin client, which tests can fake. */
 export type ClusterAdmin = Pick<
   AdminClient,
   'listNodes' | 'listShards' | 'listTasks' | 'drainNode' | 'rebalance' | 'status'
 >
 
-/** ERROR_TABLE's `exit` of errors that may be gone after a while. */
+/** The `exit` value in ERROR_TABLE of transient errors. */
 const UNAVAILABLE = 5
 const SILENCE_MOST_MS = 120_000
 const ASK_EVERY_MS = 500
 
 /**
- * Asks again while the cluster does not answer, as leaders change when nodes come and go. Only for
- * questions and requests that are safe to repeat. Throws what is no silence at once, and silence
- * after two minutes.
+ * Retries `call` while the cluster is unavailable, as leaders change when nodes join and leave. Use
+ * it only for idempotent requests. Throws other errors immediately, and unavailability after two
+ * minutes.
  */
 export async function patiently<Answer>(ask: () => Promise<Answer>): Promise<Answer> {
   const giveUpAt = systemClock.monotonicMs() + SILENCE_MOST_MS

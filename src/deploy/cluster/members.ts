@@ -7,7 +7,7 @@ export interface Member {
   /** `10.0.0.1:7400` */
   readonly address: string
   readonly host: string
-  /** Whether it answers the others. */
+  /** Whether the cluster considers the node live. */
   readonly isUp: boolean
   readonly version: string
 }
@@ -18,7 +18,7 @@ export async function isKnown(admin: ClusterAdmin, host: string): Promise<boolea
   return nodes.some(({ address }) => address?.startsWith(`${host}:`))
 }
 
-/** Without those that were removed. */
+/** Excludes removed nodes. */
 export async function membersOf(admin: ClusterAdmin): Promise<readonly Member[]> {
   const nodes = await patiently(() => admin.listNodes())
   return nodes

@@ -1,6 +1,6 @@
 /**
- * Waits until the cluster has done what it was asked for. The work goes on without whoever waits,
- * so a command that was interrupted waits again when it is repeated.
+ * Polls until the cluster has completed a requested change. The work continues in the cluster
+ * regardless, so an interrupted command resumes waiting when it is run again.
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { systemClock } from '../../base/clock.ts'
@@ -9,14 +9,14 @@ import { membersOf } from './members.ts'
 
 const LOOK_EVERY_MS = 500
 const TOLD_EVERY_MS = 5000
-/** The others notice within seconds that a node has died. */
+/** Time for the failure detector to notice a dead node, which normally takes a few seconds. */
 const SILENT_WITHIN_MS = 20_000
 
-/** Who waits. */
+/** The command that is waiting. */
 export interface Waiter {
-  /** Told now and then how far it is. */
+  /** Receives occasional progress messages. */
   readonly tell: (line: string) => void
-  /** Throws when nobody shall wait any longer. */
+  /** Throws if the command must stop waiting. */
   assertMayGoOn(): void
 }
 
@@ -26,16 +26,18 @@ export async function awaitTask(admin: ClusterAdmin, id: number, waiter: Waiter)
     const task = (await patiently(() => admin.listTasks())).find((each) => each.id === id)
     if (task === undefined || task.state === 'done') return ''
     if (task.state !== 'running') {
-      throw new Error(`task ${id} is ${task.state ?? 'over'}: ${task.note ?? ''}`)
+      throw new Error(`task ${id} ${task.state ?? 'ended'}: ${task.note ?? ''}`)
     }
     const [first] = task.waiting ?? []
     const waits =
-      first === undefined ? '' : `, shard ${first.shard ?? 0} waits: ${first.code ?? ''}`
+      first === undefined
+        ? ''
+        : `, ${first.shard ? `shard ${first.shard}` : 'the placement group'} is waiting: ${first.code ?? ''}`
     return `${task.text ?? `task ${id}`}: ${task.left ?? 0} replicas left${waits}`
   })
 }
 
-/** Resolves when each shard has as many replicas as it should, and a leader. */
+/** Resolves when every shard is fully replicated and has a leader. */
 export async function awaitWhole(admin: ClusterAdmin, waiter: Waiter): Promise<void> {
   await until(waiter, async () => {
     const status = await patiently(() => admin.status())
@@ -45,26 +47,26 @@ export async function awaitWhole(admin: ClusterAdmin, waiter: Waiter): Promise<v
       return voters.length < status.replicasWanted || voters.length !== replicas?.length
     })
     const count = Math.max(incomplete.length, status.underReplicated)
-    if (count > 0) return `${count} of ${status.shards} shards lack replicas`
+    if (count > 0) return `${count} of ${status.shards} shards are under-replicated`
     const without = status.shards - status.shardsWithLeader
     return without > 0 ? `${without} of ${status.shards} shards have no leader` : ''
   })
 }
 
-/** Spreads replicas evenly, also where the cluster does not by itself; resolves when they are. */
+/** Rebalances replicas, even if automatic balancing is off, and resolves when they are balanced. */
 export async function awaitBalance(admin: ClusterAdmin, by: string, waiter: Waiter): Promise<void> {
   for (;;) {
     await awaitWhole(admin, waiter)
     const shown = (await patiently(() => admin.rebalance({ by }))).planned?.plan ?? ''
     if (shown === '') return
-    // Where the plan does not fit any more, there is another one: the next turn has it.
+    // If the plan is out of date, the next iteration fetches a new one.
     const { planned, changed } = await patiently(() => admin.rebalance({ apply: shown, by }))
     const task = planned?.task?.id
     if (!changed && task != null) await awaitTask(admin, task, waiter)
   }
 }
 
-/** Resolves when nodes of these addresses are up, other than those with ids in `gone`. */
+/** Resolves when the nodes at these addresses are up. Ignores members with ids in `gone`. */
 export async function awaitUp(
   admin: ClusterAdmin,
   addresses: readonly string[],
@@ -77,13 +79,13 @@ export async function awaitUp(
     const up = (await membersOf(admin)).filter(({ id, isUp }) => isUp && !gone.includes(id))
     const missing = addresses.filter((address) => !up.some((member) => member.address === address))
     if (missing.length === 0) return ''
-    const text = `${missing.join(', ')} did not join yet`
+    const text = `not joined yet: ${missing.join(', ')}`
     if (systemClock.monotonicMs() < giveUpAt) return text
-    throw new Error(`${text}; "ringkv-deploy logs" tells why. Run this again when that is mended`)
+    throw new Error(`${text}; check "ringkv-deploy logs", fix the cause and run this command again`)
   })
 }
 
-/** Resolves when none of these nodes answers the others. Throws if one still does after a while. */
+/** Resolves when none of these nodes is live. Throws if one is still live after the timeout. */
 export async function awaitSilent(
   admin: ClusterAdmin,
   ids: readonly number[],
@@ -93,14 +95,15 @@ export async function awaitSilent(
   await until(waiter, async () => {
     const living = (await membersOf(admin)).find(({ id, isUp }) => isUp && ids.includes(id))
     if (living === undefined) return ''
-    if (systemClock.monotonicMs() < giveUpAt) return `node ${living.id} seems to be alive`
+    if (systemClock.monotonicMs() < giveUpAt) return `node ${living.id} still appears to be alive`
     throw new Error(
-      `node ${living.id} at ${living.address} is alive, so it is not lost; "ringkv-deploy scale-in" moves its data away first`,
+      `node ${living.id} at ${living.address} is alive and cannot be declared lost; ` +
+        'use "ringkv-deploy scale-in" to drain and remove it',
     )
   })
 }
 
-/** @param look says what is missing; empty = nothing */
+/** @param check returns what is still pending, or an empty string when done */
 export async function until(waiter: Waiter, look: () => Promise<string>): Promise<void> {
   let toldAt = systemClock.monotonicMs()
   let last = ''

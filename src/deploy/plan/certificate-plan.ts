@@ -1,13 +1,13 @@
-/** Which hosts need certificates that they do not have. */
+/** Plans the installation of certificates on hosts whose files are missing or outdated. */
 import type { HostCertificate } from '../certificates/folder.ts'
 import type { Host, Topology } from '../topology/topology.ts'
 import type { States } from './host-state.ts'
 import type { Step } from './step.ts'
 
-/** What a host is to have; undefined where it is not made yet, as in a plan that is only shown. */
+/** Returns a host's desired certificate; undefined if it does not exist yet, as in a dry run. */
 export type CertificateOf = (host: Host) => HostCertificate | undefined
 
-/** A step for each host on which a node has another certificate, or other CAs. */
+/** Returns one step for each host on which a node's certificate or CAs differ. */
 export function planCertificates(
   { hosts, cluster }: Topology,
   states: States,
@@ -29,7 +29,7 @@ export function planCertificates(
       CERTIFICATE: wanted?.certificate ?? '',
       KEY: wanted?.key ?? '',
     }
-    const title = `bring its certificate to ${without.map(({ address }) => address).join(', ')}`
+    const title = `install the certificate for ${without.map(({ address }) => address).join(', ')}`
     return [{ host, title, script: { name: 'certify', variables } }]
   })
 }

@@ -1,10 +1,11 @@
 /**
- * How hosts become a cluster, from what they report. What is done already is no part of the plan,
- * so a deployment that was interrupted goes on where it stood.
+ * Plans a deployment from the state that the hosts report. Completed work is left out of the plan,
+ * so an interrupted deployment resumes where it stopped.
  *
- * A cluster is founded once. All configurations are written before the first node starts, and name
- * the founding members. When the cluster serves, they are replaced by ones that say `join`: a node
- * that loses its disk later must not found anything again, as it has forgotten its votes.
+ * A cluster is bootstrapped only once. All configurations are written before the first node starts
+ * and list the initial members. Once the cluster is available, they are replaced by configurations
+ * with `join`: a node that later loses its disk has forgotten its Raft votes and must not bootstrap
+ * again.
  */
 import type { Host, Node, Topology } from '../topology/topology.ts'
 import { planCertificates, type CertificateOf } from './certificate-plan.ts'
@@ -13,38 +14,40 @@ import { foundersIn, isRunning, type NodeState, type States } from './host-state
 import { configOf, foundingMembers, unitOf, type Birth } from './node-files.ts'
 import type { Plan, Step } from './step.ts'
 
-/** Something on the hosts contradicts the topology; the message says what to do. */
+/** The state of the hosts conflicts with the topology. The message gives the remedy. */
 export class PlanError extends Error {
   override readonly name = 'PlanError'
 }
 
-/** What is installed: the tarball of a version, and its SHA-256 in hex. */
+/** A release tarball and its SHA-256 in hexadecimal. */
 export interface Package {
   readonly file: string
   readonly sha256: string
 }
 
-/** What nodes are to be brought to, and where they are now. */
+/** The desired and the current state of a deployment. */
 export interface Deployment {
   readonly topology: Topology
-  /** The hosts to work on, each with those of its nodes that are meant. */
+  /** The hosts to work on, each with only the selected nodes. */
   readonly hosts: readonly Host[]
-  /** At least of these hosts. */
+  /** Must cover at least `hosts`. */
   readonly states: States
   readonly program: Package
   readonly certificateOf: CertificateOf
-  /** The cluster is there, so no node may found it. */
+  /** Whether the cluster already exists, in which case no new node may bootstrap it. */
   readonly isFounded: boolean
 }
 
-/** Some node belongs to the cluster: then all founders had their configurations before. */
+/**
+ * Whether any node belongs to the cluster, which implies that all initial members were configured.
+ */
 export function isFounded(states: States): boolean {
   return [...states.values()].some(({ nodes }) =>
     [...nodes.values()].some(({ clusterId }) => clusterId !== undefined),
   )
 }
 
-/** Up to the start of all nodes. Throws `PlanError` where that would do harm. */
+/** Plans everything up to the start of all nodes. Throws `PlanError` if that would be unsafe. */
 export function planDeploy(deployment: Deployment): Plan {
   const { topology, hosts, states, program, certificateOf } = deployment
   const { version, user } = topology.cluster
@@ -63,7 +66,7 @@ export function planDeploy(deployment: Deployment): Plan {
       install.push({ host, title: `install ${version}`, script, file: program.file })
     }
     if (current !== version) {
-      use.push({ host, title: `use ${version}`, script: { name: 'use', variables } })
+      use.push({ host, title: `activate ${version}`, script: { name: 'use', variables } })
     }
     const idle = host.nodes.filter(({ port }) => !isRunning(nodes.get(port)!))
     if (idle.length > 0) start.push(serviceStep(host, 'start', idle))
@@ -73,12 +76,12 @@ export function planDeploy(deployment: Deployment): Plan {
   return [install, [...use, ...certify, ...configure], start].filter((stage) => stage.length > 0)
 }
 
-/** When the cluster serves: no node founds anything any more. */
+/** Plans the switch of all configurations to `join`. Run it once the cluster is available. */
 export function planSettling(topology: Topology, hosts: readonly Host[], states: States): Plan {
   const steps = hosts.flatMap((host) =>
     host.nodes.flatMap((node) => {
       const state = stateOf(states, node)
-      const birth = { how: 'joins' } as const
+      const birth = { how: 'join' } as const
       if (state.config === configOf(topology, node, birth)) return []
       const holdsLater = isRunning(state) && differences(topology, node, state).length > 0
       return [configureStep(topology, host, node, birth, holdsLater)]
@@ -113,21 +116,23 @@ function planConfiguration(deployment: Deployment): readonly Step[] {
 }
 
 /**
- * Founders that did not start before an interruption still found the cluster; all other nodes join
- * it.
+ * Initial members that had not started before an interruption still bootstrap; all other nodes
+ * join.
  */
 export function birthOf(
   { topology, isFounded: exists }: Pick<Deployment, 'topology' | 'isFounded'>,
   state: NodeState,
 ): Birth {
-  if (!exists) return { how: 'founds', members: foundingMembers(topology) }
+  if (!exists) return { how: 'bootstrap', members: foundingMembers(topology) }
   const members = foundersIn(state.config)
   return state.clusterId === undefined && members.length > 0
-    ? { how: 'founds', members }
-    : { how: 'joins' }
+    ? { how: 'bootstrap', members }
+    : { how: 'join' }
 }
 
-/** @param holdsLater the node runs, and takes its new settings at its next start */
+/**
+ * @param needsRestart whether the node is running and applies the settings only at its next start
+ */
 export function configureStep(
   topology: Topology,
   host: Host,
@@ -143,7 +148,7 @@ export function configureStep(
     UNIT: unitOf(topology, node),
     CHANGED: holdsLater ? 'yes' : '',
   }
-  const title = `configure ${node.address}, which ${birth.how}`
+  const title = `configure ${node.address} to ${birth.how} the cluster`
   return { host, title, script: { name: 'configure', variables } }
 }
 
@@ -153,7 +158,9 @@ function checkStates({ topology, hosts, states, certificateOf }: Deployment): vo
     const { current, nodes } = states.get(host.address)!
     if ([...nodes.values()].some(isRunning) && current !== version) {
       throw new PlanError(
-        `${host.address} runs version ${current ?? 'unknown'}, not ${version}; deploy changes no version of running nodes: stop them first, or put ${current ?? 'theirs'} into the topology`,
+        `${host.address} runs version ${current ?? 'unknown'}, not ${version}; ` +
+          'deploy does not change the version of running nodes: stop them first, ' +
+          `or set the topology to ${current ?? 'their version'}`,
       )
     }
     for (const node of host.nodes) {
@@ -161,24 +168,27 @@ function checkStates({ topology, hosts, states, certificateOf }: Deployment): vo
       if (state.clusterId === undefined) continue
       if (state.clusterId !== name) {
         throw new PlanError(
-          `${node.data} on ${host.address} has data of the cluster ${state.clusterId}; empty it, or name another directory`,
+          `${node.data} on ${host.address} contains data of cluster ${state.clusterId}; ` +
+            'empty it, or choose another directory',
         )
       }
       if (isRunning(state) && (state.ca === '') === (security === 'secure')) {
         throw new PlanError(
-          `${node.address} runs ${state.ca === '' ? 'insecure' : 'secure'}, and the topology says ${security}; such nodes do not understand each other: stop all of them first`,
+          `${node.address} is running ${state.ca === '' ? 'insecure' : 'secure'}, but the topology specifies ${security}; ` +
+            'secure and insecure nodes cannot communicate, so stop all nodes first',
         )
       }
       if (state.ca !== '' && !sharesAuthority(state.ca, certificateOf(host)?.ca ?? '')) {
         throw new PlanError(
-          `${node.address} trusts another CA than the one here; bring the folder ${name}-tls from where the cluster was deployed`,
+          `${node.address} trusts a different CA than the local one; ` +
+            `copy the directory ${name}-tls from the machine that deployed the cluster`,
         )
       }
     }
   }
 }
 
-/** Whether a certificate stands in both texts, which are PEM. */
+/** Whether two PEM bundles have a certificate in common. */
 function sharesAuthority(left: string, right: string): boolean {
   const END = '-----END CERTIFICATE-----'
   const known = new Set(left.split(END).map((part) => part.trim()))

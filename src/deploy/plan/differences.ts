@@ -1,4 +1,4 @@
-/** How the settings of a node on its host differ from the topology. */
+/** Compares a node's installed settings with the topology. */
 import { isDeepStrictEqual } from 'node:util'
 import { parse } from 'yaml'
 import type { Node, Topology } from '../topology/topology.ts'
@@ -6,17 +6,17 @@ import type { NodeState } from './host-state.ts'
 import { configOf, unitOf } from './node-files.ts'
 
 export interface Difference {
-  /** A setting of `kvd`, or of the node's unit. */
+  /** A setting of `kvd` or of the node's systemd unit. */
   readonly setting: string
-  /** Undefined = it is not said, so the default holds. */
+  /** The installed value; undefined if it is unset and the default applies. */
   readonly now: unknown
   readonly wanted: unknown
 }
 
-/** How the node came to its cluster. That means nothing to a node that belongs to it. */
+/** Settings that only affect how a node bootstraps or joins. An existing member ignores them. */
 const OF_ITS_BIRTH = ['nodeId', 'members', 'replicas', 'initialShards', 'join']
 
-/** Empty as well for a node that has no configuration yet. */
+/** Also returns an empty list for a node that has no configuration yet. */
 export function differences(
   topology: Topology,
   node: Node,
@@ -25,7 +25,7 @@ export function differences(
   if (config === '') return []
   const now = { ...settingsIn(config), ...unitSettings(unit) }
   const wanted = {
-    ...settingsIn(configOf(topology, node, { how: 'joins' })),
+    ...settingsIn(configOf(topology, node, { how: 'join' })),
     ...unitSettings(unitOf(topology, node)),
   }
   const names = [...new Set([...Object.keys(now), ...Object.keys(wanted)])]

@@ -1,13 +1,13 @@
-/** How nodes that the cluster does not need any more disappear from their hosts. */
+/** Plans the removal of decommissioned nodes from their hosts. */
 import type { Host, Topology } from '../topology/topology.ts'
 import { serviceStep } from './deploy-plan.ts'
 import type { NodeState, States } from './host-state.ts'
 import type { Plan, Step } from './step.ts'
 
 /**
- * Stops these nodes, all of them before anything is deleted, and deletes their data, certificates
- * and configuration. With its last node a host loses the program as well.
- * @param hosts each with those of its nodes that go
+ * Stops all these nodes first, and then deletes their data, certificates and configuration.
+ * Removing a host's last node also uninstalls the software.
+ * @param hosts the hosts, each with only the nodes to remove
  */
 export function planErasure({ cluster }: Topology, hosts: readonly Host[], states: States): Plan {
   const left = hosts.flatMap((host) => {
@@ -29,7 +29,7 @@ export function planErasure({ cluster }: Topology, hosts: readonly Host[], state
       PORTS: host.nodes.map(({ port }) => port).join(' '),
       CLUSTER: cluster.name,
     }
-    const title = `delete ${host.nodes.map(({ address, data }) => `${address} with ${data}`).join(', ')}`
+    const title = `delete ${host.nodes.map(({ address, data }) => `${address} and its data in ${data}`).join(', ')}`
     return { host, title, script: { name: 'erase', variables } }
   })
   return [stop, erase].filter((stage) => stage.length > 0)

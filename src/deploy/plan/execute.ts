@@ -1,16 +1,16 @@
-/** Carries out plans, and finds out what hosts have. */
+/** Executes plans and inspects the state of hosts. */
 import { inParallel } from '../remote/parallel.ts'
 import type { Remote } from '../remote/ssh.ts'
 import type { Host } from '../topology/topology.ts'
 import { lookScript, readHostState, type HostState } from './host-state.ts'
 import type { Plan, Step } from './step.ts'
 
-/** Steps failed on some hosts; the message has a line for each. */
+/** Steps failed on some hosts. The message has one line per host. */
 export class ExecutionError extends Error {
   override readonly name = 'ExecutionError'
 }
 
-/** Throws `ExecutionError` if one does not answer. */
+/** Throws `ExecutionError` if any host does not respond. */
 export async function lookAtHosts(
   remote: Remote,
   hosts: readonly Host[],
@@ -23,9 +23,9 @@ export async function lookAtHosts(
 }
 
 /**
- * Where a step fails, nothing more is done on its host, and no later stage begins. Other hosts
- * finish theirs.
- * @param ended is told of every step that has succeeded
+ * Executes a plan stage by stage. After a step fails, its host runs no further steps and no later
+ * stage starts; the other hosts finish the current stage.
+ * @param onStepDone called for every step that succeeds
  * @throws ExecutionError
  */
 export async function execute(

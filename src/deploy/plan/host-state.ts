@@ -1,40 +1,44 @@
-/** What is installed on a host, as `deploy/host/look.sh` prints it. */
+/**
+ * The installed state of a host, parsed from the output of its inspection script in `deploy/host/`.
+ */
 import { parse } from 'yaml'
 import { RingKvError } from '../../base/errors.ts'
 import type { Host } from '../topology/topology.ts'
 import type { Script } from '../remote/script.ts'
 
 export interface HostState {
-  /** Versions of the program that are there. */
+  /** The installed versions. */
   readonly versions: readonly string[]
-  /** The one that nodes start with; undefined = none. */
+  /** The active version, which nodes start with; undefined if there is none. */
   readonly current: string | undefined
-  /** By port. */
+  /** Node states by port. */
   readonly nodes: ReadonlyMap<number, NodeState>
 }
 
-/** By the addresses of hosts. */
+/** Host states by address. */
 export type States = ReadonlyMap<string, HostState>
 
 export interface NodeState {
-  /** systemd's word for it: `active`, `inactive`, `failed`, … */
+  /** The systemd unit state: `active`, `inactive`, `failed`, … */
   readonly unitState: string
-  /** Of the program that runs, which may not be the current one; undefined = it does not run. */
+  /**
+   * The version of the running process, which may differ from the active one; undefined if stopped.
+   */
   readonly version: string | undefined
-  /** Its configuration and the part of its unit, as text; empty = none. */
+  /** The text of its configuration file and of its systemd drop-in; empty if missing. */
   readonly config: string
   readonly unit: string
-  /** The cluster that its data directory belongs to, and as which node; undefined = none yet. */
+  /** The cluster and node id recorded in its data directory; undefined if not yet initialized. */
   readonly clusterId: string | undefined
   readonly nodeId: number | undefined
-  /** The CAs that it trusts, and its certificate, as PEM; empty = none. */
+  /** Its trusted CAs and its certificate, as PEM; empty if missing. */
   readonly ca: string
   readonly certificate: string
-  /** Its configuration has changed since it was started. */
+  /** Whether its configuration has changed since it was started. */
   readonly needsRestart: boolean
 }
 
-/** One that fails and is started again by systemd counts: nobody has stopped it. */
+/** A failed node that systemd is restarting counts as running, since it was not stopped. */
 export function isRunning({ unitState }: NodeState): boolean {
   return ['active', 'activating', 'reloading'].includes(unitState)
 }
@@ -80,13 +84,13 @@ function identityIn(text: string): Pick<NodeState, 'clusterId' | 'nodeId'> {
   try {
     fields = JSON.parse(text) as typeof fields
   } catch {
-    throw new RingKvError('INVALID_ARGUMENT', 'node.json of a data directory is damaged')
+    throw new RingKvError('INVALID_ARGUMENT', 'node.json in a data directory is corrupt')
   }
   if (fields?.nodeId === undefined) return none
   return { clusterId: fields.clusterId, nodeId: fields.nodeId }
 }
 
-/** The founding members that a configuration names; empty = it founds nothing. */
+/** The initial members listed in a configuration; empty if it does not bootstrap. */
 export function foundersIn(config: string): readonly string[] {
   const { members } = (parse(config) ?? {}) as { members?: readonly string[] }
   return members ?? []

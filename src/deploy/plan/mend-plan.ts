@@ -1,9 +1,9 @@
-/** What `ringkv-deploy check --apply` mends: limits of the system and missing packages. */
+/** Plans the fixes of `ringkv-deploy check --apply`: system limits and missing packages. */
 import type { Finding } from '../check/judge.ts'
 import type { Host } from '../topology/topology.ts'
 import type { Plan } from './step.ts'
 
-/** Checks that can be mended, with their names in `deploy/host/mend.sh`. */
+/** The checks that can be fixed automatically, with their names in the host script. */
 const MENDABLE: Readonly<Record<string, string>> = {
   libatomic: 'libatomic',
   clock: 'clock',
@@ -18,7 +18,7 @@ export function planMending(hosts: readonly Host[], findings: readonly Finding[]
       .filter(({ check }) => Object.hasOwn(MENDABLE, check))
     if (wanted.length === 0) return []
     const variables = { WANTED: wanted.map(({ check }) => MENDABLE[check]!).join(' ') }
-    const title = `mend ${wanted.map(({ check }) => check).join(', ')}`
+    const title = `fix ${wanted.map(({ check }) => check).join(', ')}`
     return [{ host, title, script: { name: 'mend', variables } as const }]
   })
   return steps.length === 0 ? [] : [steps]

@@ -1,16 +1,18 @@
-/** The files that make a program on a host a node of the cluster. */
+/** Generates a node's configuration file and systemd drop-in from the topology. */
 import { dirname } from 'node:path'
 import { stringify } from 'yaml'
 import { bytes } from '../../config/units.ts'
 import { nodesOf, type Node, type Topology } from '../topology/topology.ts'
 
-/** How a node comes to its cluster. */
+/** Whether a node bootstraps the cluster or joins it. */
 export type Birth =
-  | { readonly how: 'founds'; readonly members: readonly string[] }
-  /** Also what a node that belongs to the cluster has: should it lose its disk, it joins anew. */
-  | { readonly how: 'joins' }
+  | { readonly how: 'bootstrap'; readonly members: readonly string[] }
+  /**
+   * Existing members also use this mode, so that a node that loses its disk joins as a new node.
+   */
+  | { readonly how: 'join' }
 
-/** All nodes of the topology as founding members, `1=10.0.0.1:7400`. */
+/** All nodes of the topology as initial members, such as `1=10.0.0.1:7400`. */
 export function foundingMembers(topology: Topology): readonly string[] {
   return nodesOf(topology).map(({ address }, index) => `${index + 1}=${address}`)
 }
@@ -21,7 +23,7 @@ export function configOf(topology: Topology, node: Node, birth: Birth): string {
   const others = nodesOf(topology).filter(({ address }) => address !== node.address)
   const settings = {
     clusterId: cluster.name,
-    ...(birth.how === 'founds'
+    ...(birth.how === 'bootstrap'
       ? {
           nodeId: Number.parseInt(birth.members.find((each) => each.endsWith(`=${node.address}`))!),
           members: birth.members,
@@ -49,15 +51,15 @@ function securityOf({ cluster }: Topology, { port }: Node): object {
 }
 
 /**
- * A node keeps near its `memory` by itself. From the first factor on the system slows it down, at
- * the second it ends it: before other programs of the host suffer.
+ * Multiples of the `memory` setting at which systemd throttles and kills the node, to protect other
+ * programs on the host. A node normally stays near its budget by itself.
  */
 const MEMORY_HIGH = 1.5
 const MEMORY_MAX = 2
-/** A path that means the same in a unit. */
+/** An absolute path that needs no escaping in a unit file. */
 const ABSOLUTE = /^(\/[\w.-]+)+$/
 
-/** What the node's unit has beyond the common one. */
+/** The node's drop-in for the shared systemd unit. */
 export function unitOf({ cluster }: Topology, { data, cores, settings }: Node): string {
   const memory = bytes.safeParse(settings['memory']).data
   const { auditFile } = settings

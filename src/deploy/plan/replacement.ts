@@ -1,4 +1,4 @@
-/** Who is dead, and who takes its place, when a machine is replaced. */
+/** Determines which nodes are lost and which nodes join when a machine is replaced. */
 import type { Host, Topology } from '../topology/topology.ts'
 import { PlanError } from './deploy-plan.ts'
 import { isRunning, type HostState } from './host-state.ts'
@@ -13,14 +13,14 @@ interface Member {
 
 export interface Replacement<Known extends Member> {
   readonly dead: readonly Known[]
-  /** Hosts with those of their nodes that are to join. */
+  /** The hosts, each with only the nodes that are to join. */
   readonly joining: readonly Host[]
 }
 
 /**
  * @param name the address of the dead machine, as the cluster knows it
- * @param state of the machine that has this address now; undefined = the topology has none
- * @throws PlanError if nothing is lost
+ * @param state the state of the machine that now has this address; undefined if not in the topology
+ * @throws PlanError if the machine still has its data
  */
 export function planReplacement<Known extends Member>(
   { hosts }: Pick<Topology, 'hosts'>,
@@ -33,7 +33,7 @@ export function planReplacement<Known extends Member>(
     const known = new Set(members.map(({ address }) => address))
     return { dead: there, joining: hostsWith(hosts, (address) => !known.has(address)) }
   }
-  // What the new machine has on its disk tells its own nodes from the dead ones.
+  // The node ids on the new machine's disk distinguish its nodes from the dead ones.
   const own = new Set([...state.nodes.values()].flatMap(({ nodeId }) => nodeId ?? []))
   const dead = there.filter(({ id }) => !own.has(id))
   const same = hosts.filter(({ address }) => address === name)
@@ -41,12 +41,14 @@ export function planReplacement<Known extends Member>(
     return !isRunning(state.nodes.get(Number(address.split(':')[1]))!)
   })
   if (dead.length === 0 && idle.length > 0) {
-    throw new PlanError(`${name} has its data, so it is not lost: "ringkv-deploy start ${name}"`)
+    throw new PlanError(
+      `${name} still has its data and need not be replaced; run "ringkv-deploy start ${name}"`,
+    )
   }
   return { dead, joining: idle }
 }
 
-/** Hosts with those of their nodes that pass; hosts without any are left out. */
+/** Filters the nodes of each host by address, and drops hosts that have none left. */
 export function hostsWith(
   hosts: readonly Host[],
   passes: (address: string) => boolean,

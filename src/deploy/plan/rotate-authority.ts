@@ -1,4 +1,4 @@
-/** One step of the change to another CA: see certificates/rotation.ts. */
+/** Runs one step of a CA rotation; see certificates/rotation.ts. */
 import type { HostCertificate } from '../certificates/folder.ts'
 import type { CertificateFolder } from '../certificates/folder.ts'
 import { Rotation } from '../certificates/rotation.ts'
@@ -6,14 +6,15 @@ import type { Host, Topology } from '../topology/topology.ts'
 import { planCertificates, type CertificateOf } from './certificate-plan.ts'
 import type { States } from './host-state.ts'
 
-/** Resolves when all hosts have these certificates, and all nodes that run use them. */
+/** Installs the certificates on all hosts and waits until every running node presents them. */
 export type Distribute = (certificateOf: CertificateOf) => Promise<void>
 
 export type RotationStep = 1 | 2 | 3
 
 /**
- * The step that comes next. One that was interrupted comes again: some host lacks its files.
- * @param states of all hosts
+ * Determines the next step. An interrupted step, detected by a host that lacks its files, is
+ * repeated.
+ * @param states the states of all hosts
  */
 export function nextStep(
   topology: Topology,
@@ -26,13 +27,13 @@ export function nextStep(
   const lacks = (certificateOf: CertificateOf) => planCertificates(topology, states, certificateOf)
   const missing = lacks((host) => folder.of(host)).map(({ host }) => host)
   if (begun === 1) return missing.length > 0 ? 1 : 2
-  // Some hosts may have got what step 3 gives them.
+  // Some hosts may already have the files of step 3.
   const others = lacks((host) => trustingSigner(folder, rotation, host)).map(({ host }) => host)
   const isBehind = missing.some((host) => others.includes(host))
   return isBehind || !rotation.isSignedBySecond() ? 2 : 3
 }
 
-/** Throws where a node does not take its files; the same step comes again then. */
+/** Throws if a node does not load its files, in which case the next run repeats the step. */
 export async function rotateAuthority(
   topology: Topology,
   folder: CertificateFolder,
@@ -45,12 +46,12 @@ export async function rotateAuthority(
     if (rotation.begun() === 0) await rotation.trustSecond(topology.cluster.name)
     await distribute(current)
   } else if (step === 2) {
-    // Nobody may show a certificate of the second CA before everybody trusts it.
+    // No node may present a certificate from the second CA before all nodes trust that CA.
     if (rotation.begun() === 1) await distribute(current)
     await rotation.signBySecond()
     await distribute(current)
   } else {
-    // Nor may anybody distrust the first CA before nobody shows a certificate of it.
+    // No node may distrust the first CA while any node still presents a certificate from it.
     await distribute(current)
     await distribute((host) => trustingSigner(folder, rotation, host))
     await rotation.retireFirst()

@@ -1,4 +1,4 @@
-/** Waits until a cluster that was started serves. */
+/** Waits until a newly started cluster is available. */
 import { setTimeout as pause } from 'node:timers/promises'
 import { systemClock } from '../../base/clock.ts'
 import { AdminClient } from '../../client/api/admin.ts'
@@ -7,8 +7,8 @@ import type { CredentialFiles } from '../../security/credentials.ts'
 const ASK_EVERY_MS = 500
 
 /**
- * Resolves when `nodes` nodes are up and every shard has a leader. Throws after `timeoutMs`, saying
- * what is missing.
+ * Resolves when `nodes` nodes are up and every shard has a leader. After `timeoutMs`, throws an
+ * error that states what is missing.
  */
 export async function awaitServing(
   endpoints: readonly string[],
@@ -29,7 +29,8 @@ export async function awaitServing(
     admin.close()
   }
   throw new Error(
-    `the cluster does not serve after ${timeoutMs / 1000} s: ${missing}; "ringkv-deploy status" and "logs" tell more`,
+    `the cluster is not available after ${timeoutMs / 1000} s: ${missing}; ` +
+      'see "ringkv-deploy status" and "logs" for details',
   )
 }
 

@@ -1,21 +1,23 @@
-/** What is to be done on hosts, as data: it can be shown before it is done. */
+/** Plans are plain data, so that they can be shown before they are executed. */
 import type { Script } from '../remote/script.ts'
 import type { Host } from '../topology/topology.ts'
 
 export interface Step {
   readonly host: Host
-  /** What it does, for people: `install 0.2.0`. */
+  /** A description for the user, such as `install 0.2.0`. */
   readonly title: string
   readonly script: Script
-  /** A file of this machine that is copied first; the script finds its path in `PACKAGE`. */
+  /** A local file that is copied to the host first. The script finds its path in `PACKAGE`. */
   readonly file?: string
 }
 
 /**
- * Steps that may run at the same time on different hosts; those of one host run in order. The next
- * stage begins when all of this one have succeeded.
+ * Steps that may run in parallel on different hosts; the steps of one host run in order. The next
+ * stage starts when all steps of this one have succeeded.
  */
 export type Stage = readonly Step[]
 
-/** Every step is safe to repeat, so an interrupted plan is made and carried out again. */
+/**
+ * Every step is idempotent, so after an interruption the plan is simply recomputed and executed.
+ */
 export type Plan = readonly Stage[]

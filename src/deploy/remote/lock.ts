@@ -1,9 +1,9 @@
 /**
- * One administrator at a time: a lock on the hosts (deploy/host/lock.sh). Whoever holds it renews
- * it, so it ends soon after its administrator has died.
+ * The deployment lock, which admits one administrator at a time. It is a lease stored on the hosts
+ * (deploy/host/lock.sh) and renewed by its holder, so it expires soon after the holder dies.
  *
- * A host that does not answer cannot keep anybody out. So a majority of them has to answer: of two
- * administrators who reach different halves of the hosts, at most one goes on.
+ * An unreachable host cannot exclude anyone, so the lock needs a majority of the hosts: of two
+ * administrators on different sides of a partition, at most one proceeds.
  */
 import { randomUUID } from 'node:crypto'
 import type { Clock, Scheduler, Timer } from '../../base/clock.ts'
@@ -13,15 +13,20 @@ import type { Remote } from './ssh.ts'
 
 const LIFE_MS = 60_000
 const RENEW_EVERY_MS = 15_000
-/** The holder gives up earlier than the hosts let others in: they count in whole seconds. */
+/**
+ * The holder treats the lease as expired this much earlier, because hosts count in whole seconds.
+ */
 const MARGIN_MS = 5_000
 
-/** Another administrator is at work, or may be; the message says who, and what to do. */
+/**
+ * Another administrator holds the lock, or may hold it. The message gives the holder and the
+ * remedy.
+ */
 export class LockError extends Error {
   override readonly name = 'LockError'
 }
 
-/** What others are told who want the lock. */
+/** The description of the holder that is shown to other administrators. */
 export interface Holder {
   readonly owner: string
   /** ISO 8601. */
@@ -31,18 +36,21 @@ export interface Holder {
 
 export interface LockOptions {
   readonly remote: Remote
-  /** All of the topology, also if only some are to be changed. */
+  /** All hosts of the topology, even if the command changes only some. */
   readonly hosts: readonly Host[]
   readonly parallel: number
   readonly time: Clock & Scheduler
-  /** Takes the lock from whoever has it, and goes on also if too few hosts answer. */
+  /** Whether to seize the lock from its holder, and to proceed without a majority of the hosts. */
   readonly takeOver: boolean
-  /** Of a lock that some host may still have; nobody else may use it. Undefined = a new one. */
+  /**
+   * The token of an earlier lock that a host may still hold; it must not be shared. Undefined
+   * creates one.
+   */
   readonly token?: string | undefined
 }
 
 export class HostLock {
-  /** By which hosts know this lock. */
+  /** Identifies this lock on the hosts. */
   readonly token: string
   private readonly options: LockOptions
   private readonly holder: Holder
@@ -71,21 +79,20 @@ export class HostLock {
 
   /** Call before each change. Throws `LockError` if the lock is lost. */
   assertHeld(): void {
-    if (this.taken !== undefined) throw new LockError(`${this.taken}; this command does no more`)
+    if (this.taken !== undefined) throw new LockError(`${this.taken}; aborting this command`)
     const { time } = this.options
     const { monotonicMs, wallMicros } = this.renewedAt
-    // The monotonic clock of a machine that sleeps stands still; the hosts' go on.
+    // The monotonic clock stops while this machine is suspended, but the hosts' clocks do not.
     const ageMs = Math.max(
       time.monotonicMs() - monotonicMs,
       (time.wallMicros() - wallMicros) / 1000,
     )
     if (ageMs < LIFE_MS - MARGIN_MS) return
-    throw new LockError('too few hosts answer to renew the lock; this command does no more')
+    throw new LockError('too few hosts responded to renew the lock; aborting this command')
   }
 
   /**
-   * Lets others in. Where a host does not answer the lock ends by itself. Returns whether all have
-   * answered.
+   * Releases the lock and returns whether all hosts responded. On the others it expires by itself.
    */
   async release(): Promise<boolean> {
     this.timer?.cancel()
@@ -98,17 +105,20 @@ export class HostLock {
     const now = { monotonicMs: time.monotonicMs(), wallMicros: time.wallMicros() }
     const action = takeOver ? 'seize' : 'take'
     const failures: string[] = []
-    // Of two who begin at the same time, one is refused by the first host, before it has others.
+    // Lock the first host alone, so that of two concurrent commands one fails before locking any
+    // other.
     for (const some of [hosts.slice(0, 1), hosts.slice(1)]) {
       const answers = await this.ask(action, some)
       if (answers.busy !== undefined) {
-        throw new LockError(`${answers.busy}; if that one is dead, go on by --take-over`)
+        throw new LockError(
+          `${answers.busy}; if that command is no longer running, use --take-over`,
+        )
       }
       failures.push(...answers.failures)
     }
     if (!this.isEnough(failures)) {
       throw new LockError(
-        `too few hosts answer to keep other administrators out; if you are alone, go on by --take-over\n${failures.join('\n')}`,
+        `too few hosts responded to acquire the lock; if no other administrator is active, use --take-over\n${failures.join('\n')}`,
       )
     }
     this.renewedAt = now
@@ -155,5 +165,5 @@ export class HostLock {
 
 function toldOf(line: string, host: string): string {
   const { owner, since, command } = JSON.parse(line) as Holder
-  return `${owner} is at work on ${host} since ${since}: ${command}`
+  return `${owner} has held the lock on ${host} since ${since}: ${command}`
 }

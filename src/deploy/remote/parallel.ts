@@ -1,8 +1,8 @@
-/** Work on many hosts at once, but not on all. */
+/** Bounded parallelism for work on many hosts. */
 
 /**
- * Runs `work` for each item, at most `bound` at a time, and waits for all. What failed does not
- * stop the others.
+ * Runs `work` for each item, at most `bound` at a time, and waits for all of them. A failure does
+ * not stop the others.
  */
 export async function inParallel<Item, Result>(
   items: readonly Item[],

@@ -1,4 +1,4 @@
-/** Scripts of `deploy/host/`, as they are sent to a host. */
+/** Assembles the scripts of `deploy/host/` for execution on a host. */
 import { readFileSync } from 'node:fs'
 
 export type ScriptName =
@@ -14,18 +14,18 @@ export type ScriptName =
   | 'service'
   | 'use'
 
-/** One of the scripts, or a command of the user, with what it wants to know. */
+/** A named script or a user's command, with its input variables. */
 export interface Script {
   readonly name: ScriptName | { readonly command: string }
   readonly variables: Readonly<Record<string, string>>
 }
 
-/** In the sources as in an installed package. */
+/** The relative path is the same in the source tree and in an installed package. */
 const FOLDER = new URL('../../../deploy/host/', import.meta.url)
 
 /**
- * The text for a shell that reads it from standard input. It reads all of the script before it runs
- * any, so that commands of the script cannot take the rest for their input.
+ * Builds the text for a shell's standard input. The body is wrapped in braces, so that the shell
+ * reads all of it before running any, and no command can consume the rest as its input.
  */
 export function hostScript({ name, variables }: Script): string {
   const body =
@@ -35,7 +35,7 @@ export function hostScript({ name, variables }: Script): string {
     ...assigned,
     // Nodes run as another user, and must read what is installed.
     'umask 022',
-    // Where system tools lie is not in everybody's path.
+    // System tools are not in every user's PATH.
     'PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin',
     '{',
     body,
@@ -45,7 +45,7 @@ export function hostScript({ name, variables }: Script): string {
   ].join('\n')
 }
 
-/** One word for any shell, whatever is in it. */
+/** Quotes any text as one shell word. */
 export function shellQuoted(text: string): string {
   return `'${text.replaceAll("'", `'\\''`)}'`
 }

@@ -1,9 +1,9 @@
 /**
- * Hosts by the system's own ssh and scp, so that everything in `ssh_config` holds: keys, agents,
- * jump hosts, ports. One connection a host serves all calls.
+ * Reaches hosts with the system's ssh and scp, so that all of `ssh_config` applies: keys, agents,
+ * jump hosts and ports. All calls to a host share one multiplexed connection.
  *
- * A script goes to the host's standard input, with its variables in front. So nothing stands on a
- * command line, where other users of the host could read it.
+ * A script and its variables are sent on standard input, so that nothing appears on a command line,
+ * where other users of the host could read it.
  */
 import { spawn } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -12,26 +12,23 @@ import { join } from 'node:path'
 import type { Host } from '../topology/topology.ts'
 import { hostScript, type Script } from './script.ts'
 
-/** A call to a host failed. The message says what the host, or ssh, had to say. */
+/** A call to a host failed. The message contains the error output of the host or of ssh. */
 export class RemoteError extends Error {
   override readonly name = 'RemoteError'
 }
 
-/** What plans need of a way to hosts. */
+/** The transport that plans use to reach hosts. */
 export interface Remote {
   /** Runs a script as root and returns what it prints. Throws `RemoteError` if it fails. */
   run(host: Host, script: Script): Promise<string>
-  /** Copies a file of this machine to a new file of the host, and returns its path there. */
+  /** Copies a local file to a new file on the host, and returns its remote path. */
   send(host: Host, file: string): Promise<string>
 }
 
-/**
- * Becomes root if it is not: by sudo without a password, as nobody is there to type one. It works
- * with any login shell.
- */
+/** Runs a shell as root, using non-interactive sudo if necessary. Works with any login shell. */
 const AS_ROOT = `sh -c 'if [ "$(id -u)" = 0 ]; then exec sh -s; else exec sudo -n sh -s; fi'`
 
-/** ssh's own failures; a script may end with anything below. */
+/** The exit code for ssh's own failures. Scripts use lower codes. */
 const SSH_FAILED = 255
 
 export class Ssh implements Remote {
@@ -39,17 +36,17 @@ export class Ssh implements Remote {
   private readonly options: readonly string[]
   private readonly used = new Set<string>()
   /**
-   * Whether a call that is under way ends orderly at ctrl-C, which a terminal sends to all of its
-   * programs.
+   * Whether calls are shielded from Ctrl-C, which the terminal sends to its whole process group, so
+   * that a call in flight can finish.
    */
   isShielded = false
 
-  /** @param configFile in place of the user's `ssh_config` */
+  /** @param configFile replaces the user's `ssh_config` */
   constructor(configFile?: string) {
     this.options = [
       ...(configFile === undefined ? [] : ['-F', configFile]),
       ...['-o', 'BatchMode=yes', '-o', 'ConnectTimeout=10'],
-      // A host that dies in the middle is noticed within 20 seconds.
+      // Detect a host that dies during a call within 20 seconds.
       ...['-o', 'ServerAliveInterval=5', '-o', 'ServerAliveCountMax=3'],
       ...['-o', 'ControlMaster=auto', '-o', 'ControlPersist=60'],
       ...['-o', `ControlPath=${this.folder}/%C`],
@@ -73,12 +70,12 @@ export class Ssh implements Remote {
       const remove = ['ssh', '-T', ...this.options, '--', host.ssh, `rm -f ${path}`]
       await this.call(host, remove).catch(() => undefined)
       const { message } = error as Error
-      throw new RemoteError(`${message}; is there room in /var/tmp?`, { cause: error })
+      throw new RemoteError(`${message}; is there free space in /var/tmp?`, { cause: error })
     }
     return path
   }
 
-  /** Ends the connections. */
+  /** Closes the connections. */
   async close(): Promise<void> {
     const ends = [...this.used].map((name) =>
       execute(['ssh', ...this.options, '-O', 'exit', '--', name]),
@@ -91,11 +88,11 @@ export class Ssh implements Remote {
     this.used.add(host.ssh)
     const { code, stdout, stderr } = await execute(command, input, this.isShielded)
     if (code === 0) return stdout
-    // ssh ends its own lines as terminals do.
+    // ssh ends its own lines with CR LF.
     const text = (stderr.trim() || stdout.trim()).replaceAll('\r\n', '\n')
     const said = text || `exit code ${code}`
     const advice =
-      code === SSH_FAILED ? ` (does "ssh ${host.ssh} true" work without a question?)` : ''
+      code === SSH_FAILED ? ` (does "ssh ${host.ssh} true" work without a prompt?)` : ''
     throw new RemoteError(`${said}${advice}`)
   }
 }
@@ -119,7 +116,7 @@ function execute(
     child.stderr.setEncoding('utf8').on('data', (text: string) => (stderr += text))
     child.on('error', reject)
     child.on('close', (code) => resolve({ code: code ?? SSH_FAILED, stdout, stderr }))
-    // A command that ends before it has read everything says why by its exit code.
+    // Ignore EPIPE: a command that exits early reports the reason through its exit code.
     child.stdin.on('error', () => undefined).end(input)
   })
 }

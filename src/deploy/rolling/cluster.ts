@@ -1,4 +1,4 @@
-/** What a rolling restart asks of the running cluster, as `kvctl` would. */
+/** The view of the cluster, and the admin operations, that a rolling restart needs. */
 import type { AdminClient } from '../../client/api/admin.ts'
 
 export interface Member {
@@ -6,43 +6,45 @@ export interface Member {
   readonly address: string
   /** `up`, `suspect`, `down` or `unknown`. */
   readonly liveness: string
-  /** How many shards it leads. */
+  /** The number of shards that it leads. */
   readonly leaders: number
 }
 
 export interface Shard {
   readonly id: number
-  /** The node that leads it; 0 = none is known. */
+  /** The leader's node; 0 if unknown. */
   readonly leader: number
-  /** Nodes with a vote. */
+  /** The nodes of the voting replicas. */
   readonly voters: readonly number[]
 }
 
 export interface ClusterView {
-  /** Without those that were removed. */
+  /** Excludes removed nodes. */
   readonly members: readonly Member[]
   readonly shards: readonly Shard[]
   readonly replicasWanted: number
-  /** The node that leads placement; 0 = none is known. */
+  /** The node that leads the placement group; 0 if unknown. */
   readonly placementLeader: number
-  /** What people have asked for and is not done, in their words. */
+  /** Descriptions of the running tasks. */
   readonly tasks: readonly string[]
 }
 
 export interface Cluster {
-  /** Throws when no node answers. */
+  /** Fetches the current state. Throws if no node responds. */
   look(): Promise<ClusterView>
-  /** For so long the node leads nothing that another one can lead; 0 = it may lead again. */
+  /**
+   * Evicts leaders from the node for `forMs`, wherever another node can lead. 0 ends the eviction.
+   */
   rest(node: number, forMs: number): Promise<void>
-  /** Has the node lead the shard. Throws where it cannot. */
+  /** Transfers the shard's leadership to the node. Throws if that fails. */
   lead(node: number, shard: number): Promise<void>
-  /** How much of the log of each shard this member has applied. Throws when it does not answer. */
+  /** The member's applied index for each shard. Throws if it does not respond. */
   applied(member: Member): Promise<ReadonlyMap<number, number>>
 }
 
 /**
- * @param admin asks any node
- * @param connect opens a client that asks this node only; it is closed after the answer
+ * @param admin a client for any node
+ * @param connect opens a client for one specific node; it is closed after the call
  */
 export function clusterBy(admin: AdminClient, connect: (address: string) => AdminClient): Cluster {
   return {

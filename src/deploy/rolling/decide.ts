@@ -1,13 +1,14 @@
 /** The decisions of a rolling restart, without side effects. */
 import type { ClusterView, Member } from './cluster.ts'
 
-/** Shards that are named in a message; the rest is counted. */
+/** Maximum number of shards listed in a message; further ones are counted. */
 const NAMED_MOST = 5
 
 /**
- * The node that comes next. One that was begun or is stopped already goes first, as it costs the
- * cluster nothing more. Who leads placement goes last, so that placement moves once.
- * @param left addresses, not empty
+ * Chooses the next node. A node that is in progress or already stopped comes first, since
+ * restarting it costs no availability. The placement leader comes last, so that its leadership
+ * moves only once.
+ * @param left the remaining addresses; must not be empty
  */
 export function nextOf(
   left: readonly string[],
@@ -24,7 +25,7 @@ export function nextOf(
   )
 }
 
-/** All of them in the order in which they would come now. */
+/** The order in which the nodes would be restarted, given the current state. */
 export function orderOf(
   left: readonly string[],
   stopped: ReadonlySet<string>,
@@ -37,8 +38,8 @@ export function orderOf(
 }
 
 /**
- * Why this node must not stop now; empty = the cluster goes on without it. What is wrong with the
- * node itself is no reason.
+ * The reasons why it is unsafe to stop this node now; empty if it is safe. Problems of the node
+ * itself do not count.
  */
 export function reasonsAgainst(view: ClusterView, node: Member): readonly string[] {
   const { members, shards, replicasWanted, tasks } = view
@@ -48,7 +49,7 @@ export function reasonsAgainst(view: ClusterView, node: Member): readonly string
     const living = voters.filter((id) => id === node.id || isUp.has(id))
     return living.length < replicasWanted
   })
-  // Of two replicas neither can do without the other.
+  // With fewer than three voters, stopping one loses the quorum.
   const fragile = shards.filter(({ voters }) => voters.includes(node.id) && voters.length < 3)
   const leaderless = shards.filter(({ leader }) => leader === 0)
   return [
@@ -57,10 +58,10 @@ export function reasonsAgainst(view: ClusterView, node: Member): readonly string
       .map(({ id, address, liveness }) => `node ${id} (${address}) is ${liveness}`),
     ...(short.length === 0
       ? []
-      : [`shards without all ${replicasWanted} replicas: ${named(short)}`]),
-    ...(fragile.length === 0 ? [] : [`shards that would not be served: ${named(fragile)}`]),
+      : [`shards with fewer than ${replicasWanted} live replicas: ${named(short)}`]),
+    ...(fragile.length === 0 ? [] : [`shards that would lose their quorum: ${named(fragile)}`]),
     ...(leaderless.length === 0 ? [] : [`shards without a leader: ${named(leaderless)}`]),
-    ...tasks.map((task) => `task ${task}`),
+    ...tasks.map((task) => `running task ${task}`),
   ]
 }
 

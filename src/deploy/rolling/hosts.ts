@@ -1,4 +1,4 @@
-/** What a rolling restart does on hosts. */
+/** The host-side steps of a rolling restart. */
 import type { Remote } from '../remote/ssh.ts'
 import type { Package } from '../plan/deploy-plan.ts'
 import type { HostState } from '../plan/host-state.ts'
@@ -8,7 +8,7 @@ import type { UnitState } from './roll.ts'
 
 const WORDS_LINES = 10
 
-/** Brings a version to hosts that do not have it. No node notices. */
+/** Installs a version on the hosts that lack it, without affecting running nodes. */
 export function installPlan(
   hosts: readonly Host[],
   states: ReadonlyMap<string, HostState>,
@@ -29,7 +29,7 @@ export function installPlan(
   return steps.length === 0 ? [] : [steps]
 }
 
-/** Stops the node and starts it, with `version` if one is given. */
+/** Restarts the node, with `version` if one is given. */
 export function restartStep(
   { cluster, hosts }: Topology,
   { address, host, port }: Node,
@@ -66,7 +66,7 @@ export async function unitStateOf(remote: Remote, host: Host, node: Node): Promi
   return ['activating', 'reloading', 'deactivating'].includes(state) ? 'running' : 'stopped'
 }
 
-/** What the node has written last. */
+/** The last lines of the node's log. */
 export function lastWordsOf(remote: Remote, host: Host, node: Node): Promise<string> {
   const command = `journalctl --unit ringkv@${node.port} --lines ${WORDS_LINES} --no-pager --output cat`
   return remote.run(host, { name: { command }, variables: {} })

@@ -1,6 +1,6 @@
 /**
- * How far a rolling restart is, kept beside the topology file. Written before what it tells of, so
- * that another command can go on after this machine has died at any moment.
+ * The progress of a rolling restart, stored next to the topology file. Each step is recorded before
+ * it is performed, so that another command can resume after this machine crashes at any point.
  */
 import {
   closeSync,
@@ -14,25 +14,25 @@ import {
 import { z } from 'zod'
 
 const progressSchema = z.object({
-  /** `rolling-restart` or `upgrade VERSION`, for people. */
+  /** `rolling-restart` or `upgrade VERSION`, for messages. */
   command: z.string(),
-  /** Undefined = nodes start with the version that they had. */
+  /** Undefined keeps each node's version. */
   version: z.string().optional(),
-  /** Whether the version of the cluster is raised at the end, for good. */
+  /** Whether to finalize the cluster version at the end. */
   finalize: z.boolean().optional(),
-  /** Where hosts get that version from that do not have it. */
+  /** The package for hosts that lack the version. */
   package: z.string().optional(),
-  /** Whether each node gets its settings from the topology before it starts. */
+  /** Whether each node's settings are updated from the topology before its restart. */
   settings: z.boolean().optional(),
   /** ISO 8601. */
   since: z.string(),
-  /** Addresses of the nodes that are to be restarted, the one that is worked on among them. */
+  /** Addresses of the nodes still to restart, including the one in progress. */
   left: z.array(z.string()),
-  /** The node that is worked on. */
+  /** The node in progress. */
   begun: z
     .object({
       node: z.string(),
-      /** Shards that it led, to lead them again. */
+      /** The shards that it led, whose leadership is transferred back afterwards. */
       led: z.array(z.number()),
       isRestarted: z.boolean(),
     })
@@ -41,7 +41,9 @@ const progressSchema = z.object({
 
 export type Progress = z.output<typeof progressSchema>
 
-/** A new beginning in place of what was interrupted: the node that was worked on comes first. */
+/**
+ * Starts a new run that supersedes an interrupted one. The node that was in progress comes first.
+ */
 export function beginning(next: Progress, interrupted: Progress | undefined): Progress {
   const begun = interrupted?.begun
   if (begun === undefined || !next.left.includes(begun.node)) return next
@@ -51,12 +53,15 @@ export function beginning(next: Progress, interrupted: Progress | undefined): Pr
 export class ProgressFile {
   readonly path: string
 
-  /** @param topology `cluster.yaml` is followed by `cluster.yaml.rolling` */
+  /**
+   * @param topology path of the topology file; the progress of `cluster.yaml` is
+   *   `cluster.yaml.rolling`
+   */
   constructor(topology: string) {
     this.path = `${topology}.rolling`
   }
 
-  /** Undefined = nothing was interrupted. Throws if the file is damaged. */
+  /** Returns undefined if nothing was interrupted. Throws if the file is corrupt. */
   read(): Progress | undefined {
     let text: string
     try {
@@ -68,7 +73,7 @@ export class ProgressFile {
     return progressSchema.parse(JSON.parse(text))
   }
 
-  /** Replaces the file at once or not at all. */
+  /** Replaces the file atomically. */
   write(progress: Progress): void {
     const part = `${this.path}.part`
     const file = openSync(part, 'w', 0o640)
@@ -81,7 +86,7 @@ export class ProgressFile {
     renameSync(part, this.path)
   }
 
-  /** All nodes are done. */
+  /** Call when all nodes are done. */
   remove(): void {
     rmSync(this.path, { force: true })
   }

@@ -1,8 +1,8 @@
 /**
- * Restarts nodes one after the other, while the cluster serves. A node stops only when all others
- * are well, and after others lead its shards. The next one waits until it is back: it has caught up
- * and leads again. The first node that does not come back ends everything, and the rest stays
- * untouched.
+ * The rolling restart: restarts nodes one at a time while the cluster stays available. A node is
+ * stopped only when all others are healthy and its leaders have been evicted. The next node waits
+ * until it has caught up and regained its leaders. The first node that does not recover aborts the
+ * restart, leaving the remaining nodes untouched.
  */
 import type { Clock, Scheduler } from '../../base/clock.ts'
 import type { Cluster, ClusterView, Member } from './cluster.ts'
@@ -10,41 +10,41 @@ import { nextOf, reasonsAgainst } from './decide.ts'
 import type { Progress } from './progress.ts'
 
 const ASK_EVERY_MS = 250
-/** What is wrong may pass: a moment ago another node was restarted. */
+/** Time to wait for the cluster to become healthy, since another node may have just restarted. */
 const WELL_WITHIN_MS = 15_000
 const LEADERS_WITHIN_MS = 60_000
-/** Ends by itself, so that a node leads again whose administrator has died. */
+/** The eviction expires by itself, so that the node can lead again if this command dies. */
 const REST_MS = 10 * 60_000
 
-/** The rolling restart has stopped at a node. */
+/** The rolling restart was aborted at a node. */
 export class RollError extends Error {
   override readonly name = 'RollError'
 }
 
-/** How systemd sees a node: `running` also while it starts, `stopped` also after a failure. */
+/** The systemd state of a node. `running` includes starting, and `stopped` includes failed. */
 export type UnitState = 'ready' | 'running' | 'stopped'
 
 export interface RollOptions {
   readonly cluster: Cluster
   readonly time: Clock & Scheduler
-  /** How long a node may take until it is back. */
+  /** Maximum time for a node to recover after its restart. */
   readonly backWithinMs: number
   /** Stops the node, changes its version if one is given, and starts it. */
   readonly restart: (address: string, version: string | undefined) => Promise<void>
   readonly unitState: (address: string) => Promise<UnitState>
-  /** What a node that has ended has written last. */
+  /** Returns the last log lines of a node. */
   readonly lastWords: (address: string) => Promise<string>
-  /** Returns when it is on disk. */
+  /** Returns when the progress is durable. */
   readonly save: (progress: Progress) => void
   readonly tell: (line: string) => void
-  /** Throws when the administrator has lost the lock, or wants this to end. */
+  /** Throws if the command has lost its lock or was interrupted. */
   readonly assertMayGoOn: () => void
 }
 
 /**
- * @param progress what is left to do
- * @param stopped nodes that do not run
- * @throws RollError; another call goes on from what was saved last
+ * @param progress the remaining work
+ * @param stopped the nodes that are not running
+ * @throws RollError; another call resumes from the last saved progress
  */
 export async function roll(
   options: RollOptions,
@@ -61,16 +61,16 @@ export async function roll(
       await new Turn(options, current, address).take()
     } catch (error) {
       const rest = left.length - 1
-      const untouched = rest === 0 ? '' : ` (${rest} more are left as they were)`
+      const untouched = rest === 0 ? '' : ` (${rest} more not restarted)`
       throw new RollError(`${address}${untouched}: ${(error as Error).message}`, { cause: error })
     }
     current = { ...current, left: left.filter((each) => each !== address), begun: undefined }
     save(current)
-    tell(`${address}: is back (${all - current.left.length} of ${all})`)
+    tell(`${address}: restarted and healthy (${all - current.left.length} of ${all})`)
   }
 }
 
-/** One node's turn. */
+/** The restart of one node. */
 class Turn {
   private readonly options: RollOptions
   private readonly progress: Progress
@@ -93,7 +93,7 @@ class Turn {
       if (isStopped || begun?.isRestarted !== true) await this.restart(led)
       await this.comeBack(node)
     } catch (error) {
-      // It also ends by itself, should nobody answer now.
+      // If the cluster does not respond now, the eviction expires by itself.
       await cluster.rest(node.id, 0).catch(() => undefined)
       throw error
     }
@@ -101,24 +101,26 @@ class Turn {
     await this.leadAgain(node, led)
   }
 
-  /** Others lead its shards. Returns those that it led. */
+  /** Evicts the node's leaders and returns the shards that it led. */
   private async leave(node: Member, ledBefore: readonly number[]): Promise<number[]> {
     const { cluster, tell } = this.options
     await this.until(WELL_WITHIN_MS, async () => {
       const reasons = reasonsAgainst(await cluster.look(), node)
-      return reasons.length === 0 ? undefined : `it must not stop now: ${reasons.join('; ')}`
+      return reasons.length === 0 ? undefined : `not safe to stop: ${reasons.join('; ')}`
     })
     const { shards } = await cluster.look()
     const now = shards.filter(({ leader }) => leader === node.id).map(({ id }) => id)
-    // An earlier try may have moved them already.
+    // An earlier attempt may already have moved some leaders.
     const led = [...new Set([...ledBefore, ...now])]
     this.save(led, false)
-    tell(`${this.address}: other nodes take over ${now.length} shards`)
+    tell(`${this.address}: transferring the leadership of ${now.length} shards`)
     await cluster.rest(node.id, REST_MS)
     try {
       await this.until(LEADERS_WITHIN_MS, async () => {
         const { leaders } = this.memberIn(await cluster.look())
-        return leaders === 0 ? undefined : `no other node takes ${leaders} shards that it leads`
+        return leaders === 0
+          ? undefined
+          : `the leadership of ${leaders} shards could not be transferred`
       })
     } catch (error) {
       await cluster.rest(node.id, 0).catch(() => undefined)
@@ -135,25 +137,30 @@ class Turn {
     this.save(led, true)
   }
 
-  /** It is ready by its own account, and has what leaders had applied when it came back. */
+  /**
+   * Waits until the node reports ready and has applied everything that the leaders had applied by
+   * then.
+   */
   private async comeBack(node: Member): Promise<void> {
     const { cluster, unitState, lastWords, backWithinMs } = this.options
     let goals: ReadonlyMap<number, number> | undefined
     try {
       await this.until(backWithinMs, async () => {
         const state = await unitState(this.address)
-        if (state === 'stopped') throw new GaveUp('it does not start')
-        if (state === 'running') return 'it has started, but is not ready'
+        if (state === 'stopped') throw new GaveUp('the node failed to start')
+        if (state === 'running') return 'the node has started but is not ready'
         goals ??= await this.goalsOf(node)
         const applied = await cluster.applied(node)
         const behind = [...goals].filter(([shard, index]) => (applied.get(shard) ?? 0) < index)
-        return behind.length === 0 ? undefined : `${behind.length} of its shards are behind`
+        return behind.length === 0
+          ? undefined
+          : `${behind.length} of its replicas are still catching up`
       })
     } catch (error) {
       if (!(error instanceof GaveUp)) throw error
       const words = (await lastWords(this.address).catch(() => '')).trimEnd()
       if (words === '') throw error
-      throw new GaveUp(`${error.message}; it has written last:\n${words}`)
+      throw new GaveUp(`${error.message}; last log lines:\n${words}`)
     }
   }
 
@@ -175,7 +182,7 @@ class Turn {
     const { cluster } = this.options
     await this.until(LEADERS_WITHIN_MS, async () => {
       const { shards } = await cluster.look()
-      // One that has moved away meanwhile is led by others for good.
+      // Skip shards whose replica has moved off the node in the meantime.
       const missing = shards.filter(({ id, leader, voters }) => {
         return led.includes(id) && leader !== node.id && voters.includes(node.id)
       })
@@ -186,7 +193,8 @@ class Turn {
 
   private memberIn({ members }: ClusterView): Member {
     const member = members.find(({ address }) => address === this.address)
-    if (member === undefined) throw new Error('the cluster does not know it: has it joined?')
+    if (member === undefined)
+      throw new Error('the node is not a member of the cluster; has it joined?')
     return member
   }
 
@@ -195,10 +203,7 @@ class Turn {
     this.options.save({ ...this.progress, begun })
   }
 
-  /**
-   * Asks again and again what is missing, until nothing is. A question that fails counts as not
-   * answered yet.
-   */
+  /** Polls `missing` until it returns undefined. A failed poll counts as not ready yet. */
   private async until(withinMs: number, missing: () => Promise<string | undefined>): Promise<void> {
     const { time, assertMayGoOn } = this.options
     const giveUpAt = time.monotonicMs() + withinMs
@@ -218,5 +223,5 @@ class Turn {
   }
 }
 
-/** Waiting has not helped, or cannot. */
+/** The wait timed out or cannot succeed. */
 class GaveUp extends Error {}

@@ -1,4 +1,7 @@
-/** Reads a topology file. Each mistake is named with line, column and what would be right. */
+/**
+ * Reads and validates a topology file. Each error gives its line, its column and the expected
+ * value.
+ */
 import { closestMatch } from 'leven'
 import { isMap, isNode, isScalar, type Document } from 'yaml'
 import type { z } from 'zod'
@@ -7,16 +10,16 @@ import { relationProblems, type Problem } from './relations.ts'
 import { FREE_SETTINGS, topologySchema } from './schema.ts'
 import { topologyOf, type Topology } from './topology.ts'
 
-/** Letters that a key may be off and still be taken for a known one. */
+/** Maximum edit distance at which an unknown key is treated as a typo of a known one. */
 const TYPOS_MAX = 2
 
-/** The file is wrong; the message has a line for each mistake. */
+/** The topology file is invalid. The message has one line per error. */
 export class TopologyError extends Error {
   override readonly name = 'TopologyError'
 }
 
 /**
- * @param file its name, for messages
+ * @param file the file name, for messages
  * @throws TopologyError
  */
 export function readTopology(text: string, file: string): Topology {
@@ -30,7 +33,7 @@ export function readTopology(text: string, file: string): Topology {
   }
   const result = topologySchema.safeParse(input)
   if (!result.success) {
-    // An unknown key first: it is often the one that is missing elsewhere.
+    // Report unknown keys first: they are often misspellings of keys reported as missing.
     const isUnknown = ({ code }: z.core.$ZodIssue) => code === 'unrecognized_keys'
     const { issues } = result.error
     const sorted = [...issues.filter(isUnknown), ...issues.filter((issue) => !isUnknown(issue))]
@@ -52,8 +55,9 @@ function problemsOf(issue: z.core.$ZodIssue, input: unknown): readonly Problem[]
     const known = knownKeys(path)
     return issue.keys.map((key) => {
       const nearest = closestMatch(key, known, { maxDistance: TYPOS_MAX })
-      const advice = nearest === undefined ? `use one of ${known.join(', ')}` : `${nearest}?`
-      return { path: [...path, key], message: `there is no such key; ${advice}` }
+      const advice =
+        nearest === undefined ? `use one of ${known.join(', ')}` : `did you mean ${nearest}?`
+      return { path: [...path, key], message: `unknown key; ${advice}` }
     })
   }
   const isMissing = path.length > 0 && valueAt(input, path) === undefined
@@ -86,7 +90,7 @@ function valueAt(input: unknown, path: readonly PropertyKey[]): unknown {
   )
 }
 
-/** Where the innermost part of `path` that stands in the file begins; a pair begins at its key. */
+/** The offset of the innermost part of `path` that exists in the file; a pair starts at its key. */
 function offsetOf(document: Document.Parsed, path: readonly PropertyKey[]): number {
   for (let depth = path.length; depth > 0; depth--) {
     const parent = depth === 1 ? document.contents : document.getIn(path.slice(0, depth - 1), true)

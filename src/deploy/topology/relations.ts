@@ -1,12 +1,12 @@
-/** What single values of a topology cannot show: parts that get in each other's way. */
+/** Cross-field validation of a topology: conflicting addresses, ports and directories. */
 import { isLoopback } from '../../config/config.ts'
 import type { Host, Topology } from './topology.ts'
 
 const PORT_MAX = 65_535
-/** Where the program is on a host. */
+/** The installation directory on a host. */
 const INSTALLED = '/opt/ringkv'
 
-/** What is wrong, and the place in the file where it is mended. */
+/** A validation error, and the path in the file at which to fix it. */
 export interface Problem {
   readonly path: readonly PropertyKey[]
   readonly message: string
@@ -26,7 +26,9 @@ export function relationProblems(topology: Topology): readonly Problem[] {
     }
     addresses.add(address)
     if (cluster.security === 'insecure' && !isLoopback(host.nodes[0]!.address)) {
-      const message = `${host.address} is no loopback address, and an insecure cluster serves on no other: leave out "security: insecure"`
+      const message =
+        `${host.address} is not a loopback address, which an insecure cluster requires; ` +
+        'remove "security: insecure"'
       problems.push({ path: [...path, 'address'], message })
     }
     problems.push(...portProblems(host, path), ...dataProblems(host, path))
@@ -34,7 +36,9 @@ export function relationProblems(topology: Topology): readonly Problem[] {
   if (addresses.size < cluster.replicas) {
     problems.push({
       path: ['cluster', 'replicas'],
-      message: `${cluster.replicas} replicas need as many hosts, as no two of a shard share one; there are ${addresses.size}: add hosts, or ask for fewer replicas`,
+      message:
+        `${cluster.replicas} replicas need as many hosts, since each replica of a shard is on ` +
+        `a separate host, but there are ${addresses.size}; add hosts or reduce replicas`,
     })
   }
   return problems
@@ -50,8 +54,8 @@ function portProblems({ nodes }: Host, path: readonly PropertyKey[]): readonly P
       taken.set(port, `${kind} of ${node.data}`)
       const message =
         port > PORT_MAX
-          ? `${port} is no port; say which one it is`
-          : `${port} is the ${owner ?? ''} already; give another port`
+          ? `${port} is not a valid port; set one explicitly`
+          : `${port} is already the ${owner ?? ''}; choose another port`
       if (owner !== undefined || port > PORT_MAX) {
         problems.push({ path: [...path, 'nodes', index, kind], message })
       }
@@ -65,7 +69,7 @@ function dataProblems({ nodes }: Host, path: readonly PropertyKey[]): readonly P
     const others = [INSTALLED, ...nodes.slice(0, index).map((node) => node.data)]
     const other = others.find((each) => contains(each, data) || contains(data, each))
     if (other === undefined) return []
-    const relation = other === data ? 'is used twice' : `and ${other} lie in each other`
+    const relation = other === data ? 'is used twice' : `and ${other} are nested`
     const message = `${data} ${relation}; give each node a directory of its own`
     return [{ path: [...path, 'nodes', index, 'data'], message }]
   })

@@ -1,13 +1,13 @@
 /**
- * What a topology file may say, with defaults and bounds. Names end up in shell scripts, units and
- * file names of the hosts, so only harmless characters pass. How parts relate is checked in
- * relations.ts.
+ * The schema of a topology file, with defaults and bounds. Names end up in shell scripts, systemd
+ * units and file names on the hosts, so only safe characters are accepted. Cross-field constraints
+ * are checked in relations.ts.
  */
 import { z } from 'zod'
 import { configSchema } from '../../config/config.ts'
 import { numeric, oneOf } from '../../config/value-schemas.ts'
 
-/** Settings of `kvd` that follow from the rest of the file, so nobody sets them by hand. */
+/** Settings of `kvd` that are derived from the rest of the file and cannot be set directly. */
 const DERIVED: ReadonlySet<string> = new Set([
   ...['nodeId', 'clusterId', 'members', 'join', 'listen', 'advertise', 'http', 'data', 'labels'],
   ...['capacity', 'replicas', 'initialShards', 'logFile', 'insecure', 'tlsCa', 'tlsCert', 'tlsKey'],
@@ -15,7 +15,7 @@ const DERIVED: ReadonlySet<string> = new Set([
 
 const KVD_SETTINGS = configSchema.def.in.def.shape
 
-/** Names of the settings that a topology file may give. */
+/** The names of the `kvd` settings that a topology file may set. */
 export const FREE_SETTINGS = Object.keys(KVD_SETTINGS).filter((key) => !DERIVED.has(key))
 
 const text = (pattern: RegExp, wanted: string) =>
@@ -37,18 +37,18 @@ const capacity = numeric('expected a number from 0.001 to 1000').pipe(
   z.number().min(0.001, 'expected at least 0.001').max(1000, 'expected at most 1000'),
 )
 
-/** As systemd's `CPUAffinity`. One core is a number in YAML. */
+/** In the format of systemd's `CPUAffinity`. YAML parses a single core as a number. */
 const cores = z.preprocess(
   (input) => (typeof input === 'number' ? String(input) : input),
-  text(/^\d+(-\d+)?(,\d+(-\d+)?)*$/, 'numbers of processors, such as 0-3 or 0,2'),
+  text(/^\d+(-\d+)?(,\d+(-\d+)?)*$/, 'CPU numbers, such as 0-3 or 0,2'),
 )
 
-/** Settings of `kvd`, each checked by its own rule. How they relate, `kvd --check` says. */
+/** Settings of `kvd`, validated individually. `kvd --check` validates their combination. */
 const settings = z.record(z.string(), z.unknown(), 'expected a mapping of settings of kvd')
 const checkedSettings = settings.superRefine((given, context) => {
   for (const [key, value] of Object.entries(given)) {
     if (DERIVED.has(key)) {
-      const message = 'follows from the rest of this file; remove it here'
+      const message = 'is derived from the rest of this file; remove it here'
       context.addIssue({ code: 'custom', path: [key], message })
     } else if (!Object.hasOwn(KVD_SETTINGS, key)) {
       context.addIssue({ code: 'unrecognized_keys', keys: [key], input: given })
@@ -69,7 +69,7 @@ const labels = z
   )
   .refine((given) => given['host'] === undefined, {
     path: ['host'],
-    message: 'is the address of the host already; remove it here',
+    message: 'is set automatically to the address of the host; remove it here',
   })
 
 const nodeSchema = z.strictObject(
@@ -90,9 +90,9 @@ const hostSchema = z.strictObject(
   {
     address: hostName,
     names: z.array(hostName, 'expected a list of host names').default([]),
-    ssh: text(/^[A-Za-z\d_][\w.@-]*$/, 'what ssh is to be given: NAME or USER@NAME').optional(),
+    ssh: text(/^[A-Za-z\d_][\w.@-]*$/, 'an SSH destination: NAME or USER@NAME').optional(),
     labels: labels.default({}),
-    nodes: z.array(nodeSchema, 'expected a list of nodes').min(1, 'has no node; remove the host'),
+    nodes: z.array(nodeSchema, 'expected a list of nodes').min(1, 'has no nodes; remove the host'),
   },
   'expected a host with its address and nodes',
 )
@@ -105,7 +105,7 @@ export function isVersion(input: string): boolean {
 
 const clusterSchema = z.strictObject(
   {
-    name: text(/^[a-z\d][a-z\d-]{0,62}$/, 'at most 63 small letters, digits and "-"'),
+    name: text(/^[a-z\d][a-z\d-]{0,62}$/, 'at most 63 lowercase letters, digits and "-"'),
     version,
     replicas: whole(1, 7).default(3),
     shards: whole(1, 65_536).optional(),
@@ -129,7 +129,7 @@ export const topologySchema = z.strictObject(
         settings: checkedSettings.default({}),
       })
       .default({ capacity: 1, settings: {} }),
-    hosts: z.array(hostSchema, 'expected a list of hosts').min(1, 'there is no host'),
+    hosts: z.array(hostSchema, 'expected a list of hosts').min(1, 'at least one host is required'),
   },
   'expected a mapping with cluster and hosts',
 )

@@ -1,4 +1,4 @@
-/** A topology with every default filled in: what all commands work with. */
+/** The resolved topology, with all defaults filled in, which all commands work with. */
 import type { ClusterPlan, TopologyFile } from './schema.ts'
 
 export interface Topology {
@@ -7,34 +7,38 @@ export interface Topology {
 }
 
 export interface Host {
-  /** Where its nodes listen, and its name in everything that is shown. */
+  /** The address on which its nodes listen. It also identifies the host in output. */
   readonly address: string
-  /** Further names by which clients reach it; its certificate has them. */
+  /** Additional names by which clients reach it. They are included in its certificate. */
   readonly names: readonly string[]
-  /** What ssh is given: `NAME` or `USER@NAME`. */
+  /** The SSH destination: `NAME` or `USER@NAME`. */
   readonly ssh: string
   readonly nodes: readonly Node[]
 }
 
 export interface Node {
-  /** `10.0.0.1:7400`. It names the node in commands and in the configuration of others. */
+  /**
+   * For example `10.0.0.1:7400`. Identifies the node in commands and in its peers' configuration.
+   */
   readonly address: string
   readonly host: string
-  /** The instance of its unit, unique on its host: `ringkv@7400`. */
+  /**
+   * The gRPC port. It is unique on the host and names the systemd instance, as in `ringkv@7400`.
+   */
   readonly port: number
-  /** For metrics and health. */
+  /** The HTTP port for metrics and health checks. */
   readonly http: number
   readonly data: string
   readonly capacity: number
-  /** As systemd's `CPUAffinity`; undefined = all. */
+  /** In the format of systemd's `CPUAffinity`; undefined means all cores. */
   readonly cores: string | undefined
-  /** Failure domains, the host among them. */
+  /** Failure domains, including the host. */
   readonly labels: Readonly<Record<string, string>>
   /** Further settings of `kvd`. */
   readonly settings: Readonly<Record<string, unknown>>
 }
 
-/** Nodes of a host that do not say otherwise take the cluster's ports and those after them. */
+/** By default, the nodes of a host use consecutive ports, starting at the cluster's ports. */
 export function topologyOf({ cluster, defaults, hosts }: TopologyFile): Topology {
   return {
     cluster,
