@@ -1,8 +1,8 @@
 /**
- * Every setting of a node, with its default, its bounds and its description. A partial
- * configuration comes in (file, environment, flags; merged by load.ts), a complete frozen one goes
- * out. Relations between settings are checked here, so that no part of the program meets an
- * impossible combination.
+ * The schema of a node's configuration: every setting with its default, bounds and description. It
+ * turns a partial configuration (file, environment and flags, merged by load.ts) into a complete,
+ * frozen one. Constraints between settings are checked here, so that no other code sees an invalid
+ * combination.
  */
 import { z } from 'zod'
 import { defaultInitialShards } from './initial-shards.ts'
@@ -30,7 +30,7 @@ const SECOND = 1_000
 const MINUTE = 60 * SECOND
 const HOUR = 60 * MINUTE
 
-/** The settings in the order in which help lists them. Times are milliseconds, sizes bytes. */
+/** The settings, in help order. Durations are in milliseconds, sizes in bytes. */
 const shape = {
   nodeId: setting(
     wholeNumber
@@ -38,7 +38,7 @@ const shape = {
       .optional(),
     {
       description:
-        "A founding node's id: one of the members. Other nodes get theirs from the cluster.",
+        'The id of an initial member; must be listed in members. Joining nodes are assigned an id by the cluster.',
       value: 'NUMBER',
       bounds: '1 to 65535',
     },
@@ -47,75 +47,76 @@ const shape = {
     z
       .string('expected text: put a number in quotation marks')
       .min(1, 'must not be empty')
-      .max(64, 'has at most 64 characters')
+      .max(64, 'must have at most 64 characters')
       .regex(/^[\x21-\x7e]*$/, 'expected ASCII characters without spaces')
       .optional(),
     {
       description:
-        'Names the cluster; nodes of different clusters refuse each other. Unless said, a new cluster gets a random id.',
+        'The name of the cluster. Nodes of different clusters reject each other. By default, a new cluster gets a random id.',
       value: 'NAME',
       bounds: '1 to 64 ASCII characters without spaces',
     },
   ),
   members: setting(commaList(member).default([]), {
     description:
-      'Founds a cluster: its first nodes, the same list on every one of them; the first three (or five) hold the placement group.',
+      'The initial members, to bootstrap a new cluster. The list must be the same on all of them. The first three (or five) host the placement group.',
     value: 'ID=HOST:PORT,…',
   }),
   join: setting(commaList(address).default([]), {
     description:
-      'Joins a cluster: the addresses of some of its nodes. Once the node has joined, its data directory is enough.',
+      'Addresses of existing nodes, to join their cluster. After joining, the node needs only its data directory.',
     value: 'HOST:PORT,…',
   }),
   joinToken: setting(z.string().min(1, 'must not be empty').optional(), {
     description:
-      'With join: gets the certificate of a new node, once. Made by kvctl node invite. Others on this machine can see arguments: better use RINGKV_JOIN_TOKEN or joinTokenFile.',
+      'A single-use token from kvctl node invite, with which a joining node obtains its certificate. Other users can see command-line arguments, so prefer RINGKV_JOIN_TOKEN or joinTokenFile.',
     value: 'TOKEN',
   }),
   joinTokenFile: setting(file, {
-    description: 'The same, read from a file that nobody but its owner can read.',
+    description: 'A file that contains the join token. It must be readable only by its owner.',
     value: 'FILE',
   }),
   listen: setting(address.default('127.0.0.1:7400'), {
-    description: 'Where this node serves gRPC.',
+    description: 'The address on which this node serves gRPC.',
     value: 'HOST:PORT',
     initial: '127.0.0.1:7400',
   }),
   advertise: setting(address.optional(), {
-    description: 'The address under which others reach this node; unless said, that of listen.',
+    description: 'The address at which clients and peers reach this node. Defaults to listen.',
     value: 'HOST:PORT',
   }),
   http: setting(z.union([address, z.literal('')], 'expected HOST:PORT').default(''), {
-    description: 'Where metrics and health are served over HTTP; unless said, nowhere.',
+    description:
+      'The address on which metrics and health checks are served over HTTP. Disabled by default.',
     value: 'HOST:PORT',
   }),
   data: setting(
     path.refine((name) => name !== '', 'must not be empty'),
     {
-      description: 'The data directory. It belongs to this node alone.',
+      description: 'The data directory. It must not be shared with another node.',
       value: 'DIRECTORY',
     },
   ),
   insecure: setting(yesOrNo.default(false), {
     description:
-      'Plaintext without authentication, instead of TLS. Accepted on loopback addresses only.',
+      'Use plaintext without authentication instead of mTLS. Allowed only on loopback addresses.',
     value: '',
   }),
   tlsCa: setting(file, {
-    description: 'The trusted CAs, one or more, of nodes and of users with a certificate.',
+    description: 'The trusted CA certificates (one or more) for node and client certificates.',
     value: 'FILE',
   }),
   tlsCert: setting(file, {
     description:
-      "This node's certificate, made by kvctl cert create-node. A new one is taken without a restart.",
+      "This node's certificate, from kvctl cert create-node. It is reloaded without a restart.",
     value: 'FILE',
   }),
   tlsKey: setting(file, {
-    description: 'The key of tlsCert. Nobody but its owner may be able to read it.',
+    description: 'The private key of tlsCert. It must be readable only by its owner.',
     value: 'FILE',
   }),
   labels: setting(labels.default({}), {
-    description: 'Failure domains that this node lies in: zone=…, rack=…, host=….',
+    description: 'The failure domains of this node: zone=…, rack=…, host=….',
     value: 'NAME=VALUE,…',
   }),
   capacity: setting(
@@ -123,184 +124,185 @@ const shape = {
       .refine((share) => share >= 0.001 && share <= 1000, 'expected 0.001 to 1000')
       .default(1),
     {
-      description: 'Share of replicas that this node should carry, relative to the other nodes.',
+      description: "This node's weight for replica placement, relative to the other nodes.",
       value: 'NUMBER',
       bounds: '0.001 to 1000',
       initial: '1',
     },
   ),
   logLevel: setting(oneOf(['debug', 'info', 'warn', 'error']).default('info'), {
-    description: 'The least important messages that are logged.',
+    description: 'The minimum severity of logged messages.',
     value: 'LEVEL',
     bounds: 'debug, info, warn or error',
     initial: 'info',
   }),
   logFile: setting(path.default(''), {
-    description: 'Where to log; unless said, to standard error.',
+    description: 'The log file. Defaults to standard error.',
     value: 'FILE',
   }),
   auditFile: setting(path.default(''), {
     description:
-      'Where changes by administrators and refused requests are recorded, as lines of JSON; unless said, nowhere.',
+      'The audit log, which records administrative changes and denied requests as JSON lines. Disabled by default.',
     value: 'FILE',
   }),
   auditFileSize: size(
-    'An audit file of this size is renamed, to .1, and a new one begins; older ones move on to .2 and so forth.',
+    'The size at which the audit log is rotated: it is renamed to .1, and older files to .2 and so on.',
     64 * MIB,
     [64 * KIB, GIB],
   ),
-  auditFiles: count('Renamed audit files that are kept.', 10, [1, 1000]),
+  auditFiles: count('The number of rotated audit logs to keep.', 10, [1, 1000]),
   auditRequired: setting(yesOrNo.default(false), {
     description:
-      'Refuse changes by administrators while the audit file cannot be written. Needs auditFile.',
+      'Reject administrative changes while the audit log cannot be written. Requires auditFile.',
     value: '',
   }),
 
-  replicas: count('Replicas per shard. Fixed when the cluster is founded.', 3, [1, 7]),
+  replicas: count('The number of replicas per shard. Fixed at bootstrap.', 3, [1, 7]),
   initialShards: derivedCount(
-    'Shards that the ring starts with; unless said, four for each founding member. Fixed when the cluster is founded.',
+    'The initial number of shards. Defaults to four per initial member. Fixed at bootstrap.',
     [1, 65_536],
   ),
 
-  raftTick: time('One tick of the Raft clock.', 50, [1, SECOND]),
-  raftHeartbeat: time('How often a leader sends heartbeats.', 100, [1, 10 * SECOND]),
+  raftTick: time('The duration of one Raft tick.', 50, [1, SECOND]),
+  raftHeartbeat: time('The interval between Raft heartbeats.', 100, [1, 10 * SECOND]),
   raftElection: time(
-    'Silence of a leader after which followers campaign, each after 1 to 2 times this. At least 5 × raftHeartbeat.',
+    'The election timeout. A follower campaigns after a random 1 to 2 times this period without contact from its leader. At least 5 × raftHeartbeat.',
     500,
     [5, MINUTE],
   ),
   raftHibernateAfter: time(
-    'A shard with nothing to do for this long goes to sleep: no heartbeats, no lease. 0ms = never.',
+    'The idle time after which a shard hibernates: it sends no heartbeats and holds no lease. 0ms disables hibernation.',
     SECOND,
     [0, HOUR],
   ),
   raftLeaseDrift: time(
-    'Margin of a leader lease beyond one tick, for drift between monotonic clocks.',
+    'The safety margin of a leader lease, in addition to one tick, for drift between monotonic clocks.',
     50,
     [0, MINUTE],
   ),
-  raftMaxMessage: size('Entries of one Raft message and commands of one entry.', MIB, [
-    4 * KIB,
-    64 * MIB,
-  ]),
+  raftMaxMessage: size(
+    'The maximum size of the entries in one Raft message, and of the commands in one entry.',
+    MIB,
+    [4 * KIB, 64 * MIB],
+  ),
   raftMaxInflightMessages: count(
-    'Raft messages on their way to one follower of one shard.',
+    'The maximum number of Raft messages in flight to one follower of one shard.',
     256,
     [1, 65_536],
   ),
-  raftMaxInflight: size('Bytes on their way to one follower of one shard.', 16 * MIB, [
+  raftMaxInflight: size('The maximum bytes in flight to one follower of one shard.', 16 * MIB, [
     64 * KIB,
     GIB,
   ]),
   raftMaxUncommitted: size(
-    'Bytes of a shard that are proposed and not committed; beyond them it answers OVERLOADED.',
+    'The maximum size of uncommitted proposals per shard. Further writes are rejected with OVERLOADED.',
     64 * MIB,
     [64 * KIB, 4 * GIB],
   ),
-  logFileSize: size('One file of the write-ahead log.', 64 * MIB, [64 * KIB, GIB]),
+  logFileSize: size('The size of one write-ahead log file.', 64 * MIB, [64 * KIB, GIB]),
   logMax: size(
-    'Log kept for followers that are behind, on the whole node; beyond it the largest laggards get snapshots.',
+    'The maximum size of the Raft log that the node retains for lagging followers. Beyond it, the followers that lag most are sent snapshots.',
     512 * MIB,
     [128 * KIB, 1024 * GIB],
   ),
   snapshotConcurrent: count(
-    'Snapshots that this node sends to followers at once; others wait for their turn.',
+    'The maximum number of snapshots that this node sends concurrently. Others are queued.',
     2,
     [1, 64],
   ),
   snapshotRate: size(
-    'Bytes of snapshots that this node sends in a second, to all followers together. 0B = no limit.',
+    'The maximum bytes per second of snapshots that this node sends, across all followers. 0B means no limit.',
     64 * MIB,
     [0, 16 * GIB],
   ),
   memory: derivedSize(
-    'What this process may use: caches, tables, requests and the engine share it. Unless said, a quarter of the machine, at most 512MiB.',
+    "The memory budget of this process, shared by caches, tables, requests and the storage engine. Defaults to a quarter of the machine's memory, at most 512MiB.",
     [MEMORY_MIN_BYTES, 1024 * GIB],
   ),
   logCache: derivedSize(
-    'Recent log entries kept in memory, on the whole node; unless said, a part of memory.',
+    'The size of the node-wide cache of recent log entries. Defaults to a share of memory.',
     [0, 64 * GIB],
   ),
 
   reads: setting(oneOf(['lease', 'read-index']).default('lease'), {
     description:
-      'How leaders make sure that they still lead before they answer a read: by a lease (local, trusts that monotonic clocks drift little), or by read-index (a round of heartbeats for each batch of reads, trusts no clock).',
-    value: 'HOW',
+      'How a leader confirms its leadership before serving a read: lease (local; assumes bounded drift of monotonic clocks) or read-index (one heartbeat round per batch of reads; no clock assumptions).',
+    value: 'MODE',
     bounds: 'lease or read-index',
     initial: 'lease',
   }),
   cacheHeads: derivedSize(
-    'Newest versions kept in memory, on the whole node; unless said, a part of memory.',
+    'The size of the node-wide cache of the newest version of each key. Defaults to a share of memory.',
     [0, 256 * GIB],
   ),
   writeBuffer: derivedSize(
-    'One write buffer of the engine, which has two at most; unless said, a part of memory.',
+    'The size of one write buffer of the storage engine, which has at most two. Defaults to a share of memory.',
     [64 * KIB, 4 * GIB],
   ),
   checkpointBytes: size(
-    'Bytes written to the engine after which they are made durable there; up to a fifth more or less, so that nodes take turns.',
+    'The bytes written to the storage engine between checkpoints, which make them durable. Varied by up to 20% so that nodes do not checkpoint together.',
     24 * MIB,
     [4 * KIB, 16 * GIB],
   ),
   checkpointInterval: time(
-    'The longest time between two such checkpoints; what lies behind the last one is replayed at start.',
+    'The maximum time between checkpoints. The log after the last checkpoint is replayed at startup.',
     30 * SECOND,
     [100, HOUR],
   ),
   outcomesMax: derivedSize(
-    'Outcomes of operation ids kept in memory, on the whole node; beyond it new writes get OVERLOADED. Unless said, a part of memory.',
+    'The node-wide memory limit for recorded outcomes, which deduplicate retried writes. Beyond it, new writes are rejected with OVERLOADED. Defaults to a share of memory.',
     [64 * KIB, 64 * GIB],
   ),
   nodeDownAfter: time(
-    'Silence after which a node counts as lost and its replicas are replaced. The same on all nodes.',
+    'The time after which an unresponsive node is considered down and its replicas are replaced. Use the same value on all nodes.',
     5 * MINUTE,
     [10 * SECOND, 24 * HOUR],
   ),
   replicaCheckEvery: time(
-    'How often the replicas of each shard are compared, in the background. 0ms = only by kvctl shard check.',
+    "The interval between background consistency checks of each shard's replicas. 0ms disables them; kvctl shard check still works.",
     24 * HOUR,
     [0, 365 * 24 * HOUR],
   ),
   diskReserve: size(
-    'While less than this is free on the data disk, the node leads nothing that another can lead, and takes no writes.',
+    'The minimum free space on the data disk. Below it, the node transfers leadership where possible and rejects writes.',
     256 * MIB,
     [0, 1024 * GIB],
   ),
 
-  requestTimeout: time("How long a client's request waits when it does not say.", 10 * SECOND, [
+  requestTimeout: time('The timeout of client requests that specify none.', 10 * SECOND, [
     10,
     HOUR,
   ]),
   stopGrace: time(
-    'How long a stop takes at most to hand leaders over and to finish requests.',
+    'The maximum time that a graceful shutdown spends transferring leadership and finishing requests.',
     5 * SECOND,
     [0, HOUR],
   ),
   requestsMax: derivedSize(
-    'Requests of all clients that are being served, on the whole node; beyond it new ones get OVERLOADED. Unless said, a part of memory.',
+    'The node-wide memory limit for client requests in flight. Beyond it, new requests are rejected with OVERLOADED. Defaults to a share of memory.',
     [MIB, 64 * GIB],
   ),
   sessionMaxRequests: count(
-    'Requests that one client session may have open.',
+    'The maximum number of requests in flight per client session.',
     16_384,
     [1, 1_000_000],
   ),
-  sessionMaxBytes: size('Bytes of the requests that one client session may have open.', 64 * MIB, [
+  sessionMaxBytes: size('The maximum bytes of requests in flight per client session.', 64 * MIB, [
     64 * KIB,
     16 * GIB,
   ]),
   slowReaderTimeout: time(
-    'A client that takes no answer for this long, while answers wait for it, is cut off.',
+    'The time after which a client that does not read its pending responses is disconnected.',
     30 * SECOND,
     [100, HOUR],
   ),
   connectionsPerAddress: count(
-    'Connections of clients from one address; beyond them new ones are closed. With TLS, those of nodes do not count.',
+    'The maximum number of client connections from one address. Further ones are closed. With TLS, connections from nodes do not count.',
     1024,
     [1, 65_536],
   ),
   connectionMaxStreams: count(
-    'Calls and sessions that one connection may have open. Each streaming watch is one call; a gRPC client queues further calls without an error.',
+    'The maximum number of concurrent calls and sessions per connection. Each streaming watch is one call; a gRPC client queues further calls without an error.',
     16_384,
     [16, 65_536],
   ),
@@ -325,7 +327,7 @@ export const configSchema = z
     if (config.snapshotRate > 0 && config.snapshotRate < SNAPSHOT_RATE_MIN) {
       issue(
         'snapshotRate',
-        'must be at least 64KiB (or 0B): a slower transfer looks like a dead one',
+        'must be at least 64KiB (or 0B): a slower transfer is indistinguishable from a failed one',
       )
     }
     const ids = config.members.map(({ node }) => node)
@@ -334,34 +336,35 @@ export const configSchema = z
     if (addresses.size !== ids.length) issue('members', 'an address appears twice')
     if (ids.length > 0) {
       if (config.nodeId === undefined) {
-        issue('nodeId', `must be given with members: it is one of ${ids.join(', ')}`)
+        issue('nodeId', `must be given with members, as one of ${ids.join(', ')}`)
       } else if (!ids.includes(config.nodeId)) {
         issue('members', `nodeId ${config.nodeId} is not among ${ids.join(', ')}`)
       }
       if (ids.length < config.replicas) {
-        issue('replicas', `needs at least as many members, there are ${ids.length}`)
+        issue('replicas', `needs at least as many members, but there are ${ids.length}`)
       }
     }
     if (config.auditRequired && config.auditFile === '') {
-      issue('auditRequired', 'needs auditFile: it says where to record')
+      issue('auditRequired', 'needs auditFile to be set')
     }
     const tls = ['tlsCa', 'tlsCert', 'tlsKey'] as const
     const missing = tls.filter((key) => config[key] === undefined)
     const token = config.joinToken === undefined ? 'joinTokenFile' : 'joinToken'
     const hasToken = config[token] !== undefined
     if (config.joinToken !== undefined && config.joinTokenFile !== undefined) {
-      issue('joinTokenFile', 'cannot be together with joinToken: leave out one of them')
+      issue('joinTokenFile', 'cannot be combined with joinToken; remove one of them')
     }
     if (hasToken && config.insecure) {
-      issue(token, 'is for secure clusters: leave it out, or leave out insecure')
+      issue(token, 'is for secure clusters; remove it, or remove insecure')
     } else if (hasToken && missing.length === tls.length) {
       if (config.join.length === 0) issue('join', 'must be given with a join token')
     } else if (config.insecure && missing.length < tls.length) {
-      issue('insecure', 'cannot be together with TLS: leave out one of them')
+      issue('insecure', 'cannot be combined with TLS settings; remove one of them')
     } else if (!config.insecure && missing.length === tls.length) {
       issue(
         'insecure',
-        'TLS needs tlsCa, tlsCert and tlsKey (made by kvctl cert), or a new node a joinToken; or say insecure (loopback addresses only)',
+        'TLS needs tlsCa, tlsCert and tlsKey (see kvctl cert), or a joinToken for a new node; ' +
+          'otherwise set insecure (loopback addresses only)',
       )
     } else if (!config.insecure) {
       for (const key of missing) issue(key, 'must be given: TLS needs tlsCa, tlsCert and tlsKey')
@@ -390,7 +393,7 @@ export type Config = z.output<typeof configSchema>
 /** The configuration of a node that belongs to a cluster. */
 export type NodeConfig = Config & { readonly nodeId: number; readonly clusterId: string }
 
-/** Whether only programs of the same machine reach this address. */
+/** Whether the address is reachable only from the same machine. */
 export function isLoopback(listen: string): boolean {
   return /^(localhost|127\.\d+\.\d+\.\d+|\[::1\]):/.test(listen)
 }

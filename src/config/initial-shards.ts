@@ -1,8 +1,7 @@
 /**
- * How many shards a cluster begins with unless somebody says so. Commands of one shard that arrive
- * during a round of consensus share a log entry, so with fewer shards each command costs less. Four
- * for each founding node are still spread evenly, also over some more nodes. Later shards split as
- * they grow (docs/decisions/0040).
+ * The default initial shard count. Commands that reach a shard during one Raft round share a log
+ * entry, so fewer shards make each command cheaper. Four shards per initial member still spread
+ * evenly, even after a few more nodes join. Shards split later as they grow.
  */
 const SHARDS_PER_FOUNDER = 4
 

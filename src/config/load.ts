@@ -1,7 +1,7 @@
 /**
- * Where settings come from: flag > environment > file > default (docs/design/10-operations.md
- * "Configuration"). The file is YAML with the keys of the schema. `logMax` is `RINGKV_LOG_MAX` in
- * the environment and `--log-max` among the flags.
+ * Loads and merges the configuration sources, with the precedence flag > environment > file >
+ * default. The file is YAML with the keys of the schema. `logMax` is `RINGKV_LOG_MAX` in the
+ * environment and `--log-max` as a flag.
  */
 import { readFileSync } from 'node:fs'
 import { isMap, isNode, isScalar, type Document } from 'yaml'
@@ -19,18 +19,18 @@ import {
 } from './names.ts'
 import { parseYaml } from './yaml-text.ts'
 
-/** Settings by schema key, as text or as the file has them. */
+/** Raw settings by schema key: strings, or YAML values from the file. */
 export type Settings = Readonly<Record<string, unknown>>
 
 /**
- * Settings, and how people find them. A path begins with a key, and leads into a setting that is a
- * list or mapping.
+ * One source of settings, with the means to locate a setting in error messages. A path starts with
+ * a key and may continue into a list or mapping.
  */
 export interface Source {
   readonly settings: Settings
-  /** As this source spells it: `logMax`, `RINGKV_LOG_MAX`, `--log-max`. */
+  /** The setting's name in this source: `logMax`, `RINGKV_LOG_MAX` or `--log-max`. */
   readonly nameOf: (path: readonly PropertyKey[]) => string
-  /** Where it stands: `ringkv.yaml:3:1`. Empty where the name is enough to find it. */
+  /** The setting's location, such as `ringkv.yaml:3:1`. Empty if the name is sufficient. */
   readonly placeOf: (path: readonly PropertyKey[]) => string
 }
 
@@ -40,8 +40,8 @@ export function settingsOfFlags(settings: Settings): Source {
 }
 
 /**
- * Settings given as environment variables. Other programs have variables of this prefix too, so an
- * unknown one is a mistake only where it looks like a setting. It then keeps its own name as key.
+ * Settings given as environment variables. Other programs use the same prefix, so an unknown
+ * variable is an error only if it resembles a setting; it then keeps its own name as its key.
  */
 export function settingsOfEnvironment(
   environment: Readonly<Record<string, string | undefined>>,
@@ -84,7 +84,7 @@ export function settingsOfFile(path: string): Source {
   }
 }
 
-/** Where the innermost part of `path` begins that stands in the file. */
+/** The offset of the innermost part of `path` that exists in the file. */
 function offsetOf(document: Document.Parsed, path: readonly PropertyKey[]): number | undefined {
   for (let depth = path.length; depth > 1; depth--) {
     const node = document.getIn(path.slice(0, depth), true)
@@ -98,8 +98,8 @@ function offsetOf(document: Document.Parsed, path: readonly PropertyKey[]): numb
 }
 
 /**
- * The complete configuration. `sources` from the strongest to the weakest.
- * @throws FatalError `bad-configuration`, with a line for each wrong setting that names its place
+ * Merges `sources`, highest precedence first, into a complete configuration.
+ * @throws FatalError `bad-configuration`, with one line per invalid setting that gives its location
  */
 export function resolveConfig(...sources: readonly Source[]): Config {
   const merged: Record<string, unknown> = {}
@@ -132,10 +132,10 @@ function unknownProblem(key: string, source: Source): string {
   const name = key.startsWith(VARIABLE_PREFIX) ? key.slice(VARIABLE_PREFIX.length) : key
   const nearest = nearestKey(name)
   const advice = nearest === undefined ? '' : `; did you mean ${source.nameOf([nearest])}?`
-  return `${located(source, [key])}: there is no such setting${advice}`
+  return `${located(source, [key])}: unknown setting${advice}`
 }
 
-/** The strongest source that has this setting. */
+/** The highest-precedence source that has this setting. */
 export function sourceOf(key: string, sources: readonly Source[]): Source | undefined {
   return sources.find(({ settings }) => settings[key] !== undefined)
 }

@@ -1,27 +1,28 @@
 /**
- * How a node's memory is divided. One setting, `memory`, says how much the process may use. A fixed
- * part is what the program needs with nothing in it. The rest is divided: each cache and table gets
- * a part, and some is left for garbage that has not been collected yet.
+ * Divides a node's memory budget, the `memory` setting. A fixed base covers the empty process. The
+ * remainder is split among the caches and tables, with some headroom for uncollected garbage.
  *
- * A part that is set by its own setting keeps that value; the others do not change.
+ * A share that has its own explicit setting uses that value; the other shares do not change.
  */
 import { totalmem } from 'node:os'
 
 const MIB = 2 ** 20
 /**
- * About what a node without data uses: code, libraries, young generation, RocksDB's block cache.
+ * Approximate use of an empty node: code, libraries, young generation and RocksDB's block cache.
  */
 const BASE_BYTES = 192 * MIB
-/** By default a node uses the machine's memory divided by this: other programs need some too. */
+/**
+ * The default budget is the machine's memory divided by this, leaving the rest to other programs.
+ */
 const MACHINE_PART = 4
-/** The greatest default: more does not help a node with little data. */
+/** The maximum default budget. More does not help a node with little data. */
 const DEFAULT_BYTES_MAX = 512 * MIB
 export const MEMORY_MIN_BYTES = 256 * MIB
 
 /**
- * The engine's two write buffers each get this share of the memory beyond the base. They are large,
- * as few large files need less compaction than many small ones. But a checkpoint empties them, so
- * more than the greatest size would not be used (docs/decisions/0043).
+ * Each of the engine's two write buffers gets this share of the memory above the base. Large
+ * buffers produce few large files, which need less compaction than many small ones. They are capped
+ * because each checkpoint flushes them, so a larger buffer would never fill.
  */
 const WRITE_BUFFER_PART = 0.15
 const WRITE_BUFFERS = 2
@@ -35,7 +36,7 @@ export interface MemoryParts {
   readonly writeBuffer: number
 }
 
-/** Bytes of each part of a node that may use `memory` bytes. */
+/** The size in bytes of each share for a budget of `memory` bytes. */
 export function partsOf(memory: number): MemoryParts {
   const shared = Math.max(MEMORY_MIN_BYTES, memory) - BASE_BYTES
   const writeBuffer = Math.min(WRITE_BUFFER_BYTES_MAX, Math.floor(shared * WRITE_BUFFER_PART))
@@ -49,7 +50,7 @@ export function partsOf(memory: number): MemoryParts {
   }
 }
 
-/** A quarter of what this machine (or its control group) has, within bounds. */
+/** A quarter of the memory of this machine (or its control group), within bounds. */
 export function defaultMemory(): number {
   const constrained = process.constrainedMemory()
   const machine = constrained > 0 ? Math.min(constrained, totalmem()) : totalmem()

@@ -1,10 +1,10 @@
-/** All settings with their help, and their names in files, in the environment and among flags. */
+/** The table of all settings, with their help and their names as file keys, variables and flags. */
 import { closestMatch } from 'leven'
 import { configSchema, type Config } from './config.ts'
 import { helpOf, type SettingHelp } from './setting.ts'
 
 export const VARIABLE_PREFIX = 'RINGKV_'
-/** Letters that a name may be off and still be taken for a known one. */
+/** Maximum edit distance at which an unknown name is treated as a typo of a known one. */
 const TYPOS_MAX = 2
 
 /** A setting as help lists it. */
@@ -36,7 +36,7 @@ export function variableOfKey(key: string): string {
   return VARIABLE_PREFIX + flagOfKey(key).replaceAll('-', '_').toUpperCase()
 }
 
-/** The key that someone meant who wrote `name`, in any spelling; undefined = none is near. */
+/** The key that `name` most likely refers to, in any spelling; undefined if none is close. */
 export function nearestKey(name: string): string | undefined {
   const keys = new Map(SETTINGS.map(({ key }) => [lettersOf(key), key]))
   const nearest = closestMatch(lettersOf(name), [...keys.keys()], { maxDistance: TYPOS_MAX })

@@ -1,6 +1,6 @@
 /**
- * The folder of the data directory in which a node keeps the certificate that it got for a join
- * token. Later starts find it by themselves.
+ * Locates the certificate that a node obtained with a join token and stored in its data directory.
+ * Later starts use it automatically.
  */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
@@ -9,10 +9,10 @@ import { path, yesOrNo } from './value-schemas.ts'
 
 export const OWN_CERTIFICATE_DIRECTORY = 'tls'
 
-/** Whoever names one of these files means what he says. */
+/** Setting any of these explicitly disables the automatic lookup. */
 const FILES = ['tlsCa', 'tlsCert', 'tlsKey']
 
-/** The settings that name the files of this folder. */
+/** The TLS settings for the files in this directory. */
 export function ownCertificate(data: string) {
   const folder = join(data, OWN_CERTIFICATE_DIRECTORY)
   return {
@@ -22,7 +22,7 @@ export function ownCertificate(data: string) {
   }
 }
 
-/** What the data directory adds to the other sources; undefined = nothing. */
+/** The settings that the data directory adds to the other sources; undefined if there are none. */
 export function settingsOfDirectory(sources: readonly Source[]): Source | undefined {
   const given = (key: string) => sources.find(({ settings }) => settings[key] !== undefined)
   const { data } = path.safeParse(given('data')?.settings['data'])

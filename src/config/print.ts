@@ -1,4 +1,4 @@
-/** What `kvd --print-config` says: every setting that is in force, and where it comes from. */
+/** The output of `kvd --print-config`: every effective setting and its source. */
 import { stringify } from 'yaml'
 import { printable } from '../base/printable.ts'
 import { REDACTED } from '../base/redacted.ts'
@@ -7,12 +7,12 @@ import { sourceOf, type Source } from './load.ts'
 import { SETTINGS, type SettingEntry } from './names.ts'
 import { shownBytes, shownDuration } from './units.ts'
 
-/** Where the origins begin, if the values leave room. */
+/** The column of the source comments, unless a value is longer. */
 const ORIGIN_COLUMN = 40
 
 /**
- * A file that gives the same configuration again. Behind each setting stands its origin:
- * `ringkv.yaml:3:1`, `RINGKV_LOG_MAX`, `--log-max` or `default`.
+ * Formats the configuration as an equivalent YAML file. A comment after each setting gives its
+ * source: `ringkv.yaml:3:1`, `RINGKV_LOG_MAX`, `--log-max` or `default`.
  */
 export function printedConfig(config: Config, sources: readonly Source[]): string {
   const lines = SETTINGS.map((setting) => {
@@ -26,8 +26,8 @@ export function printedConfig(config: Config, sources: readonly Source[]): strin
 }
 
 /**
- * The same for programs: `{"logMax": {"value": 67108864, "from": "RINGKV_LOG_MAX"}, …}`. Times are
- * milliseconds, sizes bytes, and what is not set is null.
+ * Formats the configuration as JSON: `{"logMax": {"value": 67108864, "from": "RINGKV_LOG_MAX"},
+ * …}`. Durations are in milliseconds, sizes in bytes, and unset settings are null.
  */
 export function printedConfigJson(config: Config, sources: readonly Source[]): string {
   const settings = SETTINGS.map((setting) => {
@@ -45,7 +45,7 @@ function originOf(key: string, sources: readonly Source[]): string {
   return source.placeOf([key]) || source.nameOf([key])
 }
 
-/** As people write it in a file. */
+/** The value as it would be written in a configuration file. */
 function shownValue(setting: SettingEntry, value: Config[keyof Config]): unknown {
   const { key, value: form } = setting
   if (isSecret(setting)) return REDACTED
@@ -62,7 +62,7 @@ function memberText({ node, address }: Config['members'][number]): string {
   return `${node}=${address}`
 }
 
-/** On one line, whatever is in it. */
+/** Formats any value as single-line YAML. */
 function yamlOf(value: unknown): string {
   return stringify(value, {
     collectionStyle: 'flow',

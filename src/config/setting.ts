@@ -1,27 +1,32 @@
 /**
- * What `kvd --help` and the documentation say about a setting. The words stand in the schema itself
- * (as zod's metadata), beside the checks that they describe, so that neither changes alone.
+ * Builders for setting schemas. The text for `kvd --help` and the configuration reference is stored
+ * in the schema as zod metadata, next to the checks that it describes, so that both change
+ * together.
  */
 import { z } from 'zod'
 import { bytes, duration, shownBytes, shownDuration } from './units.ts'
 import { numeric } from './value-schemas.ts'
 
-/** The help of a setting, as people read it. */
+/** The help text of a setting. */
 export interface SettingHelp {
   /** What the setting does, and a reason to change it, in a sentence or two. */
   readonly description: string
   /** What a value looks like: `TIME`, `HOST:PORT`; empty for a flag without a value. */
   readonly value: string
-  /** The accepted values; empty where the description names them. */
+  /** The accepted values; empty if the description lists them. */
   readonly bounds: string
-  /** The default; empty = the setting is required, or its description tells the default. */
+  /**
+   * The default value; empty if the setting is required or its description explains the default.
+   */
   readonly initial: string
 }
 
-/** The smallest and the greatest value, both included. */
+/** The minimum and maximum, both inclusive. */
 type Bounds = readonly [least: number, most: number]
 
-/** Adds the help to a schema. Call it last, on what goes into the configuration's shape. */
+/**
+ * Attaches help to a schema. Call it last, on the schema that goes into the configuration's shape.
+ */
 export function setting<Schema extends z.ZodType>(
   schema: Schema,
   help: Pick<SettingHelp, 'description' | 'value'> & Partial<SettingHelp>,
@@ -34,7 +39,7 @@ export function helpOf(schema: z.ZodType): SettingHelp {
   return { description, value, bounds, initial } as SettingHelp
 }
 
-/** A time, in milliseconds. */
+/** A duration, in milliseconds. */
 export function time(description: string, initial: number, bounds: Bounds) {
   return quantity(description, initial, bounds, duration, 'TIME', shownDuration)
 }
@@ -51,19 +56,19 @@ export function derivedSize(description: string, [least, most]: Bounds) {
   return setting(checked.optional(), { description, value: 'SIZE', bounds })
 }
 
-/** A whole number. */
+/** An integer. */
 export function count(description: string, initial: number, bounds: Bounds) {
   return quantity(description, initial, bounds, wholeNumber, 'NUMBER', String)
 }
 
-/** A whole number whose default depends on other settings; the description says how. */
+/** An integer whose default depends on other settings, as its description explains. */
 export function derivedCount(description: string, [least, most]: Bounds) {
   const bounds = `${least} to ${most}`
   const checked = within(wholeNumber, [least, most], bounds, String)
   return setting(checked.optional(), { description, value: 'NUMBER', bounds })
 }
 
-/** A whole number, as a number or as text. */
+/** An integer, given as a number or as text. */
 export const wholeNumber = numeric('expected a whole number').refine(
   (value) => Number.isSafeInteger(value),
   'expected a whole number',

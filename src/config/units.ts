@@ -1,5 +1,5 @@
 /**
- * Sizes and times as people write them: `64MiB`, `500ms`. A plain number counts bytes or
+ * Parses and formats sizes and durations such as `64MiB` and `500ms`. A plain number is in bytes or
  * milliseconds.
  */
 import { z } from 'zod'
@@ -23,7 +23,7 @@ const TIME_UNITS: Readonly<Record<string, number>> = {
 
 /** A size in bytes: `8MiB`, or a number of bytes. */
 export const bytes = quantity(sizeOf, 'a size such as 64MiB')
-/** A time in milliseconds: `500ms`, `5min`, or a number of milliseconds. */
+/** A duration in milliseconds: `500ms`, `5min`, or a number of milliseconds. */
 export const duration = quantity((text) => durationOf(text, 1), 'a time such as 500ms')
 
 function quantity(parse: (text: string) => number | undefined, expected: string) {
@@ -38,14 +38,12 @@ function quantity(parse: (text: string) => number | undefined, expected: string)
   })
 }
 
-/** A size as people write it: exact, in the greatest unit that leaves no fraction. */
+/** Formats a size exactly, in the largest unit that divides it. */
 export function shownBytes(value: number): string {
   return shown(value, BYTE_UNITS)
 }
 
-/**
- * A time in milliseconds as people write it: exact, in the greatest unit that leaves no fraction.
- */
+/** Formats a duration in milliseconds exactly, in the largest unit that divides it. */
 export function shownDuration(value: number): string {
   return shown(value, TIME_UNITS)
 }

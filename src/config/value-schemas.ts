@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { z } from 'zod'
 import { addressProblem } from '../base/address.ts'
 
-/** Placement registers no node beyond these limits. */
+/** The placement group refuses to register a node that exceeds these limits. */
 const LABELS_MAX = 64
 const LABEL_LENGTH_MAX = 256
 const ADDRESS_LENGTH_MAX = 256
@@ -39,7 +39,7 @@ export function commaList<Item extends z.ZodType>(item: Item) {
   return z.preprocess((input) => (typeof input === 'string' ? items(input) : input), z.array(item))
 }
 
-/** A flag without a value is `true` already. */
+/** A boolean. A flag without a value arrives as `true`. */
 export const yesOrNo = z.preprocess(
   (input) => (typeof input === 'string' ? (BOOLEANS.get(input.toLowerCase()) ?? input) : input),
   z.boolean('expected true or false'),
@@ -71,7 +71,10 @@ export const path = z.string().transform((text, context) => {
   return z.NEVER
 })
 
-/** The content in place of the name would be a secret in messages and in printed settings. */
+/**
+ * A file name. Rejects PEM content given by mistake, which would leak into messages and printed
+ * settings.
+ */
 export const file = path
   .refine((name) => name !== '', 'must not be empty')
   .refine((name) => !name.includes('-----BEGIN'), 'expected the name of a file, not its content')

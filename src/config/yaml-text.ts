@@ -1,4 +1,4 @@
-/** Parses the YAML of configuration and topology files, and finds what would be misread. */
+/** Parses the YAML of configuration and topology files, and reports input that would be misread. */
 import { LineCounter, parseDocument, visit, type Document } from 'yaml'
 import { REPLACEMENT } from '../base/text-encoding.ts'
 
@@ -6,13 +6,15 @@ export interface YamlText {
   readonly document: Document.Parsed
   /** The plain data; undefined if there are problems. */
   readonly data: unknown
-  /** Each begins with its place: `3:1: …`. */
+  /** Each starts with its location: `3:1: …`. */
   readonly problems: readonly string[]
   /** Line and column of an offset in the document, both from 1: `3:1`. */
   readonly placeAt: (offset: number) => string
 }
 
-/** The library's default of 100 is too few for a topology whose hosts share their nodes. */
+/**
+ * The library's default of 100 is too low for a topology whose hosts share an anchored node list.
+ */
 const ALIASES_MAX = 10_000
 
 /** @param text from `decodeText`. Bytes of another encoding are harmless in comments only. */

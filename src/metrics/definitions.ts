@@ -1,12 +1,12 @@
 /**
- * Every metric of a node, in one place: `ringkv_<part>_<what>_<unit>`. Gauges are read when
- * Prometheus asks, so metrics cost a request nothing. Metrics of Node.js itself (event loop,
- * garbage collection, memory) come from prom-client's defaults.
+ * The Prometheus metrics of a node, named `ringkv_<subsystem>_<name>_<unit>`. Gauges are computed
+ * at scrape time, so they add no cost to requests. Node.js runtime metrics (event loop, garbage
+ * collection, memory) come from prom-client's defaults.
  */
 import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from 'prom-client'
 import { EventLoopLag } from './event-loop-lag.ts'
 
-/** The figures of a node. */
+/** The values of a node's gauges. */
 export interface NodeMeasures {
   readonly replicas: number
   readonly leaders: number
@@ -19,7 +19,7 @@ export interface NodeMeasures {
   readonly closedLagSeconds: number
 }
 
-/** What a keyspace has in the shards that a node leads. */
+/** A keyspace's usage in the shards that this node leads. */
 export interface KeyspaceMeasures {
   readonly name: string
   readonly keys: number
@@ -28,17 +28,26 @@ export interface KeyspaceMeasures {
 }
 
 const HELP: Readonly<Record<keyof NodeMeasures, readonly [name: string, help: string]>> = {
-  replicas: ['ringkv_shard_replicas', 'Replicas on this node.'],
-  leaders: ['ringkv_shard_leaders', 'Replicas on this node that lead and serve.'],
-  shards: ['ringkv_map_shards', 'Shards in the map that this node knows.'],
-  shardsWithoutLeader: ['ringkv_map_shards_without_leader', 'Shards without a known leader.'],
-  locksHeld: ['ringkv_txn_prepared', 'Prepared transactions whose outcome is not known here yet.'],
-  outcomeBytes: ['ringkv_outcomes_bytes', 'Memory held by recorded outcomes of operation ids.'],
+  replicas: ['ringkv_shard_replicas', 'Number of replicas on this node.'],
+  leaders: ['ringkv_shard_leaders', 'Number of shards for which this node is the serving leader.'],
+  shards: ['ringkv_map_shards', "Number of shards in this node's shard map."],
+  shardsWithoutLeader: [
+    'ringkv_map_shards_without_leader',
+    'Number of shards without a known leader.',
+  ],
+  locksHeld: [
+    'ringkv_txn_prepared',
+    'Number of prepared transactions on this node that await their outcome.',
+  ],
+  outcomeBytes: [
+    'ringkv_outcomes_bytes',
+    'Memory used by the recorded outcomes that deduplicate retried operations.',
+  ],
   logBytes: ['ringkv_log_files_bytes', 'Size of the write-ahead log on disk.'],
   diskFreeBytes: ['ringkv_disk_free_bytes', 'Free bytes on the data disk.'],
   closedLagSeconds: [
     'ringkv_closed_lag_seconds',
-    'How far closed timestamps trail the applied state here, at most.',
+    'Maximum lag of closed timestamps behind the applied state on this node.',
   ],
 }
 
@@ -62,38 +71,41 @@ const COUNTER_HELP: Readonly<Record<keyof ProcessCounters, readonly [name: strin
     ],
   }
 
-/** How long a certificate in use is still valid. */
+/** The remaining validity of a certificate in use. */
 export interface CertificateMeasures {
   readonly of: string
   readonly secondsLeft: number
 }
 
-/** Metrics with a label for the keyspace. The sum over all nodes is the cluster's figure. */
+/** Metrics labeled by keyspace. Summing over all nodes gives the total for the cluster. */
 const KEYSPACE_HELP: Readonly<
   Record<Exclude<keyof KeyspaceMeasures, 'name'>, readonly [name: string, help: string]>
 > = {
-  keys: ['ringkv_keyspace_keys', 'Keys that have a value, in the shards led here.'],
-  bytes: ['ringkv_keyspace_live_bytes', 'Bytes of those keys and their values.'],
+  keys: ['ringkv_keyspace_keys', 'Number of live keys in the shards that this node leads.'],
+  bytes: [
+    'ringkv_keyspace_live_bytes',
+    'Size of live keys and values in the shards that this node leads.',
+  ],
   historyBytes: [
     'ringkv_keyspace_history_bytes',
-    'Bytes of superseded versions that can still be read, in the shards led here.',
+    'Size of superseded but still readable versions in the shards that this node leads.',
   ],
 }
 
-/** Upper bounds, seconds. */
+/** Upper bucket bounds, in seconds. */
 const LATENESS_BUCKETS = [0.001, 0.002, 0.005, 0.01, 0.015, 0.02, 0.03, 0.05, 0.1, 0.2, 0.5, 1]
-/** Milliseconds: as good as never. */
+/** An interval in milliseconds that effectively disables prom-client's event-loop monitor. */
 const NEVER = 2 ** 31 - 1
 
 export class Metrics {
   private readonly registry = new Registry()
   private readonly lag: EventLoopLag
-  /** Of the request that is being answered. */
+  /** The measurements cached for the current scrape. */
   private measured: NodeMeasures | undefined
   private measuredKeyspaces: readonly KeyspaceMeasures[] | undefined
   private readonly lateness = new Histogram({
     name: 'ringkv_event_loop_late_seconds',
-    help: 'By how much the event loop was late with the ticks of the node.',
+    help: "Delay of the node's ticks caused by a busy event loop.",
     buckets: LATENESS_BUCKETS,
     registers: [this.registry],
   })
@@ -105,7 +117,7 @@ export class Metrics {
   ) {
     new Gauge({
       name: 'ringkv_certificate_left_seconds',
-      help: 'How long a certificate that this node uses or trusts is still valid.',
+      help: 'Time until a certificate that this node uses or trusts expires.',
       labelNames: ['certificate'],
       registers: [this.registry],
       collect() {
@@ -133,7 +145,7 @@ export class Metrics {
     }
     collectDefaultMetrics({ register: this.registry, eventLoopMonitoringPrecision: NEVER })
     this.lag = new EventLoopLag(this.registry)
-    // Once for all gauges: it looks at every shard.
+    // Measure once per scrape for all gauges, because it visits every shard.
     const measures = () => (this.measured ??= measure())
     for (const [key, [name, help]] of Object.entries(HELP)) {
       new Gauge({
@@ -162,7 +174,7 @@ export class Metrics {
     }
   }
 
-  /** The event loop was late by so much. */
+  /** Records the delay of one tick, in milliseconds. */
   noteLateness(lateMs: number): void {
     this.lateness.observe(lateMs / 1000)
     this.lag.record(lateMs)

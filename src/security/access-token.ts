@@ -1,6 +1,7 @@
 /**
- * Tokens: what a user shows in place of a certificate. A token is a signed statement, so any node
- * checks it by itself. Its bytes are in docs/FORMATS.md "Tokens".
+ * Access tokens, with which a user authenticates instead of a certificate. A token is a set of
+ * claims signed with HMAC-SHA256, so any node can verify it locally. The format is in
+ * docs/internals/formats.md.
  */
 import { createHmac, timingSafeEqual } from 'node:crypto'
 import { RingKvError } from '../base/errors.ts'
@@ -8,14 +9,14 @@ import { RingKvError } from '../base/errors.ts'
 export interface TokenClaims {
   readonly cluster: string
   readonly user: string
-  /** Revision of users and roles in which the password was set. */
+  /** The revision of the RBAC state at which the password was set. */
   readonly since: number
   readonly untilMs: number
 }
 
-/** A token that is good. */
+/** The claims of a verified token. */
 export interface ProvenClaims extends TokenClaims {
-  /** Id of the key that has signed it. */
+  /** The id of the signing key. */
   readonly key: string
 }
 
@@ -25,7 +26,7 @@ export interface SigningKey {
 }
 
 const FORMAT = 'rkv1'
-/** Far above what `signToken` makes. */
+/** Far longer than any token from `signToken`. */
 const TOKEN_CHARS_MAX = 1024
 
 export function signToken(claims: TokenClaims, key: SigningKey): string {
@@ -35,10 +36,7 @@ export function signToken(claims: TokenClaims, key: SigningKey): string {
   return `${signed}.${signatureOf(signed, key).toString('base64url')}`
 }
 
-/**
- * What the token says, if one of the keys has signed it and it is still good. Throws
- * `UNAUTHENTICATED`.
- */
+/** Verifies the token's signature and expiry, and returns its claims. Throws `UNAUTHENTICATED`. */
 export function readToken(
   token: string,
   keys: readonly SigningKey[],
@@ -47,16 +45,16 @@ export function readToken(
 ): ProvenClaims {
   const [format, body, signature, ...rest] = token.slice(0, TOKEN_CHARS_MAX).split('.')
   if (format !== FORMAT || body === undefined || signature === undefined || rest.length > 0) {
-    throw refused('that is no token of RingKV')
+    throw refused('not a RingKV token')
   }
   const [of, user, since, untilMs, keyId] = fieldsOf(body)
-  if (of !== cluster) throw refused('the token is of another cluster')
+  if (of !== cluster) throw refused('the token belongs to another cluster')
   const key = keys.find(({ id }) => id === keyId)
-  if (key === undefined) throw refused('the token is too old, or was not given out here')
+  if (key === undefined) throw refused('the token is too old, or was not issued by this cluster')
   const right = signatureOf(`${FORMAT}.${body}`, key)
   const shown = Buffer.from(signature, 'base64url')
   if (shown.length !== right.length || !timingSafeEqual(shown, right)) {
-    throw refused('the token is forged or damaged')
+    throw refused('the token has an invalid signature')
   }
   if (Number(untilMs) <= nowMs) throw refused('the token has expired: log in again')
   const claims = { user: String(user), since: Number(since), untilMs: Number(untilMs) }
@@ -68,9 +66,9 @@ function fieldsOf(body: string): readonly unknown[] {
     const fields: unknown = JSON.parse(Buffer.from(body, 'base64url').toString('utf8'))
     if (Array.isArray(fields)) return fields
   } catch {
-    // The same as anything else that is no list.
+    // Handled like any other body that is not an array.
   }
-  throw refused('that is no token of RingKV')
+  throw refused('not a RingKV token')
 }
 
 function signatureOf(signed: string, { secret }: SigningKey): Buffer {

@@ -1,6 +1,6 @@
 /**
- * Makes certificate authorities, and certificates for nodes and users. Keys are ECDSA on the curve
- * P-256: small, and quick in a handshake.
+ * Creates X.509 certificate authorities and issues node and client certificates. Keys are ECDSA
+ * P-256, which is small and fast in a handshake.
  */
 import 'reflect-metadata'
 import { isIP } from 'node:net'
@@ -16,23 +16,23 @@ export interface Pair {
   readonly key: string
 }
 
-/** Whom a certificate is for: a node, by the names and addresses of its host, or a user. */
+/** The subject of a certificate: a node, identified by its host names and addresses, or a user. */
 export type Subject = { readonly hosts: readonly string[] } | { readonly user: string }
 
-/** From when on a certificate is valid, and for how long, in milliseconds. */
+/** The start and the length of a certificate's validity period, in milliseconds. */
 export interface Life {
   readonly nowMs: number
   readonly forMs: number
 }
 
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' }
-/** Hosts whose clocks are a little behind shall take a new certificate at once. */
+/** Certificates are backdated, so that hosts with slightly slow clocks accept them immediately. */
 const BACKDATED_MS = 10 * 60_000
-/** A name of a host: labels of letters, digits and hyphens; the first one may be `*`. */
+/** A host name: labels of letters, digits and hyphens. The first label may be `*`. */
 const HOST_NAME =
   /^(\*\.)?([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)(\.[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)*$/i
 
-/** Makes a CA: a key, and a certificate that it has signed itself. */
+/** Creates a CA: a key and a self-signed certificate. */
 export async function createAuthority(name: string, life: Life): Promise<Pair> {
   const keys = await newKeys()
   const certificate = await x509.X509CertificateGenerator.createSelfSigned({
@@ -41,7 +41,7 @@ export async function createAuthority(name: string, life: Life): Promise<Pair> {
     keys,
     signingAlgorithm: ALGORITHM,
     extensions: [
-      // It signs certificates of nodes and users, and no other CAs.
+      // Path length 0: it may sign node and client certificates, but no other CAs.
       new x509.BasicConstraintsExtension(true, 0, true),
       new x509.KeyUsagesExtension(
         x509.KeyUsageFlags.keyCertSign | x509.KeyUsageFlags.cRLSign,
@@ -54,8 +54,8 @@ export async function createAuthority(name: string, life: Life): Promise<Pair> {
 }
 
 /**
- * Makes a key, and a certificate for it signed by `authority`. It ends with the CA at the latest.
- * Throws `INVALID_ARGUMENT` for names that cannot be certified.
+ * Creates a key and a certificate signed by `authority`, which expires no later than the CA. Throws
+ * `INVALID_ARGUMENT` for an invalid name.
  */
 export async function issue(authority: Pair, subject: Subject, life: Life): Promise<Pair> {
   const issuer = new x509.X509Certificate(authority.certificate)
@@ -80,7 +80,9 @@ export async function issue(authority: Pair, subject: Subject, life: Life): Prom
   return { certificate: pemOf(certificate), key: await pemOfKey(keys.privateKey) }
 }
 
-/** Whom this certificate is for. Throws `INVALID_ARGUMENT` if it is for neither node nor user. */
+/**
+ * Returns the certificate's subject. Throws `INVALID_ARGUMENT` if it is neither a node nor a user.
+ */
 export function subjectOf(certificate: ParsedCertificate): Subject {
   const name = new x509.X509Certificate(certificate.raw).subjectName.getField('CN')[0] ?? ''
   if (name !== NODE_NAME) {
@@ -99,7 +101,9 @@ function commonName(subject: Subject): string {
   return subject.user
 }
 
-/** Nodes serve and call, users only call: a user's certificate cannot pose as a server. */
+/**
+ * Nodes act as servers and clients, users only as clients, so a user cannot impersonate a server.
+ */
 function purposes(subject: Subject): x509.Extension[] {
   const { serverAuth, clientAuth } = x509.ExtendedKeyUsage
   if ('user' in subject) return [new x509.ExtendedKeyUsageExtension([clientAuth])]
@@ -114,7 +118,7 @@ function alternativeName(host: string): x509.JsonGeneralName {
   if (HOST_NAME.test(host) && host.length <= 253) return { type: 'dns', value: host }
   throw new RingKvError(
     'INVALID_ARGUMENT',
-    `"${host}" is neither the name nor the address of a host; leave out the port`,
+    `"${host}" is not a host name or IP address; do not include a port`,
   )
 }
 

@@ -1,6 +1,6 @@
 /**
- * What a program shows and trusts: its certificate with the key, and the CAs. They are checked
- * together before they are used, because a connection that fails tells little of the reason.
+ * Loads mTLS credentials: a certificate, its key and the trusted CAs. They are validated together
+ * before use, because a failed handshake says little about its cause.
  */
 import { createPrivateKey, X509Certificate, type KeyObject } from 'node:crypto'
 import { RingKvError } from '../base/errors.ts'
@@ -8,7 +8,7 @@ import { certificateIdOf } from './certificate-id.ts'
 import { readPrivate, readPublic } from './private-file.ts'
 import { NODE_NAME } from '../base/user-name.ts'
 
-/** Where the three files are. */
+/** The paths of the three files. */
 export interface CredentialFiles {
   /** The trusted CAs, one or more certificates. */
   readonly ca: string
@@ -16,21 +16,21 @@ export interface CredentialFiles {
   readonly key: string
 }
 
-/** Files that fit together, as PEM. */
+/** A validated set of credentials, as PEM. */
 export interface Credentials {
   readonly ca: string
   readonly certificate: string
   readonly key: string
-  /** `node`, or the user. */
+  /** `node`, or the user name. */
   readonly name: string
-  /** Of the certificate; hexadecimal, in capitals. */
+  /** The certificate's serial number, in uppercase hexadecimal. */
   readonly serial: string
   /** See `certificateIdOf`. */
   readonly fingerprint: string
   readonly expiresMs: number
-  /** The same as a date, for people. */
+  /** `expiresMs` as an ISO 8601 date. */
   readonly expires: string
-  /** Of this certificate and of each trusted CA. */
+  /** The expiry of this certificate and of each trusted CA. */
   readonly expiries: readonly Expiry[]
 }
 
@@ -43,8 +43,8 @@ export interface Expiry {
 const BLOCK = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g
 
 /**
- * Reads and checks them. Throws `NOT_FOUND`, `PERMISSION_DENIED` or `INVALID_ARGUMENT`, and names
- * the file that is missing or wrong.
+ * Reads and validates the files. Throws `NOT_FOUND`, `PERMISSION_DENIED` or `INVALID_ARGUMENT`,
+ * naming the missing or invalid file.
  */
 export function readCredentials(files: CredentialFiles, nowMs: number): Credentials {
   const ca = readPublic(files.ca, 'the CA certificate')
@@ -75,23 +75,27 @@ export function readCredentials(files: CredentialFiles, nowMs: number): Credenti
   }
 }
 
-/** As `readCredentials`. Throws `INVALID_ARGUMENT` as well if they are not those of a node. */
+/** Like `readCredentials`, but also throws `INVALID_ARGUMENT` if it is not a node certificate. */
 export function readNodeCredentials(files: CredentialFiles, nowMs: number): Credentials {
   const credentials = readCredentials(files, nowMs)
   if (credentials.name === NODE_NAME) return credentials
   throw wrong(
-    `the certificate ${files.certificate} is one of the user "${credentials.name}": a node needs one made by kvctl cert create-node`,
+    `the certificate ${files.certificate} belongs to the user "${credentials.name}"; ` +
+      'a node needs one from kvctl cert create-node',
   )
 }
 
-/** All certificates of a PEM file. Throws `INVALID_ARGUMENT` if it has none, or a damaged one. */
+/**
+ * Parses all certificates of a PEM file. Throws `INVALID_ARGUMENT` if there is none or one is
+ * corrupt.
+ */
 export function certificatesIn(pem: string, path: string): X509Certificate[] {
   const blocks = pem.match(BLOCK) ?? []
-  if (blocks.length === 0) throw wrong(`${path} has no certificate in it (PEM is expected)`)
+  if (blocks.length === 0) throw wrong(`${path} contains no certificate (PEM is expected)`)
   try {
     return blocks.map((block) => new X509Certificate(block))
   } catch {
-    throw wrong(`${path} has a damaged certificate in it`)
+    throw wrong(`${path} contains a corrupt certificate`)
   }
 }
 
@@ -110,16 +114,18 @@ export function parseKey(pem: string, path: string): KeyObject {
   try {
     return createPrivateKey(pem)
   } catch {
-    throw wrong(`${path} has no private key in it that can be read (PEM without password)`)
+    throw wrong(`${path} contains no readable private key (unencrypted PEM is expected)`)
   }
 }
 
 function checkTime({ validFrom, validTo }: X509Certificate, path: string, nowMs: number): void {
   if (Date.parse(validTo) <= nowMs) {
-    throw wrong(`the certificate ${path} expired on ${validTo}: kvctl cert renew makes a new one`)
+    throw wrong(`the certificate ${path} expired on ${validTo}; renew it with kvctl cert renew`)
   }
   if (Date.parse(validFrom) > nowMs) {
-    throw wrong(`the certificate ${path} is valid from ${validFrom} on: is this clock right?`)
+    throw wrong(
+      `the certificate ${path} is not valid before ${validFrom}; check this machine's clock`,
+    )
   }
 }
 

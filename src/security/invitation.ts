@@ -1,20 +1,20 @@
 /**
- * Join tokens. A token is a random secret, and what it opens is a sealed packet with the
- * certificate and key of a new node. So the cluster can hand the packet to anybody who names the
- * token by its hash, and connections need no certificate yet: whoever stands between learns nothing
- * and can forge nothing. Their bytes are in docs/FORMATS.md "Join tokens".
+ * Join tokens. A token is a random secret that decrypts a packet (AES-256-GCM) with the certificate
+ * and key of a new node. The cluster can therefore give the packet to any caller that presents the
+ * token's hash, over a connection without certificates: a man in the middle learns nothing and can
+ * forge nothing. The format is in docs/internals/formats.md.
  */
 import { createCipheriv, createDecipheriv, createHash, randomBytes } from 'node:crypto'
 import { RingKvError } from '../base/errors.ts'
 
-/** What a new node needs, as PEM. */
+/** The TLS files for a new node, as PEM. */
 export interface Packet {
   readonly ca: string
   readonly certificate: string
   readonly key: string
 }
 
-/** The secret of a token: the key of its packet. */
+/** The secret of a token, which is the encryption key of its packet. */
 type Secret = Buffer
 
 const PREFIX = 'rkvjoin_'
@@ -30,21 +30,23 @@ export function newSecret(): Secret {
   return randomBytes(SECRET_BYTES)
 }
 
-/** By this the cluster knows the invitation; hexadecimal. */
+/** The hexadecimal hash by which the cluster identifies the invitation. */
 export function hashOfSecret(secret: Secret): string {
   return createHash('sha256').update(secret).digest('hex')
 }
 
-/** As people copy it. */
+/** Encodes the secret, with a checksum, as the token that the user copies. */
 export function encodeToken(secret: Secret): string {
   return PREFIX + Buffer.concat([secret, checkOf(secret)]).toString('base64url')
 }
 
-/** Throws `INVALID_ARGUMENT`; the message has nothing of the token. */
+/** Throws `INVALID_ARGUMENT`. The message never includes the token. */
 export function decodeToken(token: string): Secret {
   const text = token.trim()
   if (!text.startsWith(PREFIX)) {
-    throw wrong(`that is no join token: it begins with ${PREFIX}, and kvctl node invite makes it`)
+    throw wrong(
+      `not a join token: tokens start with ${PREFIX} and are created by kvctl node invite`,
+    )
   }
   const bytes = Buffer.from(text.slice(PREFIX.length), 'base64url')
   const secret = bytes.subarray(0, SECRET_BYTES)
@@ -53,7 +55,7 @@ export function decodeToken(token: string): Secret {
     checkOf(secret).equals(bytes.subarray(SECRET_BYTES)) &&
     encodeToken(secret) === text
   if (isWhole) return secret
-  throw wrong('the join token has a typing mistake, or is not whole: copy it again')
+  throw wrong('the join token is mistyped or incomplete; copy it again')
 }
 
 export function sealPacket(packet: Packet, secret: Secret): Buffer {
@@ -65,7 +67,7 @@ export function sealPacket(packet: Packet, secret: Secret): Buffer {
   return Buffer.concat([Buffer.from([FORMAT]), nonce, cipher.getAuthTag(), sealed])
 }
 
-/** Throws `INVALID_ARGUMENT` on anything that was not sealed with this secret. */
+/** Throws `INVALID_ARGUMENT` for anything that was not encrypted with this secret. */
 export function decodePacket(sealed: Uint8Array, secret: Secret): Packet {
   const bytes = Buffer.from(sealed)
   if (bytes.length <= HEADER_BYTES || bytes[0] !== FORMAT) throw forged()
@@ -79,18 +81,19 @@ export function decodePacket(sealed: Uint8Array, secret: Secret): Packet {
   } catch {
     throw forged()
   }
-  // Nobody but the holder of the token can have written it.
+  // The packet is authenticated, so only a holder of the token can have written it.
   return JSON.parse(text) as Packet
 }
 
-/** Finds typing mistakes; it proves nothing. */
+/** A checksum that detects typos. It provides no authentication. */
 function checkOf(secret: Uint8Array): Buffer {
   return createHash('sha256').update(PREFIX).update(secret).digest().subarray(0, CHECK_BYTES)
 }
 
 function forged(): RingKvError {
   return wrong(
-    'the answer was not sealed with this join token: somebody else answers there, or changed it on its way',
+    'the response was not encrypted with this join token: it came from another server, ' +
+      'or was modified in transit',
   )
 }
 

@@ -1,4 +1,4 @@
-/** Files with private keys: written for their owner only, and refused when others can read them. */
+/** Reads key and certificate files, rejecting a private key that other users can access. */
 import { closeSync, fstatSync, openSync, readFileSync } from 'node:fs'
 import { RingKvError } from '../base/errors.ts'
 import { decodeText } from '../base/text-encoding.ts'
@@ -7,8 +7,8 @@ export const PRIVATE_MODE = 0o600
 const OTHERS = 0o077
 
 /**
- * The text of a private key's file. A link is followed: what it leads to must be private. Throws
- * `NOT_FOUND`, and `PERMISSION_DENIED` if others can read or write it.
+ * Reads a private key file. A symbolic link is followed, and its target must be private. Throws
+ * `NOT_FOUND`, or `PERMISSION_DENIED` if other users can access the file.
  */
 export function readPrivate(path: string, what: string): string {
   const file = openFile(path, what)
@@ -17,7 +17,7 @@ export function readPrivate(path: string, what: string): string {
     if ((mode & OTHERS) !== 0) {
       throw new RingKvError(
         'PERMISSION_DENIED',
-        `others can use ${what}, ${path} (mode ${(mode & 0o777).toString(8)}): chmod 600 ${path}`,
+        `other users can access ${what}, ${path} (mode ${(mode & 0o777).toString(8)}); run: chmod 600 ${path}`,
       )
     }
     const self = process.getuid?.()
@@ -33,7 +33,7 @@ export function readPrivate(path: string, what: string): string {
   }
 }
 
-/** The text of a file that everybody may read. Throws `NOT_FOUND`. */
+/** Reads a file that need not be private. Throws `NOT_FOUND`. */
 export function readPublic(path: string, what: string): string {
   const file = openFile(path, what)
   try {
@@ -51,7 +51,7 @@ function openFile(path: string, what: string): number {
     throw new RingKvError(
       code === 'EACCES' ? 'PERMISSION_DENIED' : 'NOT_FOUND',
       code === 'ENOENT'
-        ? `${what} is missing: there is no ${path}`
+        ? `${what} is missing: ${path} does not exist`
         : `cannot read ${what}: ${message}`,
     )
   }

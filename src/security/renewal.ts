@@ -1,21 +1,22 @@
 /**
- * Credentials of a program that runs for longer than they are valid. Their files are read again
- * when one of them changes. New ones are used only when all three fit together; until then the last
- * good ones stay, since a server with a key of another certificate refuses everybody.
+ * Hot reloading of TLS credentials, for processes that outlive their certificates. The files are
+ * read again when any of them changes. New credentials are used only when all three files are
+ * consistent; until then the last valid ones stay in use, since a server with a mismatched key
+ * would reject all clients.
  */
 import { unwatchFile, watchFile } from 'node:fs'
 import type { CredentialFiles, Credentials } from './credentials.ts'
 
 export interface RenewalOptions {
   readonly files: CredentialFiles
-  /** Reads the files, and throws when they do not fit together. */
+  /** Reads the files, and throws if they are inconsistent. */
   readonly read: (files: CredentialFiles) => Credentials
   readonly onRenewed: (credentials: Credentials) => void
-  /** The files changed and cannot be used: the last good ones stay. */
+  /** Called when the changed files are invalid. The last valid credentials stay in use. */
   readonly onRefused: (reason: string) => void
 }
 
-/** How often the files are looked at, milliseconds. Events of the system miss replaced links. */
+/** The polling interval in milliseconds. File system events would miss replaced symbolic links. */
 const LOOK_EVERY_MS = 2_000
 
 export class RenewedCredentials {
@@ -24,25 +25,25 @@ export class RenewedCredentials {
   private refused = ''
   private readonly changed = (): void => this.look()
 
-  /** Throws as `read` does: without good files there is nothing to begin with. */
+  /** Throws like `read` if the initial files are invalid. */
   constructor(options: RenewalOptions) {
     this.options = options
     this.latest = options.read(options.files)
   }
 
-  /** The last ones that fitted together. */
+  /** The last valid credentials. */
   get current(): Credentials {
     return this.latest
   }
 
-  /** Looks at the files from now on. It keeps no process alive. */
+  /** Starts polling the files. Does not keep the process alive. */
   watch(): void {
     for (const path of this.paths) {
       watchFile(path, { interval: LOOK_EVERY_MS, persistent: false }, this.changed)
     }
   }
 
-  /** Reads the files again, changed or not. */
+  /** Reads the files again, whether or not they have changed. */
   look(): void {
     let read: Credentials
     try {

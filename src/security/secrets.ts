@@ -1,10 +1,16 @@
-/** Random secrets, and the hashes of passwords: what a node needs the operating system for. */
+/**
+ * Cryptographic randomness and password hashing (scrypt), behind an interface that tests can
+ * replace.
+ */
 import { randomBytes, scrypt } from 'node:crypto'
 
 export interface Secrets {
-  /** So many random bytes, hexadecimal. */
+  /** Returns `bytes` random bytes in hexadecimal. */
   random(bytes: number): string
-  /** Slow and with much memory, so that a stolen hash is hard to guess; hexadecimal. */
+  /**
+   * Returns a hexadecimal hash. It is slow and memory-hard, so that a stolen hash resists brute
+   * force.
+   */
   hash(password: string, salt: string): Promise<string>
 }
 

@@ -1,6 +1,7 @@
 /**
- * A directory of certificates, from which hosts and users get theirs: `ca.crt`, and for each node
- * and user a `.crt` and a `.key`. The CA's key lies elsewhere, so that nobody copies it along.
+ * A directory of certificates for distribution to hosts and users: `ca.crt`, and a `.crt` and a
+ * `.key` for each node and user. The CA key is stored elsewhere, so that it is not copied by
+ * accident.
  */
 import type { X509Certificate } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
@@ -12,12 +13,12 @@ import { PRIVATE_MODE, readPrivate, readPublic } from './private-file.ts'
 
 export interface StoreOptions {
   readonly directory: string
-  /** The file of the CA's key, outside of the directory. */
+  /** The path of the CA key, outside the directory. */
   readonly authorityKey: string
   readonly nowMs: number
 }
 
-/** A certificate of the directory. */
+/** A certificate in the directory. */
 export interface Stored {
   readonly file: string
   readonly kind: 'CA' | 'node' | 'client'
@@ -28,7 +29,7 @@ export interface Stored {
 }
 
 const AUTHORITY_FILE = 'ca.crt'
-/** Certificates that had the name of a newer one: who wants to revoke one needs it. */
+/** Holds certificates that were replaced by newer ones, since revoking one requires its file. */
 const REPLACED_DIRECTORY = 'replaced'
 const PUBLIC_MODE = 0o644
 const DIRECTORY_MODE = 0o700
@@ -36,56 +37,56 @@ const DIRECTORY_MODE = 0o700
 export class CertificateStore {
   private readonly options: StoreOptions
 
-  /** Throws `INVALID_ARGUMENT` if the CA's key would lie among the certificates. */
+  /** Throws `INVALID_ARGUMENT` if the CA key would be stored in the certificate directory. */
   constructor(options: StoreOptions) {
     if (resolve(dirname(options.authorityKey)) === resolve(options.directory)) {
       throw new RingKvError(
         'INVALID_ARGUMENT',
-        `the CA's key must not lie in ${options.directory}, which is copied to hosts: give it a place of its own`,
+        `the CA key must not be stored in ${options.directory}, which is copied to hosts; ` +
+          'use a separate directory',
       )
     }
     this.options = options
   }
 
   /**
-   * Makes a CA. Where the directory has one already, both are trusted from now on, so that
-   * certificates of the old one work until they are renewed. Throws `ALREADY_EXISTS` if the key's
-   * file is there.
+   * Creates a CA. If the directory already has one, both are trusted, so that existing certificates
+   * work until they are renewed. Throws `ALREADY_EXISTS` if the key file exists.
    */
   async createAuthority(name: string, forMs: number): Promise<Stored> {
     const { authorityKey, nowMs } = this.options
     if (existsSync(authorityKey)) {
       throw new RingKvError(
         'ALREADY_EXISTS',
-        `there is a CA already: ${authorityKey}. For a second one give its key another file`,
+        `a CA already exists: ${authorityKey}. To add a second CA, choose another key file`,
       )
     }
     const before = existsSync(this.authorityFile) ? readPublic(this.authorityFile, 'the CA') : ''
     const { certificate, key } = await createAuthority(name, { nowMs, forMs })
-    // The key first: a certificate without its key would be trusted for nothing.
+    // Write the key first: a trusted certificate without its key would be useless.
     replaceFile(authorityKey, key, PRIVATE_MODE)
     replaceFile(this.authorityFile, certificate + before, PUBLIC_MODE)
     return this.described(AUTHORITY_FILE)[0]!
   }
 
   /**
-   * Makes a certificate and its key, in files named after the user or the first host. Throws
-   * `ALREADY_EXISTS`, `NOT_FOUND` without a CA, `INVALID_ARGUMENT`.
+   * Creates a certificate and its key, in files named after the user or the first host. Throws
+   * `ALREADY_EXISTS`, `INVALID_ARGUMENT`, or `NOT_FOUND` if there is no CA.
    */
   async create(subject: Subject, forMs: number): Promise<Stored> {
     const file = fileOf(subject)
     if (existsSync(join(this.options.directory, file))) {
       throw new RingKvError(
         'ALREADY_EXISTS',
-        `there is a certificate already: ${join(this.options.directory, file)}. Renew it, or delete it first`,
+        `a certificate already exists: ${join(this.options.directory, file)}. Renew it, or delete it first`,
       )
     }
     return this.write(file, subject, forMs)
   }
 
   /**
-   * Makes a certificate and its key for a node, and writes nothing. Throws `NOT_FOUND` without a
-   * CA, `INVALID_ARGUMENT`.
+   * Issues a node certificate and key without writing them. Throws `INVALID_ARGUMENT`, or
+   * `NOT_FOUND` if there is no CA.
    */
   async issueFor(hosts: readonly string[], forMs: number): Promise<Pair & { readonly ca: string }> {
     const { nowMs } = this.options
@@ -94,8 +95,9 @@ export class CertificateStore {
   }
 
   /**
-   * Keeps the certificate of a node whose key is elsewhere, so that it can be renewed and revoked.
-   * It takes the place of no certificate whose key is here: a node may use these files.
+   * Stores the certificate of a node whose key is kept elsewhere, so that it can be renewed and
+   * revoked. Never replaces a certificate whose key is stored here, since a node may be using those
+   * files.
    */
   keepWithoutKey(hosts: readonly string[], certificate: string): void {
     const first = fileOf({ hosts })
@@ -106,7 +108,7 @@ export class CertificateStore {
     this.replace(file, certificate)
   }
 
-  /** All certificates, those of CAs first. */
+  /** Lists all certificates, CAs first. */
   list(): Stored[] {
     const { directory } = this.options
     if (!existsSync(directory)) return []
@@ -117,8 +119,8 @@ export class CertificateStore {
   }
 
   /**
-   * Makes new keys and certificates for these files, under the same names; without `files` for
-   * all. Throws `NOT_FOUND`.
+   * Issues new keys and certificates under the same file names; an empty `files` renews all. Throws
+   * `NOT_FOUND`.
    */
   async renew(files: readonly string[], forMs: number): Promise<Stored[]> {
     const known = this.list().filter(({ kind }) => kind !== 'CA')
@@ -126,7 +128,7 @@ export class CertificateStore {
     if (unknown !== undefined) {
       throw new RingKvError(
         'NOT_FOUND',
-        `there is no certificate ${unknown} in ${this.options.directory}; all are listed by kvctl cert list`,
+        `certificate ${unknown} not found in ${this.options.directory}; see kvctl cert list`,
       )
     }
     const renewed: Stored[] = []
@@ -138,8 +140,8 @@ export class CertificateStore {
   }
 
   /**
-   * Trusts only the CA of the given key from now on. Throws `CONFLICT` while a certificate here is
-   * signed by another one.
+   * Stops trusting all CAs except the signing one. Throws `CONFLICT` while any certificate in the
+   * directory is signed by another CA.
    */
   retireOtherAuthorities(): void {
     const { certificate } = this.authority()
@@ -165,7 +167,7 @@ export class CertificateStore {
     return this.described(file)[0]!
   }
 
-  /** The certificate of before stays beside it as long as it is valid. */
+  /** Archives the previous certificate if it is still valid. */
   private replace(file: string, certificate: string): void {
     const { directory, nowMs } = this.options
     const path = join(directory, file)
@@ -179,16 +181,17 @@ export class CertificateStore {
     replaceFile(path, certificate, PUBLIC_MODE)
   }
 
-  /** The CA that signs: the one of the given key. */
+  /** The signing CA: the one that matches the configured key. */
   private authority(): Pair {
     const { authorityKey } = this.options
     if (!existsSync(authorityKey)) {
       throw new RingKvError(
         'NOT_FOUND',
-        `the CA's key is missing: there is no ${authorityKey}. Say by --ca-key where it is, or make one: kvctl cert create-ca`,
+        `the CA key is missing: ${authorityKey} does not exist. Specify it with --ca-key, ` +
+          'or create one: kvctl cert create-ca',
       )
     }
-    const key = readPrivate(authorityKey, "the CA's key")
+    const key = readPrivate(authorityKey, 'the CA key')
     const parsed = parseKey(key, authorityKey)
     const found = this.certificates(AUTHORITY_FILE).find((each) => each.checkPrivateKey(parsed))
     if (found === undefined) {
@@ -215,7 +218,9 @@ export class CertificateStore {
   }
 }
 
-/** Whom it is for. Throws `INVALID_ARGUMENT` if it is for neither node nor user. */
+/**
+ * Describes the certificate's subject. Throws `INVALID_ARGUMENT` if it is not a CA, node or user.
+ */
 export function kindAndName(certificate: X509Certificate): Pick<Stored, 'kind' | 'name'> {
   if (certificate.ca) return { kind: 'CA', name: certificate.subject.replace(/^CN=/, '') }
   const subject = subjectOf(certificate)
@@ -232,11 +237,11 @@ function keyFileOf(file: string): string {
   return file.replace(/\.crt$/, '.key')
 }
 
-/** Whoever reads the file finds the old content or the new one, whole. */
+/** Replaces a file atomically: readers see either the old or the new content. */
 function replaceFile(path: string, content: string, mode: number): void {
   const next = `${path}.new`
   mkdirSync(dirname(path), { recursive: true, mode: DIRECTORY_MODE })
-  // A file left by a crash may have other rights, which writing would not change.
+  // A file left by a crash may have a different mode, which writing would not change.
   rmSync(next, { force: true })
   writeFileSync(next, content, { mode, flag: 'wx', flush: true })
   renameSync(next, path)

@@ -1,21 +1,21 @@
 /**
- * The names in certificates. Nodes all have the same one, and no user may take it: the services
- * between nodes are open to whoever has it.
+ * Subject names in certificates. All nodes share one common name, which grants access to the
+ * node-to-node services, so no user may have it.
  */
 import type { PeerCertificate } from 'node:tls'
 import { RingKvError } from '../base/errors.ts'
 import { NODE_NAME, userNameProblem } from '../base/user-name.ts'
 
-/** The purpose "TLS server". Certificates of users lack it. */
+/** The OID of the extended key usage "TLS server authentication". Client certificates lack it. */
 const SERVER_PURPOSE = '1.3.6.1.5.5.7.3.1'
 
-/** Throws `INVALID_ARGUMENT` unless this can be a user. */
+/** Throws `INVALID_ARGUMENT` unless this is a valid user name. */
 export function checkUser(user: string): void {
   const problem = userNameProblem(user)
   if (problem !== undefined) throw new RingKvError('INVALID_ARGUMENT', problem)
 }
 
-/** When the certificate of the other side ends, milliseconds since 1970. */
+/** The expiry of the peer's certificate, in milliseconds since 1970. */
 export function expiryOf(certificate: PeerCertificate): number {
   return Date.parse(certificate.valid_to)
 }
@@ -26,10 +26,10 @@ export function peerNameOf(certificate: Partial<PeerCertificate> | undefined): s
   return typeof name === 'string' ? name : undefined
 }
 
-/** Whether the other side of a connection, whose certificate has been verified, is a node. */
+/** Whether an already verified peer certificate belongs to a node. */
 export function isNodeCertificate(certificate: PeerCertificate | undefined): boolean {
   if (certificate?.subject === undefined) return false
-  // Several names would come as an array: such a certificate is none of ours.
+  // Multiple common names would be an array, which fails this comparison.
   return (
     certificate.subject.CN === NODE_NAME &&
     (certificate.ext_key_usage ?? []).includes(SERVER_PURPOSE)
