@@ -1,7 +1,11 @@
 /**
- * Users, roles and the keys by which tokens are signed: who may do what in a secure cluster. An
- * insecure one has none of it. A user shows a certificate with its name, or a token that it got for
- * its password. Nothing is allowed that no role grants.
+ * The RBAC model of a secure cluster: users, roles, and the keys that sign login tokens. An
+ * insecure cluster has none of these. A user authenticates with a client certificate that carries
+ * its name (mTLS), or with a token obtained by password login. Access is denied unless a role
+ * grants it.
+ *
+ * These records are stored and replicated as JSON, so their field names are a disk format. The
+ * field `right` holds a permission.
  */
 import { isRecord } from '../base/is-record.ts'
 import { shown } from '../base/shown.ts'
@@ -15,31 +19,34 @@ import {
 } from './invitations.ts'
 import { isHex, tokenKeyProblem, type TokenKey } from './token-keys.ts'
 
-/** On keys of a keyspace. `admin`: to make, alter and drop it, and to hold its history. */
+/**
+ * Permissions on the keys of a keyspace. `admin` allows creating, altering and dropping the
+ * keyspace, and protecting its history from garbage collection.
+ */
 export const KEY_RIGHTS = ['read', 'write', 'admin'] as const
 export type KeyRight = (typeof KEY_RIGHTS)[number]
 
 /**
- * On the cluster. `operate`: nodes, shards and settings; `security`: users and roles, hence
- * everything in the end; `observe`: status and lists.
+ * Cluster-wide permissions. `operate` covers nodes, shards and settings. `security` covers users
+ * and roles, so its holder can grant itself anything. `observe` covers status and listings.
  */
 export const CLUSTER_RIGHTS = ['operate', 'security', 'observe'] as const
 export type ClusterRight = (typeof CLUSTER_RIGHTS)[number]
 
 export interface KeyGrant {
   readonly right: KeyRight
-  /** A name, or `EVERY_KEYSPACE`. */
+  /** A keyspace name, or `EVERY_KEYSPACE`. */
   readonly keyspace: string
-  /** What the keys begin with, a character for each byte; empty = all keys. */
+  /** Key prefix, one Latin-1 character per byte; empty = all keys. */
   readonly prefix: string
 }
 
 export type Grant = KeyGrant | { readonly right: ClusterRight }
 
-/** No keyspace can have this name. */
+/** Wildcard for all keyspaces. It is not a valid keyspace name. */
 export const EVERY_KEYSPACE = '*'
 
-/** The built-in role that may do everything. It is in no list, and cannot be changed. */
+/** The built-in role with all permissions. It is not stored in `roles` and cannot be changed. */
 export const ROOT = 'root'
 
 export interface Role {
@@ -47,7 +54,7 @@ export interface Role {
   readonly grants: readonly Grant[]
 }
 
-/** Of scrypt; hexadecimal. */
+/** A scrypt hash and its salt, both hexadecimal. */
 export interface PasswordHash {
   readonly salt: string
   readonly hash: string
@@ -55,33 +62,39 @@ export interface PasswordHash {
 
 export interface User {
   readonly name: string
-  /** In order of name. */
+  /** Role names, sorted. */
   readonly roles: readonly string[]
-  /** Undefined = only its certificate is good. */
+  /** Undefined = the user can authenticate only by certificate. */
   readonly password: PasswordHash | undefined
-  /** Revision in which it was made or got its password: tokens from before are void. */
+  /**
+   * Revision at which the user was created or its password was last set. Tokens issued before it
+   * are invalid.
+   */
   readonly since: number
 }
 
-/** The one that every secure cluster begins with. It shows a certificate with its name. */
+/** The administrator that every secure cluster starts with. It authenticates by certificate. */
 export const FIRST_USER: User = { name: 'admin', roles: [ROOT], password: undefined, since: 1 }
 
 export interface AccessRules {
-  /** Rises with every change. */
+  /** Incremented by every change. */
   readonly revision: number
-  /** In order of name. */
+  /** Sorted by name. */
   readonly users: readonly User[]
-  /** In order of name. */
+  /** Sorted by name. */
   readonly roles: readonly Role[]
-  /** The newest first: it signs, the others only prove. */
+  /** Token keys, newest first. The newest signs; older ones only verify. */
   readonly tokenKeys: readonly TokenKey[]
-  /** In the order in which they were made. Some may have expired. */
+  /** Invitations in creation order, possibly including expired ones. */
   readonly invitations: readonly Invitation[]
-  /** In the order in which they were revoked. */
+  /** Revoked certificates in revocation order. */
   readonly revoked: readonly RevokedCertificate[]
 }
 
-/** Of a cluster whose version is too old to keep users: somebody must be able to raise that. */
+/**
+ * The rules while the cluster version is too old to store users. They contain the initial user, so
+ * that an administrator can still raise the version.
+ */
 export const RULES_BEFORE_USERS: AccessRules = {
   revision: 0,
   users: [FIRST_USER],
@@ -93,16 +106,22 @@ export const RULES_BEFORE_USERS: AccessRules = {
 
 export type AccessChange =
   | AdmissionChange
-  /** The first rules: one user with all rights. Changes nothing if there are rules. */
+  /** Creates the initial rules: one user with the root role. No-op if rules exist. */
   | { readonly kind: 'begin'; readonly admin: string; readonly key: TokenKey }
-  /** Only if the newest key is still `after`; empty = there is none. */
+  /**
+   * Rotates the token key. Compare-and-swap: applies only if the newest key's id is `after` (empty
+   * = no key).
+   */
   | { readonly kind: 'new-key'; readonly after: string; readonly key: TokenKey }
-  /** The same user again changes nothing. */
+  /** Idempotent: adding an identical user again is a no-op. */
   | ({ readonly kind: 'add-user' } & Pick<User, 'name' | 'roles' | 'password'>)
   | { readonly kind: 'drop-user'; readonly name: string }
   | ({
       readonly kind: 'set-password'
-      /** What the user has shown, and still has to have; undefined = an administrator asks. */
+      /**
+       * Hash of the old password that the user proved, which must still be current. Undefined = an
+       * administrator resets the password.
+       */
       readonly was?: PasswordHash
     } & Pick<User, 'name' | 'password'>)
   | {
@@ -111,9 +130,9 @@ export type AccessChange =
       readonly grant: readonly string[]
       readonly revoke: readonly string[]
     }
-  /** The same role again changes nothing. */
+  /** Idempotent: adding an identical role again is a no-op. */
   | ({ readonly kind: 'add-role' } & Role)
-  /** Whoever has the role loses it. */
+  /** Also removes the role from all users. */
   | { readonly kind: 'drop-role'; readonly name: string }
   | {
       readonly kind: 'change-role'
@@ -122,7 +141,7 @@ export type AccessChange =
       readonly revoke: readonly Grant[]
     }
 
-/** Every change goes to every node as a whole, so the rules must stay small. */
+/** Every change sends the complete rules to every node, so their size is bounded. */
 export const USERS_MAX = 1000
 export const ROLES_MAX = 250
 const GRANTS_MAX = 100
@@ -133,7 +152,7 @@ const KEYSPACE = /^(\*|[A-Za-z][A-Za-z0-9._-]{0,63})$/
 const ROLE = /^[A-Za-z][A-Za-z0-9._-]{0,63}$/
 const BYTES = /^[\x00-\xff]*$/
 
-/** What is wrong with the shape of a change, as a phrase; undefined when nothing is. */
+/** Validates the shape of a change. Returns the error message, or undefined if it is valid. */
 export function accessChangeProblem(change: unknown): string | undefined {
   if (!isRecord(change)) return 'the change is not an object'
   const { kind, name } = change
@@ -143,8 +162,9 @@ export function accessChangeProblem(change: unknown): string | undefined {
       return nameProblem(change['admin']) ?? tokenKeyProblem(change['key'])
     case 'new-key':
       return (
-        (typeof change['after'] === 'string' ? undefined : 'the key before is not named') ??
-        tokenKeyProblem(change['key'])
+        (typeof change['after'] === 'string'
+          ? undefined
+          : 'the id of the previous token key is missing') ?? tokenKeyProblem(change['key'])
       )
     case 'add-user':
       return nameProblem(name) ?? rolesProblem(change['roles']) ?? passwordProblem(change)
@@ -163,19 +183,19 @@ export function accessChangeProblem(change: unknown): string | undefined {
     case 'change-role':
       return roleProblem(name) ?? grantsProblem(change['grant']) ?? grantsProblem(change['revoke'])
     default:
-      return `there is no change ${shown(kind)} of users and roles`
+      return `unknown access control change ${shown(kind)}`
   }
 }
 
 function nameProblem(name: unknown): string | undefined {
-  return typeof name === 'string' ? userNameProblem(name) : 'the user has no name'
+  return typeof name === 'string' ? userNameProblem(name) : 'the user name must be a string'
 }
 
 function roleProblem(name: unknown): string | undefined {
-  if (name === ROOT) return `the role ${ROOT} is built in and has all rights: it stays as it is`
+  if (name === ROOT) return `the role ${ROOT} is built in and cannot be changed`
   return isRoleName(name)
     ? undefined
-    : `${shown(name)} cannot be a role: a name is a letter, then up to 63 letters, digits, dots, dashes or underscores`
+    : `invalid role name ${shown(name)}: expected a letter, then up to 63 letters, digits, dots, dashes or underscores`
 }
 
 function isRoleName(name: unknown): boolean {
@@ -184,10 +204,10 @@ function isRoleName(name: unknown): boolean {
 
 function rolesProblem(roles: unknown): string | undefined {
   if (!Array.isArray(roles) || roles.length > ROLES_OF_USER_MAX) {
-    return `a user has at most ${ROLES_OF_USER_MAX} roles`
+    return `a user can have at most ${ROLES_OF_USER_MAX} roles`
   }
   const wrong = roles.find((role) => !isRoleName(role)) as unknown
-  return wrong === undefined ? undefined : `${shown(wrong)} is no role`
+  return wrong === undefined ? undefined : `invalid role name ${shown(wrong)}`
 }
 
 function passwordProblem({ password }: Record<string, unknown>): string | undefined {
@@ -198,7 +218,7 @@ function passwordProblem({ password }: Record<string, unknown>): string | undefi
 
 function grantsProblem(grants: unknown): string | undefined {
   if (!Array.isArray(grants) || grants.length > GRANTS_MAX) {
-    return `a role has at most ${GRANTS_MAX} rights`
+    return `a role can have at most ${GRANTS_MAX} permissions`
   }
   for (const grant of grants as readonly unknown[]) {
     const problem = grantProblem(grant)
@@ -208,16 +228,16 @@ function grantsProblem(grants: unknown): string | undefined {
 }
 
 function grantProblem(grant: unknown): string | undefined {
-  if (!isRecord(grant)) return 'a right is not an object'
+  if (!isRecord(grant)) return 'a permission is not an object'
   const { right, keyspace, prefix } = grant
   if ((CLUSTER_RIGHTS as readonly unknown[]).includes(right)) return undefined
   if (!(KEY_RIGHTS as readonly unknown[]).includes(right)) {
     const known = [...KEY_RIGHTS, ...CLUSTER_RIGHTS].join(', ')
-    return `there is no right ${shown(right)}, only ${known}`
+    return `unknown permission ${shown(right)}: expected one of ${known}`
   }
   if (typeof keyspace !== 'string' || !KEYSPACE.test(keyspace)) {
-    return `${shown(keyspace)} is no name of a keyspace`
+    return `invalid keyspace name ${shown(keyspace)}`
   }
   const isPrefix = typeof prefix === 'string' && prefix.length <= PREFIX_MAX && BYTES.test(prefix)
-  return isPrefix ? undefined : `a prefix has at most ${PREFIX_MAX} bytes`
+  return isPrefix ? undefined : `a key prefix can have at most ${PREFIX_MAX} bytes`
 }

@@ -1,8 +1,8 @@
 /**
- * Which node is at an address, as the placement leader hears it. Nodes move, and may swap
- * addresses, so the registry can be outdated. A node gets its new address when the node that is
- * registered there was heard elsewhere, or is silent for long. It is a contradiction only if both
- * nodes go on saying the same address.
+ * Detects address conflicts from the status reports that the placement leader receives. Nodes can
+ * move and even swap addresses, so the registry may be outdated. A node is registered at a new
+ * address once the node previously registered there has reported another address or has become
+ * unresponsive. There is a conflict only if both nodes keep reporting the same address.
  */
 import type { NodeId } from '../base/ids.ts'
 import type { NodeRecord } from './nodes.ts'
@@ -17,7 +17,8 @@ interface Claim {
 interface Holder {
   readonly node: NodeId
   /**
-   * True if the holder claims the address too; false if it was not heard since the other node came.
+   * True if the holder still claims the address; false if it has not reported since the other claim
+   * began.
    */
   readonly isThere: boolean
 }
@@ -25,7 +26,7 @@ interface Holder {
 export class AddressClaims {
   private readonly claims = new Map<NodeId, Claim>()
 
-  /** The node says that it can be reached there. */
+  /** Records the address that the node advertises in a status report. */
   heard(node: NodeId, address: string, nowMs: number): void {
     const known = this.claims.get(node)
     const sinceMs = known?.address === address ? known.sinceMs : nowMs
@@ -33,8 +34,8 @@ export class AddressClaims {
   }
 
   /**
-   * The node that keeps `node` from being registered at the address that it claims. `others` are
-   * the registered nodes that are not silent for long. Call it after `heard`.
+   * Returns the node that prevents `node` from registering at its claimed address. `others` are the
+   * registered nodes that are responsive. Call `record` first.
    */
   holder(node: NodeId, others: readonly NodeRecord[]): Holder | undefined {
     const { address, sinceMs } = this.claims.get(node)!

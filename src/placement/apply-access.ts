@@ -1,6 +1,6 @@
 /**
- * Commands that change users, roles and the keys of tokens. Whatever is asked, somebody keeps all
- * rights: otherwise nobody could ever give any again.
+ * Applies RBAC commands: changes to users, roles and token keys. Invariant: at least one user has
+ * the root role, because otherwise the cluster could lock out all administrators.
  */
 import {
   FIRST_USER,
@@ -20,11 +20,11 @@ import { isAdmissionChange, type AdmissionChange } from './invitations.ts'
 import { Rights } from './rights.ts'
 import { refuse, type Outcome, type PlacementState } from './state.ts'
 
-/** One that still proves tokens that were signed before the last change of keys. */
+/** The current key, plus the previous one to verify tokens signed before the last rotation. */
 const TOKEN_KEYS = 2
 
 type Change<Kind extends AccessChange['kind']> = Extract<AccessChange, { kind: Kind }>
-/** The rules to have; the same object = nothing changes. */
+/** The new rules (the same object if nothing changes), or a rejection. */
 type Next = AccessRules | { readonly reply: PlacementRefusal }
 
 export function changeAccess(
@@ -40,26 +40,23 @@ export function changeAccess(
     return { ...replyOf(first), changes: { access: first } }
   }
   if (rules === undefined) {
-    return refuse('NOT_FOUND', 'this cluster has no users: it is insecure, or has just begun')
+    return refuse('NOT_FOUND', 'this cluster has no users: it is insecure or still bootstrapping')
   }
   if (by !== undefined && !isOwnPassword(change, by) && !maySecure(rules, by)) {
-    return refuse('PERMISSION_DENIED', `user "${by}" has just lost the right "security"`)
+    return refuse('PERMISSION_DENIED', `user "${by}" no longer has the "security" permission`)
   }
   const next = isAdmissionChange(change) ? changedAdmission(rules, change) : changed(rules, change)
   if ('reply' in next) return next
   if (next === rules) return replyOf(rules, sealedFor(state, change))
   if (!next.users.some(({ roles }) => roles.includes(ROOT))) {
-    return refuse(
-      'CONFLICT',
-      `nobody would have the role ${ROOT} any more: give it to another first`,
-    )
+    return refuse('CONFLICT', `no user would have the role ${ROOT}: grant it to another user first`)
   }
   const access: AccessRules = { ...next, revision: rules.revision + 1 }
   keepSealed(state, access, change)
   return { ...replyOf(access, sealedFor(state, change)), changes: { access } }
 }
 
-/** Packets stay as long as their invitations. */
+/** Stores an encrypted packet for exactly as long as its invitation exists. */
 function keepSealed(state: PlacementState, access: AccessRules, change: AccessChange): void {
   const hashes = new Set(access.invitations.map(({ secretHash }) => secretHash))
   const kept = state.sealed.filter(({ secretHash }) => hashes.has(secretHash))
@@ -76,15 +73,18 @@ function sealedFor({ sealed }: PlacementState, change: AccessChange): string | u
 }
 
 /**
- * The node that was asked may not have heard yet that this one is shut out. Who is must not come
- * back by a user that it makes meanwhile.
+ * Rechecks the caller's permission at apply time. The node that received the request may have stale
+ * rules, and a user whose access was just revoked must not regain it by creating another user.
  */
 function maySecure(rules: AccessRules, name: string): boolean {
   const user = rules.users.find((each) => each.name === name)
   return user !== undefined && new Rights(user, rules).allows('security')
 }
 
-/** Whoever has shown the old one needs no right; `changed` looks whether it still holds. */
+/**
+ * Changing one's own password needs only the old password; `setPassword` checks that it is still
+ * current.
+ */
 function isOwnPassword(change: AccessChange, by: string): boolean {
   return change.kind === 'set-password' && change.was !== undefined && change.name === by
 }
@@ -131,10 +131,10 @@ function addUser(rules: AccessRules, { name, roles, password }: Change<'add-user
   const known = rules.users.find((user) => user.name === name)
   if (known !== undefined) {
     const isWanted = isSame(known.roles, wanted) && isSame(known.password, password)
-    return isWanted ? rules : refuse('ALREADY_EXISTS', `there is a user "${name}" already`)
+    return isWanted ? rules : refuse('ALREADY_EXISTS', `user "${name}" already exists`)
   }
   if (rules.users.length >= USERS_MAX) {
-    return refuse('OVERLOADED', `there are ${USERS_MAX} users already: drop some`)
+    return refuse('OVERLOADED', `the limit of ${USERS_MAX} users is reached: drop unused users`)
   }
   const missing = wanted.find((role) => !hasRole(rules, role))
   if (missing !== undefined) return noRole(missing)
@@ -145,10 +145,10 @@ function addUser(rules: AccessRules, { name, roles, password }: Change<'add-user
 function setPassword(rules: AccessRules, change: Change<'set-password'>): Next {
   const { name, password, was } = change
   const before = rules.users.find((user) => user.name === name)?.password
-  // The same command again: the old one cannot hold any more.
+  // A retry of a command that was already applied no longer matches the old password.
   const isDone = isSame(before, password)
   if (was !== undefined && !isDone && !isSame(before, was)) {
-    return refuse('CONFLICT', `the password of "${name}" has been changed meanwhile`)
+    return refuse('CONFLICT', `the password of "${name}" was changed concurrently`)
   }
   return withUser(rules, name, (user) => {
     return isDone ? user : { ...user, password, since: rules.revision + 1 }
@@ -170,10 +170,10 @@ function addRole(rules: AccessRules, { name, grants }: Change<'add-role'>): Next
   const known = rules.roles.find((role) => role.name === name)
   if (known !== undefined) {
     if (isSame(known.grants, wanted)) return rules
-    return refuse('ALREADY_EXISTS', `there is a role "${name}" already, with other rights`)
+    return refuse('ALREADY_EXISTS', `role "${name}" already exists with different permissions`)
   }
   if (rules.roles.length >= ROLES_MAX) {
-    return refuse('OVERLOADED', `there are ${ROLES_MAX} roles already: drop some`)
+    return refuse('OVERLOADED', `the limit of ${ROLES_MAX} roles is reached: drop unused roles`)
   }
   return { ...rules, roles: byName([...rules.roles, { name, grants: wanted }]) }
 }
@@ -183,7 +183,7 @@ function changeRole(rules: AccessRules, { name, grant, revoke }: Change<'change-
   if (known === undefined) return noRole(name)
   const missing = revoke.find((each) => !known.grants.some((has) => isSame(plain(each), has)))
   if (missing !== undefined) {
-    return refuse('NOT_FOUND', `the role "${name}" has no such right "${missing.right}"`)
+    return refuse('NOT_FOUND', `role "${name}" has no matching "${missing.right}" permission`)
   }
   const gone = new Set(revoke.map((each) => JSON.stringify(plain(each))))
   const grants = distinct([...known.grants, ...grant]).filter((each) => {
@@ -194,7 +194,7 @@ function changeRole(rules: AccessRules, { name, grant, revoke }: Change<'change-
   return { ...rules, roles: rules.roles.map((each) => (each === known ? role : each)) }
 }
 
-/** @param edit gives the user as it shall be: itself = no change, undefined = it is gone */
+/** @param edit returns the updated user, the same object for no change, or undefined to drop it */
 function withUser(rules: AccessRules, name: string, edit: (user: User) => User | undefined): Next {
   const known = rules.users.find((user) => user.name === name)
   if (known === undefined) return refuse('NOT_FOUND', `there is no user "${name}"`)
@@ -228,7 +228,7 @@ function distinct(grants: readonly Grant[]): Grant[] {
   return [...texts].map((text) => JSON.parse(text) as Grant)
 }
 
-/** With its own fields only, in a fixed order: one from outside may have others. */
+/** Copies only the known fields, in a fixed order: external input may carry extra ones. */
 function plain(grant: Grant): Grant {
   if (!('keyspace' in grant)) return { right: grant.right }
   return { right: grant.right, keyspace: grant.keyspace, prefix: grant.prefix }

@@ -1,4 +1,4 @@
-/** Commands about the cluster as a whole: its beginning, its first shards, its settings. */
+/** Applies cluster-wide commands: bootstrap, creation of the initial shards, and settings. */
 import { replicaId, shardId, TOKEN_END } from '../base/ids.ts'
 import type { Descriptor } from '../shard/descriptor.ts'
 import type { InitialMember, PlacementCommand } from './command.ts'
@@ -40,8 +40,8 @@ export function bootstrap(state: PlacementState, command: Command<'bootstrap'>):
 }
 
 /**
- * Cuts the ring into equal ranges and places each by consistent hashing over the registered nodes,
- * so that every replica of this group computes the same shards. The first replica of each is the
+ * Divides the ring into equal ranges and places each by consistent hashing over the registered
+ * nodes, so that every placement replica computes the same shards. A shard's first replica is its
  * intended leader.
  */
 export function createInitialShards(state: PlacementState, cluster: ClusterRecord): Outcome {
@@ -53,7 +53,7 @@ export function createInitialShards(state: PlacementState, cluster: ClusterRecor
     }
   }
   const nodes = view.nodes().filter((node) => mayHoldReplicas(node))
-  if (nodes.length === 0) return refuse('NOT_FOUND', 'no node is up to hold the first shards')
+  if (nodes.length === 0) return refuse('NOT_FOUND', 'no node is available for the initial shards')
   const { initialShards } = cluster
   const starts = Array.from({ length: initialShards }, (_, index) =>
     Math.floor((index * TOKEN_END) / initialShards),

@@ -1,9 +1,12 @@
-/** The command by which the placement group, like any shard, says that its members are settled. */
+/**
+ * Applies `settle-placement`, which finalizes a membership change of the placement group. As in any
+ * other shard, a finalized membership means that no earlier one can take effect again.
+ */
 import { isJointMembership, settledDescriptor } from '../shard/descriptor.ts'
 import type { PlacementCommand } from './command.ts'
 import { DONE, type Outcome, type PlacementState } from './state.ts'
 
-/** A late one, which names another epoch, changes nothing. */
+/** A stale command, which names a different config epoch, is a no-op. */
 export function settlePlacement(
   { view }: PlacementState,
   { config }: Extract<PlacementCommand, { kind: 'settle-placement' }>,

@@ -1,6 +1,6 @@
 /**
- * Commands that take, renew and release holds. Each also drops the holds that have expired by its
- * own time.
+ * Applies the commands that create, renew and release protected timestamps ("holds" in command and
+ * field names). Each command also drops the records that have expired as of its own timestamp.
  */
 import { timestamp, type Timestamp } from '../base/ids.ts'
 import type { PlacementCommand } from './command.ts'
@@ -25,15 +25,21 @@ export function takeHold(state: PlacementState, command: Command<'take-hold'>): 
   if (readAt < oldest) {
     return refuse(
       'SNAPSHOT_TOO_OLD',
-      `history at ${readAt} may be gone already; the oldest time that can be held now is ${oldest}`,
+      `history at ${readAt} may already be garbage-collected; the oldest timestamp that can be protected is ${oldest}`,
     )
   }
   if (readAt > at + view.settings.clockMaxAheadMs * 1000) {
-    return refuse('CLOCK_AHEAD', `the time to be held, ${readAt}, is ahead of ${at}, the time now`)
+    return refuse(
+      'CLOCK_AHEAD',
+      `the timestamp to protect, ${readAt}, is ahead of the current time, ${at}`,
+    )
   }
   const lasting = lastingHolds(state, at)
   if (lasting.length >= HOLDS_MAX) {
-    return refuse('OVERLOADED', `there are ${lasting.length} holds already: release some`)
+    return refuse(
+      'OVERLOADED',
+      `the limit of ${lasting.length} protected timestamps is reached: release unused ones`,
+    )
   }
   const hold: Hold = {
     id: state.next.hold++,
@@ -55,7 +61,7 @@ export function renewHold(state: PlacementState, command: Command<'renew-hold'>)
   if (known === undefined) {
     return refuse(
       'NOT_FOUND',
-      `hold ${id} has expired or was released: the history that it kept may be gone`,
+      `protected timestamp ${id} has expired or was released: its history may be garbage-collected`,
     )
   }
   const last = known.takenAt + HOLD_AGE_MS_MAX * 1000
@@ -65,7 +71,7 @@ export function renewHold(state: PlacementState, command: Command<'renew-hold'>)
   return { reply: { kind: 'hold', hold }, changes: { holds } }
 }
 
-/** It is no error if the hold is gone already. */
+/** Idempotent: releasing a record that no longer exists succeeds. */
 export function releaseHold(state: PlacementState, command: Command<'release-hold'>): Outcome {
   const left = lastingHolds(state, command.at).filter(({ id }) => id !== command.hold)
   return left.length === state.view.holds.length ? DONE : { ...DONE, changes: { holds: left } }

@@ -1,4 +1,4 @@
-/** Commands that invite machines and revoke certificates. */
+/** Applies the commands that invite new nodes and revoke certificates. */
 import type { AccessRules } from './access.ts'
 import {
   INVITATIONS_MAX,
@@ -12,7 +12,7 @@ import type { PlacementRefusal } from './command.ts'
 import { refuse } from './state.ts'
 
 type Change<Kind extends AdmissionChange['kind']> = Extract<AdmissionChange, { kind: Kind }>
-/** The rules to have; the same object = nothing changes. */
+/** The new rules (the same object if nothing changes), or a rejection. */
 type Next = AccessRules | { readonly reply: PlacementRefusal }
 
 export function changedAdmission(rules: AccessRules, change: AdmissionChange): Next {
@@ -45,7 +45,7 @@ function invite(rules: AccessRules, { at, invitation }: Change<'invite'>): Next 
   if (lasting.length >= INVITATIONS_MAX) {
     return refuse(
       'OVERLOADED',
-      `there are ${INVITATIONS_MAX} invitations already: withdraw some, or wait until they expire`,
+      `the limit of ${INVITATIONS_MAX} invitations is reached: withdraw some, or wait until they expire`,
     )
   }
   const added: Invitation = { secretHash, hosts, until, takenBy: undefined }
@@ -79,6 +79,6 @@ function revoke(rules: AccessRules, { certificates, voidsTokens }: Change<'revok
   if (revoked.length <= REVOKED_MAX) return { ...rules, revoked, tokenKeys }
   return refuse(
     'OVERLOADED',
-    `${REVOKED_MAX} certificates are revoked already: change the CA, which ends all old ones`,
+    `the limit of ${REVOKED_MAX} revoked certificates is reached: rotate the CA, which invalidates all old certificates`,
   )
 }

@@ -1,4 +1,4 @@
-/** Commands that make, change and drop keyspaces. */
+/** Applies the commands that create, alter and drop keyspaces, and that enforce their quotas. */
 import type { KeyspaceId, Timestamp } from '../base/ids.ts'
 import { DEFAULT_KEYSPACE, keyspaceId } from '../base/ids.ts'
 import type { PlacementCommand } from './command.ts'
@@ -23,15 +23,15 @@ export function createKeyspace(
 }
 
 /**
- * A script or a repeated request may create a keyspace that exists already. That is no error if the
- * rules are the same.
+ * Creation is idempotent for scripts and retries: it succeeds if the keyspace exists with the same
+ * options.
  */
 function createAgain(known: Keyspace, command: Command<'create-keyspace'>): Outcome {
   const differences = differencesOf(known, command)
   if (differences.length === 0) {
     return { reply: { kind: 'keyspace', keyspace: known, existed: true } }
   }
-  const message = `there is a keyspace "${known.name}" already: ${differences.join(', ')}`
+  const message = `keyspace "${known.name}" already exists: ${differences.join(', ')}`
   return refuse('ALREADY_EXISTS', message)
 }
 
@@ -46,7 +46,7 @@ export function alterKeyspace(state: PlacementState, command: Command<'alter-key
   }
   const problem = keyspaceProblem(altered, state.view.settings.transactionLifetimeMs)
   if (problem !== undefined) return refuse('INVALID_ARGUMENT', problem)
-  // A lower quota takes effect at the next count, a higher one at once.
+  // A lowered quota takes effect at the next usage check, a raised one immediately.
   const keyspace: Keyspace = { ...altered, fullBytes: fullBytesOf(altered, known.fullBytes) }
   const isSame =
     keyspace.policy === known.policy &&
@@ -70,19 +70,19 @@ export function dropKeyspace(state: PlacementState, command: Command<'drop-keysp
 }
 
 /**
- * Judges a keyspace by the bytes that the shards' leaders have counted. Only a change between full
- * and not full changes the state.
+ * Compares the usage that shard leaders reported with the keyspace's quota. The state changes only
+ * on a transition between full and not full.
  */
 export function judgeQuota(state: PlacementState, command: Command<'judge-quota'>): Outcome {
   const known = state.view.keyspace(command.keyspace)
-  // The keyspace was dropped while the leaders counted.
+  // The keyspace was dropped after its usage was reported.
   if (known === undefined) return DONE
   const fullBytes = fullBytesOf(known, command.usedBytes)
   if ((fullBytes === 0) === (known.fullBytes === 0)) return DONE
   return { ...DONE, changes: { keyspaces: [{ ...known, fullBytes }] } }
 }
 
-/** Allots the next id. Fields are named one by one, as the specification may be a whole command. */
+/** Allocates the next id. Fields are copied individually because `spec` may be a whole command. */
 export function newKeyspace(state: PlacementState, spec: KeyspaceSpec, at: Timestamp): Keyspace {
   const { name, policy, retentionMs, quotaBytes } = spec
   const partition = plainRule(spec.partition)
@@ -91,7 +91,8 @@ export function newKeyspace(state: PlacementState, spec: KeyspaceSpec, at: Times
 }
 
 /**
- * The keyspace that a command means, or the refusal: its name, and its id if the command gives one.
+ * Finds a command's keyspace by name, and checks its id if the command has one. Returns a rejection
+ * on a mismatch.
  */
 function named(
   { view }: PlacementState,
@@ -106,6 +107,6 @@ function named(
     return refuse('KEYSPACE_UNKNOWN', what)
   }
   if (id === 0 || id === known.id) return known
-  const message = `the keyspace "${name}" has id ${known.id}, not ${id}: it was dropped and made anew`
+  const message = `the keyspace "${name}" has id ${known.id}, not ${id}: it was dropped and recreated`
   return refuse('KEYSPACE_UNKNOWN', message)
 }

@@ -1,8 +1,9 @@
 /**
- * How a shard that has lost its majority is replaced (docs/design/06-placement.md "Lost majority").
- * A person gives it up, and a new one, its heir, begins with what one replica has. First placement
- * records which replica that is, so that no other one ever does the same. When that replica has
- * applied its whole log, the heir takes the tokens in one command.
+ * Unsafe recovery of a shard that has permanently lost its quorum. An administrator abandons the
+ * shard, and a replacement shard starts from the data of one surviving replica. There are two
+ * steps. Placement first records which replica is used, so that no second one can do the same. Once
+ * that replica has applied its whole log, a single command hands the token range to the
+ * replacement.
  */
 import { replicaId, shardId } from '../base/ids.ts'
 import type { Descriptor } from '../shard/descriptor.ts'
@@ -11,10 +12,11 @@ import { isLost, majorityProblem, type LostShard } from './lost-shards.ts'
 import { cancelOperator } from './operator.ts'
 import type { Outcome, PlacementState } from './state.ts'
 import { refuse } from './state.ts'
+import { STORED_NOTES } from './state/stored-notes.ts'
 
 type Command<Kind extends PlacementCommand['kind']> = Extract<PlacementCommand, { kind: Kind }>
 
-/** Records that the shard is given up, and which replica its heir begins with. */
+/** Records that the shard is abandoned, and which replica seeds its replacement. */
 export function giveUpShard(state: PlacementState, command: Command<'give-up-shard'>): Outcome {
   const { at, shard, replica } = command
   const { view } = state
@@ -27,13 +29,13 @@ export function giveUpShard(state: PlacementState, command: Command<'give-up-sha
   const place = descriptor.replicas.find((one) => one.replica === replica)
   if (place === undefined) return refuse('NOT_FOUND', `shard ${shard} has no replica ${replica}`)
   if (isLost(view.node(place.node))) return refuse('CONFLICT', `node ${place.node} is down`)
-  // Two replicas may not both begin the heir.
+  // Only one replica may seed the replacement, unless its node is lost as well.
   if (known !== undefined && known.node !== 0 && !isLost(view.node(known.node))) {
     return refuse('CONFLICT', `shard ${shard} is being recovered from node ${known.node}`)
   }
   for (const operator of state.operators.values()) {
     if (operator.shard !== shard || operator.state !== 'running') continue
-    state.operators.set(operator.id, cancelOperator(operator, 'the shard was given up', at))
+    state.operators.set(operator.id, cancelOperator(operator, STORED_NOTES.shardAbandoned, at))
   }
   const lost: LostShard = {
     ...{ shard, replica, node: place.node, at, isReplaced: false },
@@ -42,7 +44,7 @@ export function giveUpShard(state: PlacementState, command: Command<'give-up-sha
   return told(lost, { lostShards: withRecords(view.lostShards, [lost]) })
 }
 
-/** The chosen replica has applied its whole log: the heir takes the shard's tokens. */
+/** The chosen replica has applied its whole log, so the replacement takes over the token range. */
 export function replaceLostShard(
   state: PlacementState,
   command: Command<'replace-lost-shard'>,
@@ -50,15 +52,15 @@ export function replaceLostShard(
   const { at, shard, replica, rangeEpoch } = command
   const { view, cluster } = state
   const known = view.lostShard(shard)
-  if (known === undefined) return refuse('NOT_FOUND', `shard ${shard} was not given up`)
+  if (known === undefined) return refuse('NOT_FOUND', `shard ${shard} has not been abandoned`)
   if (known.replica !== replica || known.node === 0) {
-    return refuse('CONFLICT', `shard ${shard} is recovered from replica ${known.replica}`)
+    return refuse('CONFLICT', `shard ${shard} is being recovered from replica ${known.replica}`)
   }
   if (known.isReplaced) return told(known)
   const descriptor = view.shards.byShard(shard)
   if (descriptor === undefined) return refuse('NOT_FOUND', `there is no shard ${shard}`)
   if (rangeEpoch > descriptor.epoch.range) {
-    return refuse('RETRY', `the map does not have the last split of shard ${shard} yet`)
+    return refuse('RETRY', `the shard map does not have the latest split of shard ${shard} yet`)
   }
   const { heir, node } = known
   const founded: Descriptor = {
@@ -68,7 +70,8 @@ export function replaceLostShard(
     replicas: [{ replica: replicaId(1), node, role: 'voter' }],
     incarnation: `${cluster!.id}.${heir}`,
     nextReplica: 2,
-    // Its leader says so when it serves. Until then the other old replicas are kept.
+    // Its leader finalizes the membership once it serves. Until then the other old replicas are
+    // retained.
     settled: false,
   }
   const lost = { ...known, at, isReplaced: true }
@@ -80,8 +83,8 @@ export function replaceLostShard(
 }
 
 /**
- * The lost majority may have split the shard without anybody having heard of it. What came of that
- * is void, too.
+ * The lost quorum may have split the shard without reporting it. The right-hand shards of such
+ * splits are abandoned too.
  */
 function unheardChildren({ view, operators }: PlacementState, lost: LostShard): LostShard[] {
   const children: LostShard[] = []
@@ -93,7 +96,7 @@ function unheardChildren({ view, operators }: PlacementState, lost: LostShard): 
   return children
 }
 
-/** In order of shard. */
+/** Merges the records, sorted by shard id. */
 function withRecords(
   known: readonly LostShard[],
   records: readonly LostShard[],

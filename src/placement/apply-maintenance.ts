@@ -1,6 +1,6 @@
 /**
- * Maintenance windows: administrators say that they work on some nodes for a while, so that what is
- * lost there is not repaired at once. They are named by the labels of those nodes.
+ * Maintenance windows suspend replica repair for nodes that are down during planned work. A window
+ * selects its nodes by label and ends at a fixed time.
  */
 import { timestamp, type Timestamp } from '../base/ids.ts'
 import type { PlacementCommand } from './command.ts'
@@ -11,11 +11,11 @@ import { DONE, refuse } from './state.ts'
 
 type SetMaintenance = Extract<PlacementCommand, { kind: 'set-maintenance' }>
 
-/** A week. What is lost for longer should be repaired. */
+/** Longest window: one week. Replicas that are unavailable for longer should be repaired. */
 export const MAINTENANCE_MS_MAX = 7 * 86_400_000
 const WINDOWS_MAX = 64
 
-/** Begins a window, gives one with the same labels a new end, or ends it. */
+/** Starts a window, changes the end of the window with the same labels, or ends it. */
 export function setMaintenance(state: PlacementState, command: SetMaintenance): Outcome {
   const { at, forMs } = command
   const labels = sorted(command.labels)
@@ -27,10 +27,16 @@ export function setMaintenance(state: PlacementState, command: SetMaintenance): 
     return DONE
   }
   if (Object.keys(labels).length === 0) {
-    return refuse('INVALID_ARGUMENT', 'maintenance of all nodes would let no shard be repaired')
+    return refuse(
+      'INVALID_ARGUMENT',
+      'a maintenance window needs labels: without any it would suspend all replica repair',
+    )
   }
   if (others.length >= WINDOWS_MAX) {
-    return refuse('OVERLOADED', `there are ${others.length} maintenance windows: end some`)
+    return refuse(
+      'OVERLOADED',
+      `the limit of ${others.length} maintenance windows is reached: end some first`,
+    )
   }
   state.maintenance = [...others, { labels, until: timestamp(at + forMs * 1000) }]
   return DONE

@@ -1,4 +1,7 @@
-/** Commands about nodes: their registration, whether they live, and what is wanted of them. */
+/**
+ * Applies the commands that change the node registry: registration, liveness, intent (drain,
+ * remove) and leader eviction.
+ */
 import type { NodeId, ShardId } from '../base/ids.ts'
 import { nodeId, PLACEMENT_SHARD, timestamp } from '../base/ids.ts'
 import { replicaOn } from '../shard/descriptor.ts'
@@ -9,10 +12,11 @@ import { profileOf, sameProfile } from './nodes.ts'
 import type { Outcome, PlacementState } from './state.ts'
 import { refuse } from './state.ts'
 import type { ClusterView } from './view.ts'
+import { shardName } from './state/shard-name.ts'
 
 type Command<Kind extends PlacementCommand['kind']> = Extract<PlacementCommand, { kind: Kind }>
 
-/** How many of the shards that prevent a removal the refusal names. */
+/** Maximum number of blocking shards that a rejected removal lists. */
 const NAMED_SHARDS = 5
 
 export type RegisterNode = Command<'register-node'>
@@ -35,7 +39,7 @@ export function registerNode(state: PlacementState, command: RegisterNode): Outc
   return changed({ ...known, identity, ...profile, boot: command.boot })
 }
 
-/** Whether the registry has all that the command says. */
+/** Whether the registry already contains everything in the command. */
 export function isRegistered(known: NodeRecord | undefined, command: RegisterNode): boolean {
   return (
     known?.identity === command.identity &&
@@ -45,7 +49,7 @@ export function isRegistered(known: NodeRecord | undefined, command: RegisterNod
   )
 }
 
-/** Why the command would be refused now; undefined = it would be accepted. */
+/** The rejection that the command would get now; undefined if it would be accepted. */
 export function registrationRefusal(
   state: PlacementState,
   command: RegisterNode,
@@ -82,18 +86,15 @@ export function setNodeIntent(
   if (to === 'removed') {
     const shards = shardsOn(state.view, id)
     if (shards.length > 0) {
-      const named = shards.slice(0, NAMED_SHARDS).join(', ')
+      const named = shards.slice(0, NAMED_SHARDS).map(shardName).join(', ')
       const more = shards.length > NAMED_SHARDS ? ` and ${shards.length - NAMED_SHARDS} more` : ''
-      return refuse(
-        'CONFLICT',
-        `node ${id} still has replicas of shards ${named}${more}: drain it first`,
-      )
+      return refuse('CONFLICT', `node ${id} still has replicas of ${named}${more}: drain it first`)
     }
   }
   return changed({ ...node, intent: to })
 }
 
-/** For a while the node leads nothing that another one can lead. */
+/** Evicts leaders from the node for `forMs`; 0 ends the eviction. */
 export function restNode(
   { view }: PlacementState,
   { at, node: id, forMs }: Command<'rest-node'>,
@@ -107,7 +108,7 @@ export function restNode(
 }
 
 function removedForGood(node: NodeId): Outcome {
-  return refuse('CONFLICT', `node ${node} has been removed for good`)
+  return refuse('CONFLICT', `node ${node} has been permanently removed`)
 }
 
 function registrationProblem(
@@ -127,16 +128,19 @@ function registrationProblem(
   if (known?.intent === 'removed') {
     return refuse(
       'PERMISSION_DENIED',
-      `node ${known.id} has been removed: give the machine an empty data directory to join anew`,
+      `node ${known.id} has been removed: start the machine with an empty data directory to join as a new node`,
     )
   }
   if (known !== undefined && known.identity !== '' && known.identity !== identity) {
-    return refuse('ALREADY_EXISTS', `node ${known.id} is another data directory`)
+    return refuse(
+      'ALREADY_EXISTS',
+      `node ${known.id} is registered with a different data directory`,
+    )
   }
   if (known?.identity === identity && isOutdated(boot, known.boot)) {
     return refuse(
       'CONFLICT',
-      `node ${known.id} was started again elsewhere, on a copy of this data directory or an older state of it: only one may run`,
+      `node ${known.id} was started again elsewhere, from a copy or an older state of this data directory: only one instance may run`,
     )
   }
   const unspoken = spokenProblem(view, speaks)
@@ -144,8 +148,9 @@ function registrationProblem(
 }
 
 /**
- * Whether a process with this boot is not the newest life of its node. Counters rise with every
- * start, so a process that comes late, or with another one's counter, runs on a copy.
+ * Whether this boot is older than the node's latest process run. The counter increases with every
+ * start, so a lower counter, or the same counter with a different id, indicates a copied data
+ * directory.
  */
 function isOutdated(boot: NodeBoot, newest: NodeBoot): boolean {
   return boot.counter < newest.counter || (boot.counter === newest.counter && boot.id !== newest.id)

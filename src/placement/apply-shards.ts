@@ -1,4 +1,7 @@
-/** Commands about single shards: descriptors as their leaders report them, and operators. */
+/**
+ * Applies per-shard commands: descriptor updates reported by shard leaders, and the lifecycle of
+ * operators.
+ */
 import { PLACEMENT_SHARD, timestamp, shardId } from '../base/ids.ts'
 import type { Descriptor, TokenRange } from '../shard/descriptor.ts'
 import { epochSupersedes, isVoting, rangesOverlap } from '../shard/descriptor.ts'
@@ -10,18 +13,22 @@ import type { Operator, OperatorAction, OperatorReason, OperatorRequest } from '
 import { advanceOperator, cancelOperator, givesWay, mayCancel, requestProblem } from './operator.ts'
 import type { Outcome, PlacementState } from './state.ts'
 import { refuse } from './state.ts'
+import { STORED_NOTES } from './state/stored-notes.ts'
+import { shardName } from './state/shard-name.ts'
 
 type Command<Kind extends PlacementCommand['kind']> = Extract<PlacementCommand, { kind: Kind }>
 
-/** How many ended operators are kept for people to look at. */
+/** Number of finished operators that are retained for the event history. */
 const ENDED_OPERATORS_MAX = 256
 
 /**
- * Accepts the descriptors that are newer. A shard that is not known yet (a split's child) is
- * accepted only if it overlaps no other shard. A shard that has shrunk is accepted only together
- * with the shards that own the rest: no token is ever without an owner. Descriptors that are not
- * accepted must be reported again, all in one command. Those with a shard or node that placement
- * does not know, as it may be after it was begun anew, do not hold up the others.
+ * Accepts the descriptors that are newer than the map's. An unknown shard (the right-hand shard of
+ * a split) is accepted only if it overlaps no other shard. A shard whose range shrank is accepted
+ * only together with the shards that own the remainder, so every token always has an owner.
+ * Descriptors that are not accepted must be reported again, in a single command.
+ *
+ * A descriptor that names an unknown shard or node, which can happen after a recovery of the
+ * placement group, does not block the others.
  */
 export function updateDescriptors(
   state: PlacementState,
@@ -37,7 +44,7 @@ export function updateDescriptors(
   }
   if (known.length === 0 && refusal !== undefined) return refuse('INVALID_ARGUMENT', refusal)
   const accepted = new Map<number, Descriptor>()
-  // Parents before children: ids are allotted in that order.
+  // Process each shard before those split off from it: ids are allocated in that order.
   for (const descriptor of known.sort((a, b) => a.shard - b.shard)) {
     const before = accepted.get(descriptor.shard) ?? view.shards.byShard(descriptor.shard)
     const isNews =
@@ -61,7 +68,7 @@ export function addOperator(state: PlacementState, command: Command<'operator-ad
   const descriptor = state.view.descriptorOf(shard)
   if (descriptor === undefined) return refuse('NOT_FOUND', `there is no shard ${shard}`)
   if (state.view.lostShard(shard) !== undefined) {
-    return refuse('CONFLICT', `shard ${shard} was given up, and another one takes its place`)
+    return refuse('CONFLICT', `shard ${shard} was abandoned and is being replaced by another shard`)
   }
   const same = request.kind === 'split' ? findSplit(state, shard, request.token) : undefined
   if (same !== undefined) return { reply: { kind: 'operator', operator: same } }
@@ -69,20 +76,23 @@ export function addOperator(state: PlacementState, command: Command<'operator-ad
     return operator.shard === shard && operator.state === 'running'
   })
   if (running !== undefined && !givesWay(running, reason, descriptor)) {
-    return refuse('ALREADY_EXISTS', `operator ${running.id} is running on shard ${shard}`)
+    return refuse('ALREADY_EXISTS', `operator ${running.id} is running on ${shardName(shard)}`)
   }
   if (request.kind === 'replace' && request.add !== 0) {
     const node = state.view.node(request.add)
     if (node === undefined) return refuse('NOT_FOUND', `there is no node ${request.add}`)
     if (!mayHoldReplicas(node)) {
-      return refuse('CONFLICT', `node ${node.id} is ${conditionOf(node)} and takes no replicas`)
+      return refuse(
+        'CONFLICT',
+        `node ${node.id} is ${conditionOf(node)} and cannot accept replicas`,
+      )
     }
   }
   const problem =
     requestProblem(request, descriptor) ?? tooFewProblem(state, descriptor, request, reason)
   if (problem !== undefined) return refuse('CONFLICT', problem)
   if (running !== undefined) {
-    const why = `operator ${state.next.operator} is more urgent`
+    const why = STORED_NOTES.preemptedBy(state.next.operator)
     state.operators.set(running.id, cancelOperator(running, why, at))
   }
   const operator: Operator = {
@@ -116,12 +126,17 @@ export function cancel(state: PlacementState, command: Command<'operator-cancel'
   const descriptor = state.view.descriptorOf(operator.shard)
   const isEnding = descriptor !== undefined && !mayCancel(operator, descriptor)
   if (operator.state === 'running' && isEnding) {
-    return refuse('CONFLICT', `operator ${operator.id} is about to end, and cannot be cancelled`)
+    return refuse(
+      'CONFLICT',
+      `operator ${operator.id} is about to finish and can no longer be cancelled`,
+    )
   }
   return stored(state, cancelOperator(operator, command.reason, command.at))
 }
 
-/** Why a replica that nothing replaces would be missed (live-voters.ts). */
+/**
+ * Rejects a removal without replacement that would leave too few live voters (see live-voters.ts).
+ */
 function tooFewProblem(
   { view, cluster }: PlacementState,
   { shard, replicas }: Descriptor,
@@ -141,13 +156,12 @@ function tooFewProblem(
     )
   }).length
   return left < wanted
-    ? `shard ${shard} would have ${left} live replicas, and needs ${wanted}`
+    ? `${shardName(shard)} would have ${left} live replicas, and needs ${wanted}`
     : undefined
 }
 
 /**
- * The earlier operator of the same split, unless it failed: a repeated request gets it as its
- * answer.
+ * Deduplication: a repeated split request gets the running or completed operator of the same split.
  */
 function findSplit(state: PlacementState, shard: number, token: number): Operator | undefined {
   return [...state.operators.values()].findLast(
@@ -161,7 +175,7 @@ function findSplit(state: PlacementState, shard: number, token: number): Operato
 
 function reportProblem(state: PlacementState, descriptor: Descriptor): string | undefined {
   const { shard, replicas } = descriptor
-  if (shard < 1 || shard >= state.next.shard) return `shard id ${shard} was never allotted`
+  if (shard < 1 || shard >= state.next.shard) return `shard id ${shard} was never allocated`
   const stranger = replicas.find(({ node }) => state.view.node(node) === undefined)
   return (
     stranger && `shard ${shard} has a replica on node ${stranger.node}, which is not registered`
@@ -169,8 +183,8 @@ function reportProblem(state: PlacementState, descriptor: Descriptor): string | 
 }
 
 /**
- * Whether no shard owns a token of `range`, counting those accepted by this command with their new
- * ranges.
+ * Whether no shard owns a token of `range`, using the new ranges of the descriptors accepted so
+ * far.
  */
 function isFree(
   state: PlacementState,
@@ -200,7 +214,9 @@ function isWithin(inner: TokenRange, outer: TokenRange): boolean {
   return inner.start >= outer.start && inner.end <= outer.end
 }
 
-/** Copies field by field, so that no other field of the request gets into the state. */
+/**
+ * Copies field by field, so that unknown fields of the request do not enter the replicated state.
+ */
 function actionOf(state: PlacementState, request: OperatorRequest): OperatorAction {
   switch (request.kind) {
     case 'replace':
@@ -222,5 +238,5 @@ function stored(state: PlacementState, operator: Operator): Outcome {
 }
 
 function unknownOperator(id: number): Outcome {
-  return refuse('NOT_FOUND', `there is no operator ${id}, or it ended long ago`)
+  return refuse('NOT_FOUND', `there is no operator ${id}, or it has been dropped from the history`)
 }

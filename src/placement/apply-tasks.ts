@@ -1,4 +1,7 @@
-/** Commands about tasks. What a task wants of a node is said in the same entry, or not at all. */
+/**
+ * Applies the commands that start and end tasks. A task and the node intent that it implies change
+ * atomically, in one log entry.
+ */
 import { timestamp } from '../base/ids.ts'
 import { setNodeIntent } from './apply-nodes.ts'
 import type { PlacementCommand } from './command.ts'
@@ -8,16 +11,19 @@ import type { EntityChanges, Outcome, PlacementState } from './state.ts'
 import { refuse } from './state.ts'
 import type { Task, TaskRequest } from './task.ts'
 import { moveProblem } from './task.ts'
+import { STORED_NOTES } from './state/stored-notes.ts'
 
 type Command<Kind extends PlacementCommand['kind']> = Extract<PlacementCommand, { kind: Kind }>
 
-/** How many ended tasks are kept for people to look at, and how many may run. */
+/**
+ * Number of finished tasks retained for the event history, and the maximum number of running tasks.
+ */
 const ENDED_TASKS_MAX = 256
 const RUNNING_TASKS_MAX = 64
-/** How many moves that do not fit a refusal names. */
+/** Maximum number of inapplicable moves that a rejection lists. */
 const NAMED_PROBLEMS = 5
 
-/** The same request again gets the task that runs already. */
+/** Idempotent: an identical request returns the task that is already running. */
 export function addTask(state: PlacementState, command: Command<'task-add'>): Outcome {
   const { at, by } = command
   const request = requestOf(command.request)
@@ -25,7 +31,10 @@ export function addTask(state: PlacementState, command: Command<'task-add'>): Ou
   const same = running.find((task) => JSON.stringify(task.request) === JSON.stringify(request))
   if (same !== undefined) return { reply: { kind: 'task', task: same } }
   if (running.length >= RUNNING_TASKS_MAX) {
-    return refuse('OVERLOADED', `${running.length} tasks are running already: cancel some`)
+    return refuse(
+      'OVERLOADED',
+      `the limit of ${running.length} running tasks is reached: cancel some, or wait until they finish`,
+    )
   }
   const task: Task = {
     id: state.next.task,
@@ -42,25 +51,32 @@ export function addTask(state: PlacementState, command: Command<'task-add'>): Ou
   }
   const { node } = request
   if (request.kind === 'remove' && state.view.node(node)?.intent === 'removed') {
-    return begun(state, { ...task, state: 'done', note: `node ${node} was gone`, endedAt: at })
+    const note = STORED_NOTES.alreadyRemoved(node)
+    return begun(state, { ...task, state: 'done', note, endedAt: at })
   }
   const rival = running.find((other) => 'node' in other.request && other.request.node === node)
   if (rival !== undefined) {
-    return refuse('ALREADY_EXISTS', `task ${rival.id} concerns node ${node}: cancel it first`)
+    return refuse(
+      'ALREADY_EXISTS',
+      `task ${rival.id} is already running on node ${node}: cancel it first`,
+    )
   }
   const intent = setNodeIntent(state, { kind: 'set-node-intent', node, to: 'draining' })
   return intent.reply.kind === 'error' ? intent : begun(state, task, intent.changes)
 }
 
 /**
- * A removal that is done removes the node; a cancelled one lets it stay. Moves of a cancelled plan
- * that can still be cancelled do not go on.
+ * Completing a removal marks the node as removed; cancelling it makes the node a member again.
+ * Cancelling a move task also cancels its operators, where that is still possible.
  */
 export function endTask(state: PlacementState, command: Command<'task-end'>): Outcome {
   const { at, state: end, note } = command
   const task = state.tasks.get(command.task)
   if (task === undefined) {
-    return refuse('NOT_FOUND', `there is no task ${command.task}, or it ended long ago`)
+    return refuse(
+      'NOT_FOUND',
+      `there is no task ${command.task}, or it has been dropped from the history`,
+    )
   }
   if (task.state !== 'running') return { reply: { kind: 'task', task } }
   const to = intentAfter(task.request, end)
@@ -74,7 +90,10 @@ export function endTask(state: PlacementState, command: Command<'task-end'>): Ou
   return begun(state, { ...task, state: end, note, endedAt: at }, intent?.changes)
 }
 
-/** What a drain began ends by itself once the node is a member again. */
+/**
+ * Only move tasks need this: the scheduler cancels a drain's operators once the node is a member
+ * again.
+ */
 function cancelMoves(
   { operators, view }: PlacementState,
   request: TaskRequest,
@@ -100,7 +119,7 @@ function intentAfter(
   return kind === 'remove' ? 'removed' : undefined
 }
 
-/** Stores the task, the last thing that is done: every check has passed. */
+/** Stores the task. This mutates the state, so call it only after all checks have passed. */
 function begun(state: PlacementState, task: Task, changes?: EntityChanges): Outcome {
   state.tasks.set(task.id, task)
   state.next.task = Math.max(state.next.task, task.id + 1)
@@ -114,7 +133,7 @@ function begun(state: PlacementState, task: Task, changes?: EntityChanges): Outc
   return changes === undefined ? { reply } : { reply, changes }
 }
 
-/** A plan is carried out whole or not at all, so everything in it must fit now. */
+/** A plan is accepted as a whole or not at all, so every move in it must be applicable now. */
 function problemOf(
   { view }: PlacementState,
   request: Extract<TaskRequest, { kind: 'move' | 'split' }>,
@@ -135,10 +154,12 @@ function problemOf(
   if (problems.length === 0) return undefined
   const more = problems.length - NAMED_PROBLEMS
   const named = problems.slice(0, NAMED_PROBLEMS).join('; ')
-  return `the plan does not fit any more: ${named}${more > 0 ? `; and ${more} more` : ''}`
+  return `the plan is no longer applicable: ${named}${more > 0 ? `; and ${more} more` : ''}`
 }
 
-/** Copies field by field, so that no other field of the request gets into the state. */
+/**
+ * Copies field by field, so that unknown fields of the request do not enter the replicated state.
+ */
 function requestOf(request: TaskRequest): TaskRequest {
   switch (request.kind) {
     case 'drain':

@@ -1,20 +1,20 @@
 /**
- * Evens out the bytes of nodes after their replicas have been evened out (balance.ts). A node that
- * has too much gives a replica to one that has too little, or changes a large one for a small one;
- * the number of replicas stays in balance. Small differences are left alone: a few mebibytes are
- * not worth a move, however uneven they are.
+ * Balances data size across nodes, after balance.ts has balanced replica counts. A node above its
+ * share moves a replica to a node below its share, or swaps a large replica for a small one, so
+ * that replica counts stay balanced. Small absolute differences are ignored: a few mebibytes do not
+ * justify a move, however uneven the ratio.
  */
 import type { Layout } from './layout.ts'
 import type { Slices } from './slices.ts'
 
-/** Above its share by less than this a node is in balance. */
+/** A node counts as balanced while it exceeds its share by less than this many bytes. */
 const WORTH_MOVING_BYTES = 256 * 1024 * 1024
-/** How much of the difference between two nodes may go from one to the other. */
+/** Largest fraction of the imbalance between two nodes that one move may transfer. */
 const USEFUL_SHARE = 0.75
-/** Small replicas of a poor node that are looked at for an exchange. */
+/** Maximum number of the receiver's replicas that are considered for a swap. */
 const PARTNERS_MAX = 64
 
-/** @param sizes of one replica of each shard, in the order of the layout */
+/** @param sizes replica size of each shard in bytes, in layout order */
 export function* balanceBytes(
   layout: Layout,
   sizes: readonly number[],
@@ -29,8 +29,8 @@ export function* balanceBytes(
   const replicas = layout.targets.reduce((sum, target) => sum + target, 0)
   const shares = layout.targets.map((target) => (total * target) / Math.max(replicas, 1e-9))
   const exchange = new ByteExchange(layout, sizes, held, shares)
-  // Each move brings two nodes nearer to each other, so this ends. Whoever plans again afterwards
-  // must find nothing to do, hence the last pass.
+  // Every move reduces the imbalance of two nodes, so the loop terminates. It runs until a pass
+  // moves nothing, so that planning again on the result yields an empty plan.
   let moves: number
   do {
     moves = layout.moves
@@ -48,7 +48,7 @@ class ByteExchange {
   private readonly sizes: readonly number[]
   private readonly held: Float64Array
   private readonly shares: Float64Array
-  /** The shards of each node, in ring order, as they were at the beginning of the pass. */
+  /** Each node's shards in ring order, as of the start of the pass. */
   private shardsOf: number[][] = []
 
   constructor(layout: Layout, sizes: readonly number[], held: Float64Array, shares: Float64Array) {
@@ -58,7 +58,7 @@ class ByteExchange {
     this.shares = shares
   }
 
-  /** Nodes that are out of balance, the worst first. */
+  /** Nodes that exceed their share by more than the tolerance, most overloaded first. */
   rich(tolerance: number): number[] {
     return Array.from(this.held.keys())
       .filter((node) => {
@@ -74,7 +74,7 @@ class ByteExchange {
     })
   }
 
-  /** Takes replicas from `node` until it has its share, or nothing more helps. */
+  /** Moves replicas off `node` until it is at its share or no move helps. */
   *relieve(node: number): Slices<void> {
     const { sizes, layout } = this
     const own = [...this.shardsOf[node]!].sort((a, b) => sizes[b]! - sizes[a]! || a - b)
@@ -91,15 +91,18 @@ class ByteExchange {
     }
   }
 
-  /** How much the node has above its share. */
+  /** Bytes by which the node exceeds its share; negative if it is below. */
   private excess(node: number): number {
     return this.held[node]! - this.shares[node]!
   }
 
-  /** Whether the shard's replica went from `node` to `taker`, perhaps for a smaller one. */
+  /**
+   * Tries to move the shard's replica from `node` to `receiver`, possibly in exchange for a smaller
+   * one. Returns whether it moved.
+   */
   private give(shard: number, node: number, taker: number): boolean {
     const size = this.sizes[shard]!
-    // What goes must leave the two clearly nearer to each other than they were.
+    // A move must clearly reduce the imbalance between the two nodes.
     const gap = (this.excess(node) - this.excess(taker)) * USEFUL_SHARE
     if (!this.fits(shard, node, taker)) return false
     const { layout } = this

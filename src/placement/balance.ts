@@ -1,31 +1,30 @@
 /**
- * Makes a layout even, in an order that keeps the changes few:
+ * Balances replica counts in a layout with as few moves as possible. Each pass has two phases:
  *
- * 1. `relieve`: an underloaded node (a new one above all) is given replicas up to its target: from
- *    overloaded nodes first, which would have to give some away anyway, then from any node above
- *    its target. A node's points on the ring say which shards it takes: those that start just
- *    before them.
- * 2. `shed`: a node that is still overloaded gives replicas to the next nodes on the ring.
+ * 1. `fill`: an underloaded node (typically a new one) receives replicas up to its target. They
+ *    come from overloaded nodes first, which must shed some anyway, then from any node above its
+ *    target. The node's points on the ring select the shards: those that start just before them.
+ * 2. `shed`: a node that is still overloaded moves replicas to the next nodes on the ring.
  *
- * When a node joins, only replicas for it move, about its target.
+ * When a node joins, the only moves are to that node, and their number is about its target.
  */
 import type { Layout } from './layout.ts'
 import type { Slices } from './slices.ts'
 
 /**
- * One pass does nearly all. Replicas that one node sheds may put another one a little out of
- * balance.
+ * One pass does nearly all the work. Further passes correct small imbalances that shedding causes.
  */
 const PASSES_MAX = 16
-/** What it costs to look at a member of a shard, in the steps that `Effort` counts. */
+/** Cost of examining one shard's members, in `WorkBudget` steps. */
 const STEPS_PER_MEMBER = 5
 
 /**
- * Moves replicas until no node is out of balance, or until no move that the domains allow would
+ * Moves replicas until every node is balanced, or no move that the failure domains allow would
  * help.
  */
 export function* balance(layout: Layout): Slices<void> {
-  // Each move brings the loads nearer to their targets, so this ends. The bound is a precaution.
+  // Every move brings the loads closer to their targets, so this converges. The bound is a
+  // safeguard.
   for (let pass = 0; pass < PASSES_MAX; pass++) {
     if (!(yield* balanceOnce(layout))) return
   }
@@ -56,14 +55,14 @@ function pointsOfUnderloaded(layout: Layout): [node: number, tokens: number[]][]
   return [...points].sort(([a], [b]) => layout.pressure(a) - layout.pressure(b) || a - b)
 }
 
-/** Whether a member may give up a replica to the node that is being relieved. */
+/** Whether `donor` may give a replica to the node that is being filled. */
 type Donor = (layout: Layout, donor: number, taker: number) => boolean
 
 const DONORS: readonly Donor[] = [
   (layout, donor) => layout.isOverloaded(donor),
   (layout, donor) => layout.isAboveTarget(donor),
-  // Last resort, only while the taker is out of balance: a donor that still has the higher load
-  // afterwards.
+  // Last resort, only while the receiver is underloaded: any donor that remains at least as loaded
+  // after the move.
   (layout, donor, taker) =>
     layout.isUnderloaded(taker) && layout.pressure(donor, -1) >= layout.pressure(taker, 1),
 ]
@@ -99,7 +98,7 @@ function donorPosition(layout: Layout, shard: number, node: number, donates: Don
 }
 
 /**
- * Marks which shards an enumeration has given; shared, so that a thousand enumerations need one
+ * Marks the shards that an enumeration has yielded. Shared, so that all enumerations reuse one
  * array.
  */
 interface SeenShards {
@@ -108,7 +107,8 @@ interface SeenShards {
 }
 
 /**
- * Every shard once: first the last shard before each token, then the one before that, and so on.
+ * Yields every shard once: first the shard just before each token, then the one before that, and so
+ * on.
  */
 function* shardsBefore(
   starts: readonly number[],
@@ -130,7 +130,8 @@ function* shardsBefore(
 }
 
 /**
- * Index of the last start at or below `token`; the last of all (the ring closes) if there is none.
+ * Index of the last start at or below `token`. If there is none, the ring wraps around to the last
+ * index.
  */
 function lastAtOrBefore(starts: readonly number[], token: number): number {
   let low = 0

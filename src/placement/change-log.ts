@@ -1,19 +1,19 @@
 /**
- * Which entities changed in which version, for the recent past, so that a gateway that is a little
- * behind gets only what it lacks. Not part of the replicated state: after a restart it is empty,
- * and gateways that ask get everything once.
+ * A bounded log of which entities changed in recent map versions, so that a gateway that lags
+ * slightly gets an incremental delta. It is not part of the replicated state: after a restart it is
+ * empty, and lagging gateways get one full delta.
  */
 import type { KeyspaceId, NodeId, ShardId } from '../base/ids.ts'
 import type { EntityChanges } from './state.ts'
 
-/** Most names in the whole log; beyond them the oldest versions are dropped. */
+/** Maximum number of entity ids in the log. Beyond it the oldest versions are dropped. */
 const NAMES_MAX = 16_384
 
 interface LoggedChange {
   readonly version: number
   readonly shards: readonly ShardId[]
   readonly nodes: readonly NodeId[]
-  /** Made, altered or dropped. */
+  /** Keyspaces that were created, altered or dropped. */
   readonly keyspaces: readonly KeyspaceId[]
   readonly hasSettings: boolean
   readonly hasHolds: boolean
@@ -38,7 +38,7 @@ export interface ChangedNames {
 export class ChangeLog {
   private readonly changes: LoggedChange[] = []
   private names = 0
-  /** Changes after this version are all here. */
+  /** The log contains all changes after this version. */
   private floor: number
 
   constructor(version: number) {
@@ -70,7 +70,10 @@ export class ChangeLog {
     }
   }
 
-  /** What changed after `version`; undefined if that is not known any more. */
+  /**
+   * The entities that changed after `version`; undefined if the log no longer reaches back that
+   * far.
+   */
   since(version: number): ChangedNames | undefined {
     if (version < this.floor) return undefined
     const later = this.changes.filter((change) => change.version > version)

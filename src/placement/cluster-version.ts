@@ -1,7 +1,8 @@
 /**
- * The version of the cluster: how it rises (docs/design/14-versions.md). It rises only to what
- * every node speaks, and never falls. Nodes say what they speak with their heartbeats; the log has
- * the proof: the life of each node in which it said so.
+ * The cluster version, which gates new features during a rolling upgrade. It is raised only to a
+ * version that every node supports, and never lowered. Nodes report their supported range
+ * (`speaks`) in their status reports. The command that raises the version carries the evidence
+ * (`lives`): the boot counter of the process run in which each node reported support.
  */
 import {
   rangeProblem,
@@ -22,29 +23,35 @@ import type { ClusterView } from './view.ts'
 
 type SetVersion = Extract<PlacementCommand, { kind: 'set-cluster-version' }>
 
-/** What a node said of itself in one of its lives. */
+/** The cluster versions that a node supports, as reported in one process run. */
 export interface SpokenBy {
   readonly node: NodeId
   readonly bootCounter: number
   readonly speaks: VersionRange
 }
 
-/** A node that keeps the version from rising. */
+/** A node that prevents the cluster version from being raised. */
 export interface Holder {
   readonly node: NodeId
-  /** Undefined = it has not been heard since placement has its present leader. */
+  /**
+   * Supported versions; undefined if the node's current run has not reported to this placement
+   * leader.
+   */
   readonly speaks: VersionRange | undefined
 }
 
-/** How the version could rise. */
+/** How far the cluster version can be raised. */
 export interface VersionOutlook {
-  /** The newest version that every node speaks; the present one if some node was not heard. */
+  /**
+   * The highest version that every node supports; the current version if some node has not
+   * reported.
+   */
   readonly reachable: number
-  /** Nodes without which a newer version could be reached. */
+  /** The nodes that block a higher version. */
   readonly holders: readonly Holder[]
 }
 
-/** @param reports the last one of each node; those of earlier lives do not count */
+/** @param reports each node's latest report; those from earlier process runs are ignored */
 export function versionOutlook(
   view: ClusterView,
   reports: readonly SpokenBy[],
@@ -58,7 +65,7 @@ export function versionOutlook(
     return { node: id, speaks: report?.bootCounter === boot.counter ? report.speaks : undefined }
   })
   const newest = (range: VersionRange | undefined): number => range?.newest ?? present
-  // The node that asks may be older than others: it can name and log only what it knows.
+  // This node may run older software than others, and can propose only versions that it knows.
   const known = release.speaks.newest
   const goal = Math.max(present, known, ...holders.map((holder) => newest(holder.speaks)))
   const spoken = Math.min(known, ...holders.map((holder) => newest(holder.speaks)))
@@ -69,7 +76,7 @@ export function versionOutlook(
   }
 }
 
-/** The command that raises the version to `to`, which every node must speak. */
+/** Builds the command that raises the version to `to`, which every node must support. */
 export function versionCommand(
   view: ClusterView,
   release: Release,
@@ -90,7 +97,7 @@ export function setClusterVersion({ view }: PlacementState, command: SetVersion)
   const { to } = command
   if (to === number && command.held === held) return DONE
   const named = to === number ? software : command.software
-  // A cluster without shards has accepted no write yet.
+  // A cluster without shards has not accepted any write yet, so all operation ids can be bound.
   const bindsAll = view.shards.size === 0 && isKnownTo(to, 'bind-operation-ids')
   const clusterVersion: ClusterVersion = {
     ...view.clusterVersion,
@@ -101,8 +108,8 @@ export function setClusterVersion({ view }: PlacementState, command: SetVersion)
 }
 
 /**
- * Why the command has no effect now; undefined = it has. A node that has started again since may
- * run older software: only what it says in its present life counts.
+ * The rejection that the command would get now; undefined if it would be accepted. A node that has
+ * restarted may run older software, so only a report from its current process run counts.
  */
 export function versionRefusal(
   view: ClusterView,
@@ -110,7 +117,10 @@ export function versionRefusal(
 ): PlacementRefusal | undefined {
   const { number } = view.clusterVersion
   if (to < number) {
-    return refuse('CONFLICT', `the cluster has version ${number}, which never falls`).reply
+    return refuse(
+      'CONFLICT',
+      `the cluster is at version ${number}, and its version cannot be lowered`,
+    ).reply
   }
   if (to === number) return undefined
   const silent = view.nodes().find(({ id, intent, boot }) => {
@@ -119,13 +129,14 @@ export function versionRefusal(
     )
   })
   if (silent === undefined) return undefined
-  const message = `node ${silent.id} has not said since its last start that it speaks version ${to}`
+  const message = `node ${silent.id} has not reported support for version ${to} since its last start`
   return refuse('CONFLICT', message).reply
 }
 
 /**
- * Why the registry does not take a node that speaks these versions. Members that are older than
- * cluster versions judge nothing, so while one may be there nobody does.
+ * Why a node that supports only `range` cannot register; undefined if it can. The check is skipped
+ * at version 1: a placement member that predates cluster versions may exist and would not make it,
+ * so the replicas would diverge.
  */
 export function spokenProblem(
   { clusterVersion }: ClusterView,

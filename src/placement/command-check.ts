@@ -1,8 +1,8 @@
 /**
- * Whether a decoded command has the shape that its type promises. The bytes were proposed by
- * another process, perhaps a buggy one; applying must give a typed refusal and never throw,
- * whatever they hold. What the values mean (whether the node exists, whether the name is free) is
- * checked where the command is applied.
+ * Structural validation of decoded commands. Another process, possibly a buggy one, proposed the
+ * bytes, and applying them must produce a typed rejection instead of throwing, whatever they
+ * contain. Semantic checks (whether the node exists, whether the name is free) happen where the
+ * command is applied.
  */
 import { isRecord } from '../base/is-record.ts'
 import { unreachable } from '../base/assert.ts'
@@ -24,7 +24,7 @@ import { TASK_MOVES_MAX } from './task.ts'
 
 const REPLICAS_MAX = 15
 const INITIAL_SHARDS_MAX = 65_536
-/** Of a maintenance window. */
+/** Maximum number of labels of a maintenance window. */
 const LABELS_MAX = 8
 const TEXT_MAX = 256
 const ID_MAX = 2 ** 31 - 1
@@ -34,10 +34,10 @@ const OPERATOR_TIMEOUT_MS_MAX = 30 * 86_400_000
 const TASK_ENDS: readonly unknown[] = ['done', 'failed', 'cancelled']
 const REPORT_RESULTS: readonly unknown[] = ['working', 'finished', 'failed', 'timed-out']
 
-/** Every field may be anything. */
+/** `T` before validation: every field may have any value. */
 type Unchecked<T> = { readonly [Field in keyof T]: unknown }
 
-/** What is wrong with the command's shape, as a phrase; undefined when nothing is. */
+/** Validates the shape of a command. Returns the error message, or undefined if it is valid. */
 export function commandProblem(command: PlacementCommand): string | undefined {
   switch (command.kind) {
     case 'bootstrap':
@@ -58,7 +58,7 @@ export function commandProblem(command: PlacementCommand): string | undefined {
       return (
         timeProblem(command.at) ??
         idProblem('node', command.node, 1) ??
-        windowProblem('a rest', command.forMs)
+        windowProblem('leader eviction', command.forMs)
       )
     case 'create-initial-shards':
       return undefined
@@ -87,10 +87,10 @@ export function commandProblem(command: PlacementCommand): string | undefined {
         idProblem('keyspace', command.keyspace, 1) ??
         (isInteger(command.usedBytes, 0, Number.MAX_SAFE_INTEGER)
           ? undefined
-          : `${shown(command.usedBytes)} is no number of bytes`)
+          : `invalid byte count ${shown(command.usedBytes)}`)
       )
     case 'set-settings':
-      return isRecord(command.changes) ? undefined : 'settings are names with values'
+      return isRecord(command.changes) ? undefined : 'settings must be name-value pairs'
     case 'operator-add':
       return (
         timeProblem(command.at) ??
@@ -122,10 +122,12 @@ export function commandProblem(command: PlacementCommand): string | undefined {
         textProblem('note', command.note) ??
         (TASK_ENDS.includes(command.state)
           ? undefined
-          : `${shown(command.state)} is no end of a task`)
+          : `invalid final task state ${shown(command.state)}`)
       )
     case 'settle-placement':
-      return isInteger(command.config, 1, ID_MAX) ? undefined : 'the epoch is no number'
+      return isInteger(command.config, 1, ID_MAX)
+        ? undefined
+        : 'the config epoch must be a positive integer'
     case 'set-maintenance':
       return timeProblem(command.at) ?? maintenanceProblem(command)
     case 'update-descriptor':
@@ -151,7 +153,7 @@ export function commandProblem(command: PlacementCommand): string | undefined {
       return (
         (['string', 'undefined'].includes(typeof command.by)
           ? undefined
-          : 'the user has no name') ?? accessChangeProblem(command.change)
+          : 'the user name must be a string') ?? accessChangeProblem(command.change)
       )
     default:
       return unreachable(command)
@@ -163,14 +165,15 @@ function bootstrapProblem(
 ): string | undefined {
   const { at, clusterId, replicas, initialShards, settings, members } = command
   if (typeof clusterId !== 'string' || !CLUSTER_ID.test(clusterId)) {
-    return 'a cluster id is 1 to 64 printable characters without spaces'
+    return 'a cluster id must be 1 to 64 printable characters without spaces'
   }
   if (!isInteger(replicas, 1, REPLICAS_MAX)) return `replicas must be 1 to ${REPLICAS_MAX}`
   if (!isInteger(initialShards, 1, INITIAL_SHARDS_MAX)) {
     return `initial shards must be 1 to ${INITIAL_SHARDS_MAX}`
   }
-  if (!isRecord(settings)) return 'settings are names with values'
-  if (!Array.isArray(members) || members.length === 0) return 'a cluster starts with a member'
+  if (!isRecord(settings)) return 'settings must be name-value pairs'
+  if (!Array.isArray(members) || members.length === 0)
+    return 'a cluster needs at least one initial member'
   const ids = new Set<unknown>()
   for (const member of members as readonly unknown[]) {
     if (!isRecord(member)) return 'a member is not an object'
@@ -184,11 +187,13 @@ function bootstrapProblem(
 
 function livenessProblem({ from, to }: { from: unknown; to: unknown }): string | undefined {
   const isKnown = isNodeLiveness(from) && isNodeLiveness(to)
-  return isKnown ? undefined : `${shown(from)} to ${shown(to)} is no change of liveness`
+  return isKnown ? undefined : `invalid liveness transition from ${shown(from)} to ${shown(to)}`
 }
 
 function intentProblem(to: unknown): string | undefined {
-  return isNodeIntent(to) ? undefined : `a node is member, draining or removed, not ${shown(to)}`
+  return isNodeIntent(to)
+    ? undefined
+    : `a node intent must be member, draining or removed, not ${shown(to)}`
 }
 
 function requestShapeProblem(request: unknown): string | undefined {
@@ -199,9 +204,9 @@ function requestShapeProblem(request: unknown): string | undefined {
     case 'split':
       return isInteger(request['token'], 0, TOKEN_END - 1)
         ? undefined
-        : `${shown(request['token'])} is no token`
+        : `invalid token ${shown(request['token'])}`
     default:
-      return `there is no operator ${shown(request['kind'])}`
+      return `unknown operator kind ${shown(request['kind'])}`
   }
 }
 
@@ -216,7 +221,7 @@ function taskProblem(request: unknown): string | undefined {
     case 'move': {
       const { plan, moves } = request
       if (!Array.isArray(moves) || moves.length === 0) return 'there is nothing to move'
-      if (moves.length > TASK_MOVES_MAX) return `a task has at most ${TASK_MOVES_MAX} moves`
+      if (moves.length > TASK_MOVES_MAX) return `a task can have at most ${TASK_MOVES_MAX} moves`
       const problems = (moves as readonly unknown[]).map((move) => {
         if (!isRecord(move)) return 'a move is not an object'
         const { shard, from, to } = move
@@ -227,7 +232,7 @@ function taskProblem(request: unknown): string | undefined {
       return textProblem('plan', plan) ?? problems.find((problem) => problem !== undefined)
     }
     default:
-      return `there is no task ${shown(request['kind'])}`
+      return `unknown task kind ${shown(request['kind'])}`
   }
 }
 
@@ -238,34 +243,35 @@ function maintenanceProblem({ labels, forMs }: { labels: unknown; forMs: unknown
     Object.entries(labels).every((texts) => {
       return texts.every((text) => typeof text === 'string' && text.length <= TEXT_MAX)
     })
-  if (!areLabels) return 'labels are names with values'
+  if (!areLabels) return 'labels must be name-value pairs'
   return windowProblem('maintenance', forMs)
 }
 
 function windowProblem(what: string, forMs: unknown): string | undefined {
   return isInteger(forMs, 0, MAINTENANCE_MS_MAX)
     ? undefined
-    : `${what} lasts 0 to ${MAINTENANCE_MS_MAX} ms, not ${shown(forMs)}`
+    : `${what} must last 0 to ${MAINTENANCE_MS_MAX} ms, not ${shown(forMs)}`
 }
 
 function reportProblem(report: unknown): string | undefined {
   if (!isRecord(report) || !isRecord(report['progress'])) return 'the report is not an object'
   const { step, result, note, progress } = report
   if (!isInteger(step, 0, Number.MAX_SAFE_INTEGER)) return 'the step is not a number'
-  if (!REPORT_RESULTS.includes(result)) return `${shown(result)} is no result of a step`
+  if (!REPORT_RESULTS.includes(result)) return `invalid step result ${shown(result)}`
   const { done, total } = progress
   if (
     !isInteger(done, 0, Number.MAX_SAFE_INTEGER) ||
     !isInteger(total, 0, Number.MAX_SAFE_INTEGER)
   ) {
-    return 'progress is counted in whole numbers'
+    return 'progress must be non-negative integers'
   }
   return textProblem('note', note)
 }
 
-/** Of a list that is not empty. */
+/** Validates a list of descriptors, which must not be empty. */
 export function descriptorsProblem(descriptors: unknown): string | undefined {
-  if (!Array.isArray(descriptors) || descriptors.length === 0) return 'there is no descriptor'
+  if (!Array.isArray(descriptors) || descriptors.length === 0)
+    return 'at least one descriptor is required'
   for (const descriptor of descriptors as readonly unknown[]) {
     if (
       !isRecord(descriptor) ||
@@ -288,9 +294,10 @@ function versionProblem({
   held,
   lives,
 }: Unchecked<Extract<PlacementCommand, { kind: 'set-cluster-version' }>>): string | undefined {
-  if (!isInteger(to, 1, ID_MAX)) return `${shown(to)} is no version of a cluster`
-  if (typeof held !== 'boolean') return 'a version is held or not'
-  if (!Array.isArray(lives) || !lives.every(isRecord)) return 'lives are nodes and their boots'
+  if (!isInteger(to, 1, ID_MAX)) return `invalid cluster version ${shown(to)}`
+  if (typeof held !== 'boolean') return 'the field "held" must be a boolean'
+  if (!Array.isArray(lives) || !lives.every(isRecord))
+    return 'the field "lives" must be a list of nodes with their boot counters'
   return textProblem('software', software)
 }
 
@@ -301,7 +308,7 @@ function cutoffProblem({ cutoff, final }: { cutoff: unknown; final: unknown }): 
 function reasonProblem(reason: unknown): string | undefined {
   return (OPERATOR_REASONS as readonly unknown[]).includes(reason)
     ? undefined
-    : `${shown(reason)} is no reason for an operator`
+    : `invalid operator reason ${shown(reason)}`
 }
 
 function timeoutProblem(timeoutMs: unknown): string | undefined {
@@ -315,11 +322,13 @@ function timeProblem(at: unknown): string | undefined {
 }
 
 function idProblem(what: string, id: unknown, least: number): string | undefined {
-  return isInteger(id, least, ID_MAX) ? undefined : `${shown(id)} is no ${what}`
+  return isInteger(id, least, ID_MAX) ? undefined : `invalid ${what} id ${shown(id)}`
 }
 
 function textProblem(what: string, text: unknown): string | undefined {
-  return typeof text === 'string' && text.length <= NOTE_MAX ? undefined : `the ${what} is no text`
+  return typeof text === 'string' && text.length <= NOTE_MAX
+    ? undefined
+    : `the ${what} must be a string of at most ${NOTE_MAX} characters`
 }
 
 function isInteger(value: unknown, least: number, greatest: number): value is number {

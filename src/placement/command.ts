@@ -1,10 +1,11 @@
 /**
- * The log of the placement group: one command an entry, as JSON in UTF-8 under a version. Commands
- * are rare and people debug them, so they are readable instead of small.
+ * The commands in the placement group's Raft log, and their replies. Each entry holds one command
+ * as versioned UTF-8 JSON. Commands are rare and are read during debugging, so readability matters
+ * more than size. Kind strings and field names are a disk and wire format and cannot be renamed.
  *
- * A command whose version or kind is not known was written by newer software: to skip it would let
- * replicas drift apart, so decoding it is fatal. A known command with wrong contents is answered
- * with an error by every replica alike.
+ * A command with an unknown version or kind was written by newer software. Skipping it would make
+ * replicas diverge, so decoding it is a fatal error. A known command with invalid contents is
+ * rejected identically by every replica.
  */
 import { isRecord } from '../base/is-record.ts'
 import type { ErrorCode } from '../base/errors.ts'
@@ -26,58 +27,59 @@ import type { Settings } from './settings.ts'
 import type { Task, TaskRequest, TaskState } from './task.ts'
 
 /**
- * Version of the encoding of commands. Raise it, and gate it by the cluster version, for a change
- * that an old replica cannot follow.
+ * Version of the command encoding. For a change that older replicas cannot apply, raise it behind a
+ * cluster-version feature gate.
  */
 const COMMAND_VERSION = 2
 
-/** A node that the cluster starts with. */
+/** A node that the cluster is bootstrapped with. */
 export interface InitialMember extends NodeProfile {
   readonly id: NodeId
 }
 
-/** `at` is the proposer's hybrid clock reading: time never comes from the replica that applies. */
+/**
+ * `at` is the proposer's hybrid clock reading. Apply never reads the local clock, which keeps it
+ * deterministic.
+ */
 export type PlacementCommand =
   | {
-      /** The first command of every cluster. The same one again changes nothing. */
+      /** The first command of every cluster. Idempotent. */
       readonly kind: 'bootstrap'
       readonly at: Timestamp
-      /** Names the cluster; also the incarnation of its first shards. */
+      /** Identifies the cluster; also the incarnation of its initial shards. */
       readonly clusterId: string
-      /** Replicas that each shard should have. */
+      /** Replication factor. */
       readonly replicas: number
-      /** How many equal ranges the ring is cut into at first. */
+      /** Number of equal ranges into which the ring is initially divided. */
       readonly initialShards: number
-      /** Where they differ from the defaults. */
+      /** Settings that differ from the defaults. */
       readonly settings: Partial<Settings>
       readonly members: readonly InitialMember[]
     }
   | ({
       /**
-       * Idempotent by identity: an unknown one gets a new id, a known one updates its profile and
-       * its boot.
+       * Idempotent by identity: an unknown identity gets a new node id, and a known one updates its
+       * profile and boot.
        */
       readonly kind: 'register-node'
       readonly at: Timestamp
       readonly identity: string
-      /**
-       * The id that the node believes to have (initial members, restarted nodes); 0 = it needs one.
-       */
+      /** The id that the node already has (initial members, restarted nodes); 0 = allocate one. */
       readonly node: NodeId
       readonly boot: NodeBoot
-      /** Missing from software that is older than cluster versions. */
+      /** Supported cluster versions. Missing from software that predates cluster versions. */
       readonly speaks?: VersionRange
     } & NodeProfile)
   | {
       readonly kind: 'set-node-liveness'
       readonly node: NodeId
-      /** Only if this is what the registry says now. */
+      /** Compare-and-swap: the liveness that the registry must currently have. */
       readonly from: NodeLiveness
       readonly to: NodeLiveness
     }
   | { readonly kind: 'set-node-intent'; readonly node: NodeId; readonly to: NodeIntent }
   | {
-      /** For `forMs` from `at` the node leads nothing that another one can lead; 0 = it may. */
+      /** Evicts leaders from the node for `forMs` after `at`; 0 ends the eviction. */
       readonly kind: 'rest-node'
       readonly at: Timestamp
       readonly node: NodeId
@@ -86,10 +88,10 @@ export type PlacementCommand =
   | { readonly kind: 'create-initial-shards' }
   | ({ readonly kind: 'create-keyspace'; readonly at: Timestamp } & KeyspaceSpec)
   | {
-      /** Changes the rules that are defined here. The partition rule cannot be changed. */
+      /** Changes the options that are not undefined. The partition rule is immutable. */
       readonly kind: 'alter-keyspace'
       readonly name: string
-      /** Only if the name means this one; 0 = whichever it means. */
+      /** The id that the named keyspace must have; 0 = any. */
       readonly id: KeyspaceId | 0
       readonly policy: KeyspaceSpec['policy'] | undefined
       readonly retentionMs: number | undefined
@@ -99,24 +101,24 @@ export type PlacementCommand =
       readonly kind: 'drop-keyspace'
       readonly at: Timestamp
       readonly name: string
-      /** Only if the name means this one; 0 = whichever it means. */
+      /** The id that the named keyspace must have; 0 = any. */
       readonly id: KeyspaceId | 0
     }
   | {
-      /** Says how much is in the keyspace, all shards together, to judge whether it is full. */
+      /** Reports a keyspace's usage across all shards, to be compared with its quota. */
       readonly kind: 'judge-quota'
       readonly keyspace: KeyspaceId
       readonly usedBytes: number
     }
   | {
-      /** Keeps history readable from `readAt` on. */
+      /** Creates a protected timestamp (a "hold"): history stays readable from `readAt` on. */
       readonly kind: 'take-hold'
       readonly at: Timestamp
       /** 0 = all keyspaces. */
       readonly keyspace: KeyspaceId | 0
       readonly readAt: Timestamp
       readonly purpose: string
-      /** The hold expires after this time unless it is renewed. */
+      /** Time to live in milliseconds, unless renewed. */
       readonly lifeMs: number
     }
   | {
@@ -125,7 +127,7 @@ export type PlacementCommand =
       readonly hold: number
       readonly lifeMs: number
     }
-  /** `hold` 0: drop only the expired holds. */
+  /** `hold` is the protected timestamp's id; 0 drops only the expired ones. */
   | { readonly kind: 'release-hold'; readonly at: Timestamp; readonly hold: number }
   | { readonly kind: 'set-settings'; readonly changes: Partial<Settings> }
   | {
@@ -150,14 +152,14 @@ export type PlacementCommand =
       readonly reason: string
     }
   | {
-      /** What a person asks for. */
+      /** Starts a task on behalf of the administrator `by`. */
       readonly kind: 'task-add'
       readonly at: Timestamp
       readonly by: string
       readonly request: TaskRequest
     }
   | {
-      /** A person cancels the task, or the placement leader finds that it is over. */
+      /** An administrator cancelled the task, or the placement leader found it finished. */
       readonly kind: 'task-end'
       readonly at: Timestamp
       readonly task: number
@@ -165,53 +167,63 @@ export type PlacementCommand =
       readonly note: string
     }
   /**
-   * Every earlier membership of the placement group is left for good (docs/design/06-placement.md
-   * "Replacing a replica"). Only if its epoch is still this one.
+   * Finalizes the placement group's membership: no earlier one can take effect again. Applies only
+   * if the config epoch is still `config`.
    */
   | { readonly kind: 'settle-placement'; readonly config: number }
   | {
-      /** Nodes that have all of these labels are worked on; 0 ms = no longer. */
+      /**
+       * Suspends replica repair for the nodes that have all of these labels; `forMs` 0 ends the
+       * window.
+       */
       readonly kind: 'set-maintenance'
       readonly at: Timestamp
-      /** None: ends all windows. */
+      /** Empty, with `forMs` 0: ends all windows. */
       readonly labels: Readonly<Record<string, string>>
       readonly forMs: number
     }
   | {
       /**
-       * Sent by shard leaders after they have applied a change of membership or a split. A split's
-       * two halves come in one command. Descriptors that are not newer are ignored.
+       * Sent by shard leaders after they apply a membership change or a split. Both halves of a
+       * split arrive in one command. Descriptors that are not newer are ignored.
        */
       readonly kind: 'update-descriptor'
       readonly descriptors: readonly Descriptor[]
     }
   | {
-      /** A person gives up a shard that has lost its majority for good (lost-shards.ts). */
+      /**
+       * An administrator abandons a shard that has permanently lost its quorum (lost-shards.ts).
+       */
       readonly kind: 'give-up-shard'
       readonly at: Timestamp
       readonly shard: ShardId
-      /** The replica with whose log another shard begins. */
+      /** The surviving replica whose log seeds the replacement shard. */
       readonly replica: ReplicaId
     }
   | {
-      /** The node with that replica says that the other shard can begin. */
+      /** The surviving replica's node reports that the replacement shard can start. */
       readonly kind: 'replace-lost-shard'
-      /** Above every stamp that the lost shard gave. */
+      /** Greater than every timestamp that the lost shard assigned. */
       readonly at: Timestamp
       readonly shard: ShardId
       readonly replica: ReplicaId
-      /** That of the replica, with its whole log applied. */
+      /** The replica's range epoch after applying its whole log. */
       readonly rangeEpoch: number
     }
   | {
-      /** Raises the cluster's version, or says whether it rises by itself (cluster-version.ts). */
+      /**
+       * Raises the cluster version, or turns automatic upgrades off (`held`) or on
+       * (cluster-version.ts).
+       */
       readonly kind: 'set-cluster-version'
-      /** The present version, or a newer one. */
+      /** The current version, or a higher one. */
       readonly to: number
-      /** The first RingKV that speaks it. */
+      /** The first RingKV release that supports this version. */
       readonly software: string
       readonly held: boolean
-      /** Lives of nodes, by boot counter, in which they said that they speak it. */
+      /**
+       * For each node, the boot counter of the process run that reported support for this version.
+       */
       readonly lives: readonly { readonly node: NodeId; readonly boot: number }[]
     }
   | {
@@ -223,16 +235,19 @@ export type PlacementCommand =
   | {
       readonly kind: 'change-access'
       readonly change: AccessChange
-      /** The user who asks; undefined = a node does by itself. */
+      /** The requesting user; undefined = a node made the change itself. */
       readonly by?: string | undefined
     }
 
 export type PlacementReply =
   | { readonly kind: 'done' }
   | { readonly kind: 'node'; readonly node: NodeRecord }
-  /** `existed`: the keyspace to create existed already, and nothing was changed. */
+  /** `existed`: the keyspace already existed before the command. */
   | { readonly kind: 'keyspace'; readonly keyspace: Keyspace; readonly existed: boolean }
-  /** `replicas` is what each shard has, fewer than wanted when there were too few nodes. */
+  /**
+   * `replicas` is the actual count per shard, below the replication factor if there were too few
+   * nodes.
+   */
   | { readonly kind: 'shards'; readonly shards: number; readonly replicas: number }
   | { readonly kind: 'operator'; readonly operator: Operator }
   | { readonly kind: 'task'; readonly task: Task }
@@ -242,14 +257,14 @@ export type PlacementReply =
   | { readonly kind: 'lost-shard'; readonly lost: LostShard }
   | {
       readonly kind: 'access'
-      /** That of the rules which have the change. */
+      /** Revision of the access rules that contain the change. */
       readonly revision: number
-      /** For who takes an invitation: its sealed packet, base64. */
+      /** For `take-invitation`: the invitation's encrypted packet, in base64. */
       readonly sealed?: string
     }
   | PlacementRefusal
 
-/** A refused command has changed nothing. */
+/** A rejected command leaves the state unchanged. */
 export interface PlacementRefusal {
   readonly kind: 'error'
   readonly error: ErrorCode
@@ -261,26 +276,26 @@ export function encodeCommand(command: PlacementCommand): Buffer {
 }
 
 /**
- * @param newest the newest cluster version that this software speaks
- * @throws FatalError `format-unsupported` on a version or kind that this software does not know
- * @throws MalformedBytes on bytes that no `encodeCommand` wrote
+ * @param newest the highest cluster version that this software supports
+ * @throws FatalError `format-unsupported` if the format version or command kind is unknown
+ * @throws MalformedBytes if the bytes were not written by `encodeCommand`
  */
 export function decodeCommand(bytes: Uint8Array, newest = RELEASE.speaks.newest): PlacementCommand {
   const { version, command: stored } = parseRecord(bytes, 'placement command')
   if (version !== 1) requireVersion('placement command', version, COMMAND_VERSION)
-  if (!isRecord(stored)) throw new MalformedBytes('placement command without contents')
+  if (!isRecord(stored)) throw new MalformedBytes('placement command has no body')
   const command = version === 1 ? upgradeCommand(stored) : stored
   const { kind } = command
   if (typeof kind !== 'string' || !isKnownTo(newest, kind)) {
     throw new FatalError(
       'format-unsupported',
-      `placement command ${shown(kind)} is unknown here: install the newest RingKV that other nodes run; the data is intact`,
+      `unknown placement command ${shown(kind)}: install the newest RingKV that other nodes run; the data is intact`,
     )
   }
   return command as unknown as PlacementCommand
 }
 
-/** Replies travel between nodes the way commands are logged. */
+/** Replies use the same versioned JSON envelope as commands. */
 export function encodeReply(reply: PlacementReply): Buffer {
   return Buffer.from(JSON.stringify({ version: COMMAND_VERSION, reply }), 'utf8')
 }
@@ -289,11 +304,11 @@ export function encodeReply(reply: PlacementReply): Buffer {
 export function decodeReply(bytes: Uint8Array): PlacementReply {
   const { version, reply } = parseRecord(bytes, 'placement reply')
   requireVersion('placement reply', version, COMMAND_VERSION)
-  if (!isRecord(reply)) throw new MalformedBytes('placement reply without contents')
+  if (!isRecord(reply)) throw new MalformedBytes('placement reply has no body')
   return reply as unknown as PlacementReply
 }
 
-/** The object that `bytes` hold as JSON. */
+/** Parses `bytes` as a JSON object. */
 export function parseRecord(bytes: Uint8Array, what: string): Record<string, unknown> {
   let parsed: unknown
   try {

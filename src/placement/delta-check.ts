@@ -1,7 +1,7 @@
 /**
- * Whether a decoded delta or snapshot has the shape that its type promises. It came from another
- * process or from the disk, and its readers rely on the types: a copy that is half changed would
- * route requests wrongly. Texts for people are not looked at.
+ * Structural validation of decoded deltas and snapshots. They come from another process or from
+ * disk, and readers rely on their types: a half-applied delta would misroute requests.
+ * Informational text fields are not checked.
  */
 import { TOKEN_END } from '../base/ids.ts'
 import { isRecord } from '../base/is-record.ts'
@@ -11,11 +11,12 @@ import { profileProblem } from './nodes.ts'
 
 type Check = (value: Record<string, unknown>) => string | undefined
 
-/** Lists that every delta has. */
+/** Validators for the lists that every delta contains. */
 const LISTS: Readonly<Record<string, Check>> = {
   descriptors: (descriptor) => descriptorsProblem([descriptor]),
   nodes: (node) =>
-    profileProblem(node as never) ?? (isRecord(node['boot']) ? undefined : 'a node has no boot'),
+    profileProblem(node as never) ??
+    (isRecord(node['boot']) ? undefined : 'a node record has no boot field'),
   keyspaces: (keyspace) =>
     isRecord(keyspace['partition']) && typeof keyspace['name'] === 'string'
       ? undefined
@@ -25,15 +26,15 @@ const LISTS: Readonly<Record<string, Check>> = {
 
 const WHOLE_RING = { start: 0, end: TOKEN_END }
 
-/** Lists that are missing where nothing has changed. */
+/** Lists that a delta omits if they are unchanged. */
 const OPTIONAL_LISTS = ['holds', 'lostShards']
 
-/** What is wrong with the shape of a delta, as a phrase; undefined when nothing is. */
+/** Validates the shape of a delta. Returns the error message, or undefined if it is valid. */
 export function deltaProblem(delta: unknown): string | undefined {
-  if (!isRecord(delta)) return 'it is no object'
+  if (!isRecord(delta)) return 'not an object'
   const { since, version, full, settings, placement } = delta
-  if (!isCount(since) || !isCount(version)) return 'a version is no number'
-  if (typeof full !== 'boolean') return 'it does not say whether it is full'
+  if (!isCount(since) || !isCount(version)) return 'a version is not a non-negative integer'
+  if (typeof full !== 'boolean') return 'the field "full" is not a boolean'
   for (const [name, check] of Object.entries(LISTS)) {
     const problem = listProblem(name, delta[name], check)
     if (problem !== undefined) return problem
@@ -43,21 +44,21 @@ export function deltaProblem(delta: unknown): string | undefined {
     const problem = list === undefined ? undefined : listProblem(name, list, () => undefined)
     if (problem !== undefined) return problem
   }
-  if (settings !== undefined && !isNumbers(settings)) return 'settings are names with numbers'
+  if (settings !== undefined && !isNumbers(settings)) return 'settings must map names to numbers'
   if (placement === undefined) return undefined
-  // The placement group owns no tokens. Everything else of it is as in other descriptors.
+  // The placement group owns no tokens; otherwise its descriptor is like any other.
   return isRecord(placement)
     ? descriptorsProblem([{ ...placement, range: WHOLE_RING }])
-    : 'the placement group is no object'
+    : 'the descriptor of the placement group is not an object'
 }
 
-/** Of a snapshot of placement, whose view is a delta with everything. */
+/** Validates a snapshot of the placement state, whose `view` is a full delta. */
 export function snapshotProblem(snapshot: Readonly<Record<string, unknown>>): string | undefined {
   const { appliedIndex, next, view } = snapshot
-  if (!isCount(appliedIndex)) return 'the applied index is no number'
-  if (next !== undefined && !isNumbers(next)) return 'the next ids are no numbers'
+  if (!isCount(appliedIndex)) return 'the applied index is not a non-negative integer'
+  if (next !== undefined && !isNumbers(next)) return 'the id counters are not numbers'
   for (const name of ['operators', 'tasks', 'maintenance', 'unheardNodes', 'sealed']) {
-    // Older snapshots lack the others.
+    // Older snapshots contain only `operators`.
     const list = name === 'operators' ? snapshot[name] : (snapshot[name] ?? [])
     const problem = listProblem(name, list, () => undefined)
     if (problem !== undefined) return problem
@@ -68,7 +69,7 @@ export function snapshotProblem(snapshot: Readonly<Record<string, unknown>>): st
 function listProblem(name: string, list: unknown, check: Check): string | undefined {
   if (!Array.isArray(list)) return `${name} is ${shown(list)}, not a list`
   for (const each of list as readonly unknown[]) {
-    const problem = isRecord(each) ? check(each) : `one of ${name} is no object`
+    const problem = isRecord(each) ? check(each) : `an element of ${name} is not an object`
     if (problem !== undefined) return problem
   }
   return undefined

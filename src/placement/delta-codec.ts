@@ -1,6 +1,6 @@
 /**
- * Deltas of the cluster view between nodes: JSON under a version, like placement's commands, so
- * that people can read them.
+ * Wire encoding of cluster view deltas: versioned JSON, like placement commands, for ease of
+ * debugging.
  */
 import { MalformedBytes } from '../base/bytes.ts'
 import { parseRecord, requireVersion } from './command.ts'
@@ -14,14 +14,14 @@ export function encodeDelta(delta: MapDelta): Buffer {
 }
 
 /**
- * @throws FatalError `format-unsupported` on a delta of a newer format
- * @throws MalformedBytes on bytes that no `encodeDelta` wrote
+ * @throws FatalError `format-unsupported` if the delta has another format version
+ * @throws MalformedBytes if the bytes were not written by `encodeDelta`
  */
 export function decodeDelta(bytes: Uint8Array): MapDelta {
   const { version, delta } = parseRecord(bytes, 'placement delta')
   requireVersion('placement delta', version, DELTA_VERSION)
   const problem = deltaProblem(delta)
   if (problem !== undefined) throw new MalformedBytes(`placement delta: ${problem}`)
-  // JSON drops undefined fields, and an absent field reads as undefined, so the type is right.
+  // JSON omits undefined fields, and absent fields read as undefined, so the cast is sound.
   return delta as MapDelta
 }

@@ -1,8 +1,9 @@
 /**
- * The placement group can lose its majority for good. Then a person lets it begin anew with what
- * one member has (docs/design/06-placement.md "Lost majority"), and a new _era_ begins. The others
- * may have logged what that member never heard of, and other nodes may have acted on it. So every
- * counter jumps: no id is allotted twice, and the new map is newer than any that the others made.
+ * Unsafe recovery of the placement group after a permanent loss of its quorum. An administrator
+ * restarts the group from one surviving member's state, which starts a new _recovery epoch_. The
+ * lost members may have committed entries that the survivor never received, and other nodes may
+ * have acted on them. Every counter therefore jumps ahead, so that no id is allocated twice and the
+ * new map is newer than any map of the lost members.
  */
 import { assert } from '../base/assert.ts'
 import { PLACEMENT_SHARD, replicaId, type NodeId } from '../base/ids.ts'
@@ -10,8 +11,12 @@ import type { Descriptor } from '../shard/descriptor.ts'
 import { cancelOperator } from './operator.ts'
 import type { PlacementState } from './state.ts'
 import type { ClusterView } from './view.ts'
+import { STORED_NOTES } from './state/stored-notes.ts'
 
-/** More than the others can have allotted without this member having heard of it. */
+/**
+ * Counter jump per epoch. It exceeds the number of ids that the lost members can have allocated
+ * without the survivor's knowledge.
+ */
 export const UNHEARD_MAX = 2 ** 20
 
 /** Number of residue classes into which recovery epochs are divided among nodes. */
@@ -44,19 +49,22 @@ export function counterJump(view: ClusterView, node: NodeId): number {
   return (nextEpoch(view, node) - eraOf(view.placement)) * UNHEARD_MAX
 }
 
-/** Lets the counters jump, and returns the descriptor of the group: only `node` has a replica. */
+/**
+ * Advances all counters, and returns the group's new descriptor, in which `node` has the only
+ * replica.
+ */
 export function beginEra(state: PlacementState, node: NodeId): Descriptor {
   const { next, view, operators } = state
   const { placement } = view
-  assert(placement !== undefined, 'placement begins anew before the cluster has begun')
+  assert(placement !== undefined, 'cannot recover the placement group before bootstrap')
   const jump = counterJump(view, node)
-  // Nodes with these ids may exist. They register again, under the ids that they have.
+  // Nodes with ids in this range may exist. They are allowed to register again under those ids.
   const unheard = { from: next.node, to: next.node + jump }
   state.unheardNodes = [...state.unheardNodes, unheard]
   for (const name of Object.keys(next) as (keyof typeof next)[]) next[name] += jump
   for (const operator of operators.values()) {
     if (operator.shard !== PLACEMENT_SHARD || operator.state !== 'running') continue
-    const why = 'placement was begun anew'
+    const why = STORED_NOTES.groupRecovered
     operators.set(operator.id, cancelOperator(operator, why, operator.changedAt))
   }
   const replica = replicaId(placement.nextReplica + jump)

@@ -1,24 +1,23 @@
 /**
- * Which replicas would be lost together. Nodes carry labels (`zone`, `rack`, `host`); nodes with
- * the same labels down to a level share a failure domain of that level. Two consequences follow for
- * placement, both computed here:
+ * Failure domains are sets of nodes that can fail together. Nodes carry labels (`zone`, `rack`,
+ * `host`), and nodes whose labels are equal down to some level share a domain of that level. This
+ * module computes two constraints from them:
  *
- * - **Limits.** Of one shard's replicas at most `limit` may lie in one domain of a level, where
- *   `limit` is the least number that still lets every shard have all its replicas: 1 when there are
- *   at least as many domains as replicas, 2 for three replicas in two zones, no limit at all if no
- *   node has the label.
- * - **Targets.** How many replicas each node should hold: in proportion to capacity as far as the
- *   limits allow. With even domains that is the mean. With uneven ones (three zones, one of them a
- *   single node) the limits win, and the target says how far the load must differ, so that no
- *   algorithm works for a balance that is impossible.
+ * - **Limits.** At most `limit` replicas of a shard may be in one domain of a level. `limit` is the
+ *   smallest number that still allows full replication: 1 if there are at least as many domains as
+ *   replicas, 2 for three replicas in two zones, and unlimited if no node has the label.
+ * - **Targets.** The number of replicas that each node should hold: proportional to capacity, as
+ *   far as the limits allow. With equal domains that is the mean. With unequal ones (three zones,
+ *   one of them a single node) the limits take precedence and the targets differ accordingly, so
+ *   that balancing never pursues an impossible distribution.
  */
 import { assert } from '../base/assert.ts'
 import type { NodeId } from '../base/ids.ts'
 
-/** Label names that form failure domains, the widest first. Other labels are for people. */
+/** The labels that define failure domains, widest first. Other labels do not affect placement. */
 export const FAILURE_DOMAIN_LABELS: readonly string[] = ['zone', 'rack', 'host']
 
-/** What placement needs to know of a node that may hold replicas. */
+/** The attributes of a node that determine replica placement. */
 export interface PlacementNode {
   readonly id: NodeId
   readonly labels: Readonly<Record<string, string>>
@@ -26,18 +25,15 @@ export interface PlacementNode {
   readonly capacity: number
 }
 
-/** Failure domains of a list of nodes, which are named by their index in that list. */
+/** The failure domains of a list of nodes. Methods refer to a node by its index in that list. */
 export class FailureDomains {
-  /** Replicas of one shard per domain, by level, the widest first. */
+  /** Maximum replicas of one shard per domain, by level, widest first. */
   readonly limits: readonly number[]
   /** By level: the domain number of each node. */
   private readonly domains: readonly Int32Array[]
   private readonly capacities: readonly number[]
 
-  /**
-   * @param replicas how many replicas a shard should have; fewer nodes than that mean one on each
-   * node.
-   */
+  /** @param replicas the replication factor; with fewer nodes, each node holds one replica */
   constructor(nodes: readonly PlacementNode[], replicas: number) {
     this.capacities = nodes.map(({ capacity }) => capacity)
     const used = FAILURE_DOMAIN_LABELS.filter((label) =>
@@ -49,10 +45,10 @@ export class FailureDomains {
   }
 
   /**
-   * Whether a shard with replicas on `members`, less the one at position `except`, may get one on
-   * `candidate`.
-   * @param levels how many levels count, from the widest; fewer than all when the labels cannot all
-   *   be honoured.
+   * Whether a shard with replicas on `members`, excluding the one at position `except`, may add one
+   * on `candidate`.
+   * @param levels number of levels to enforce, from the widest; fewer than all if they cannot all
+   *   be satisfied
    */
   allows(
     members: readonly number[],
@@ -75,7 +71,7 @@ export class FailureDomains {
     return true
   }
 
-  /** How many replicas each node should hold when there are `shards` shards; fractional. */
+  /** Each node's target replica count for `shards` shards. Targets may be fractional. */
   targets(shards: number, replicas: number): Float64Array {
     const targets = new Float64Array(this.capacities.length)
     if (shards === 0) return targets
@@ -104,7 +100,10 @@ export class FailureDomains {
     })
   }
 
-  /** The most replicas that a domain (whose parts are of `level`) can hold under the limits. */
+  /**
+   * The most replicas that a domain can hold within the limits. `level` is the level of its
+   * subdomains.
+   */
   private roomOf(nodes: readonly number[], level: number, shards: number): number {
     const limit = level === 0 ? Infinity : this.limits[level - 1]!
     if (level > this.domains.length) return shards
@@ -113,7 +112,9 @@ export class FailureDomains {
     return Math.min(limit * shards, room)
   }
 
-  /** The parts of a domain: domains of `level`, or single nodes below the last level. */
+  /**
+   * Partitions a domain into its subdomains of `level`, or into single nodes below the last level.
+   */
   private groups(nodes: readonly number[], level: number): number[][] {
     const numbers = this.domains[level]
     if (numbers === undefined) return nodes.map((node) => [node])
@@ -138,7 +139,7 @@ function domainNumbers(nodes: readonly PlacementNode[], labels: readonly string[
   })
 }
 
-/** Least limit per domain under which `wanted` replicas still find a node each. */
+/** The smallest per-domain limit that still allows placing `wanted` replicas on distinct nodes. */
 function leastLimit(numbers: Int32Array, wanted: number): number {
   const sizes: number[] = []
   for (const number of numbers) sizes[number] = (sizes[number] ?? 0) + 1
@@ -148,8 +149,8 @@ function leastLimit(numbers: Int32Array, wanted: number): number {
 }
 
 /**
- * Divides `total` in proportion to `weights`, no part above its maximum. The other parts share what
- * is left over.
+ * Water-filling: divides `total` in proportion to `weights`, capping each share at its maximum and
+ * redistributing the excess.
  */
 function waterFill(
   total: number,
@@ -170,6 +171,6 @@ function waterFill(
     rest -= full.reduce((sum, index) => sum + maxima[index]!, 0)
     open = open.filter((index) => !full.includes(index))
   }
-  assert(rest < 1e-6 * Math.max(1, total), () => `${rest} of ${total} replicas have no room`)
+  assert(rest < 1e-6 * Math.max(1, total), () => `no capacity for ${rest} of ${total} replicas`)
   return shares
 }

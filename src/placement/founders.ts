@@ -1,17 +1,22 @@
-/** Which of its first nodes hold the placement group of a new cluster, and how the group begins. */
+/**
+ * The placement group at bootstrap: which initial members are its voters, and its first descriptor.
+ */
 import { replicaId, PLACEMENT_SHARD, type NodeId } from '../base/ids.ts'
 import type { Descriptor } from '../shard/descriptor.ts'
 
-/** The first three members, or five of five or more; one alone of fewer than three. */
+/**
+ * The first five members if there are at least five, otherwise the first three, or only the first
+ * if there are fewer than three.
+ */
 export function foundersOf<Member>(members: readonly Member[]): readonly Member[] {
   const count = members.length >= 5 ? 5 : members.length >= 3 ? 3 : 1
   return members.slice(0, count)
 }
 
 /**
- * The descriptor with which the placement group begins. It owns no token. Each founder must know it
- * before it has heard of the others, so their replica ids are their node ids; later members get
- * ids above those, as in any shard.
+ * The placement group's initial descriptor. The group owns no tokens. Each initial voter must
+ * derive the descriptor before contacting the others, so its replica id equals its node id. Later
+ * members get higher ids, as in any shard.
  */
 export function foundingGroup(clusterId: string, founders: readonly NodeId[]): Descriptor {
   return {

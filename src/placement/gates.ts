@@ -1,10 +1,10 @@
 /**
- * Which commands need which version of the cluster. Members of the placement group that do not know
- * a command stop when they meet it in the log, so its leader logs it only when every node knows it.
- * Fields and settings that older members would not take in need a gate too.
+ * Feature gates: the cluster version that each command requires. A placement replica stops when it
+ * finds an unknown command in the log, so the leader proposes a command only once every node
+ * supports it. New fields and settings that older replicas would drop need a gate too.
  */
 
-/** The cluster version that brought each command. The compiler asks for missing ones. */
+/** The cluster version that introduced each command. A missing entry is a compile error. */
 const SINCE = {
   bootstrap: 1,
   'register-node': 1,
@@ -40,19 +40,19 @@ export const FINGERPRINTS_SINCE = 4
 
 export type CommandKind = keyof typeof SINCE
 
-/** Whether software that speaks cluster versions up to `newest` knows the command. */
+/** Whether software that supports cluster versions up to `newest` knows the command. */
 export function isKnownTo(newest: number, kind: string): kind is CommandKind {
   return Object.hasOwn(SINCE, kind) && SINCE[kind as CommandKind] <= newest
 }
 
 /**
- * Why a command may not be logged yet, as a phrase; undefined = it may.
- * @param reached the cluster's version once the command is applied
+ * Why the command may not be proposed yet; undefined if it may.
+ * @param reached the cluster version once the command is applied
  */
 export function gateProblem(kind: CommandKind, reached: number): string | undefined {
   const needed = SINCE[kind]
   return reached >= needed
     ? undefined
-    : `this needs version ${needed} of the cluster, which has ${reached}: "kvctl cluster show" ` +
-        'says which nodes run older software'
+    : `this requires cluster version ${needed}, but the cluster is at version ${reached}: ` +
+        '"kvctl cluster show" lists the nodes that run older software'
 }

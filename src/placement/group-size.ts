@@ -1,4 +1,4 @@
-/** How many voters the placement group should have. */
+/** The target number of voters in the placement group. */
 import { FAILURE_DOMAIN_LABELS } from './failure-domains.ts'
 import type { NodeRecord } from './nodes.ts'
 
@@ -6,8 +6,9 @@ const FIVE = 5
 const THREE = 3
 
 /**
- * Five where at least five failure domains exist, else three; one where there are fewer nodes.
- * Nodes that are down count: the group does not shrink and grow with every outage.
+ * Five if there are at least five failure domains, otherwise three, or one if there are fewer than
+ * three nodes. Nodes that are down still count, so that the group does not resize with every
+ * outage.
  */
 export function groupSize(nodes: readonly Pick<NodeRecord, 'intent' | 'labels'>[]): number {
   const members = nodes.filter(({ intent }) => intent === 'member')
@@ -15,7 +16,10 @@ export function groupSize(nodes: readonly Pick<NodeRecord, 'intent' | 'labels'>[
   return domains >= FIVE ? FIVE : members.length >= THREE ? THREE : 1
 }
 
-/** By the widest label that is used. Nodes without any label are domains of their own. */
+/**
+ * Counts domains at the widest level in use. If no node has a domain label, each node is its own
+ * domain.
+ */
 function domainCount(nodes: readonly Pick<NodeRecord, 'labels'>[]): number {
   const widest = FAILURE_DOMAIN_LABELS.find((name) => nodes.some(({ labels }) => name in labels))
   return widest === undefined

@@ -1,13 +1,13 @@
 /**
- * Holds: leases that keep history readable from a time on (docs/design/05-transactions.md
- * "Garbage"), for readers that need it longer than the keyspace's retention: long scans, backups,
- * change feeds. While a hold lasts no GC point of its keyspace passes its time. Its reader renews
- * it. A hold that is not renewed ends by itself, and no hold lasts longer than `HOLD_AGE_MS_MAX`
- * after it was taken.
+ * Protected timestamps ("holds" in the API and on disk) are leases that stop MVCC garbage
+ * collection at a timestamp. They serve readers that need history beyond the keyspace's retention:
+ * long scans, backups, change feeds. While the lease is active, no GC point of its keyspace passes
+ * the timestamp. The reader must renew it, and it ends at the latest `PROTECTION_MS_MAX` after its
+ * creation.
  *
- * A hold is taken only at a time that is still inside the retention. So a shard leader that knows
- * all holds taken up to some moment may delete the history that was out of retention at that moment
- * (gc-points.ts in the server).
+ * A timestamp can be protected only while it is within the retention period. A shard leader that
+ * knows all records created up to some moment may therefore collect the history that was beyond
+ * retention at that moment.
  */
 import type { KeyspaceId, Timestamp } from '../base/ids.ts'
 import { shown } from '../base/shown.ts'
@@ -16,15 +16,15 @@ export interface Hold {
   readonly id: number
   /** 0 = all keyspaces. */
   readonly keyspace: KeyspaceId | 0
-  /** All versions that can be read at this time stay readable. */
+  /** Every version that is visible at this timestamp stays readable. */
   readonly readAt: Timestamp
-  /** What the hold is for, as its reader says. */
+  /** The reader's description of its purpose. */
   readonly purpose: string
   readonly takenAt: Timestamp
   readonly expiresAt: Timestamp
 }
 
-/** Longest life of a hold between two renewals, and in all. */
+/** Maximum lease duration between renewals, and in total, in milliseconds. */
 const HOLD_MS_MAX = 3_600_000
 export const HOLD_AGE_MS_MAX = 86_400_000
 export const HOLDS_MAX = 256
@@ -33,11 +33,11 @@ const PURPOSE = /^[\x20-\x7e]{1,128}$/
 export function purposeProblem(purpose: unknown): string | undefined {
   return typeof purpose === 'string' && PURPOSE.test(purpose)
     ? undefined
-    : 'the purpose of a hold is 1 to 128 printable ASCII characters'
+    : 'the purpose of a protected timestamp must be 1 to 128 printable ASCII characters'
 }
 
 export function lifeProblem(lifeMs: unknown): string | undefined {
   return Number.isSafeInteger(lifeMs) && Number(lifeMs) >= 1 && Number(lifeMs) <= HOLD_MS_MAX
     ? undefined
-    : `a hold lasts 1 to ${HOLD_MS_MAX} ms until it is renewed, not ${shown(lifeMs)}`
+    : `the lifetime of a protected timestamp must be 1 to ${HOLD_MS_MAX} ms, not ${shown(lifeMs)}`
 }

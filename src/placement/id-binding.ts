@@ -1,8 +1,8 @@
 /**
- * When the gateways of a secure cluster start to bind operation ids to users
- * (docs/design/15-security.md "Operation ids"). All attempts of an operation must be stored under
- * the same id, or it could be applied twice. The decision therefore depends only on the id's
- * expiry, which all attempts share, and on one cutoff for the whole cluster.
+ * Determines when the gateways of a secure cluster start to bind operation ids to users. All
+ * attempts of an operation must be stored under the same id, or it could be applied twice. The
+ * decision therefore depends only on the id's expiry, which all attempts share, and on one cutoff
+ * for the whole cluster.
  */
 import type { IdBinding } from '../base/release.ts'
 import type { PlacementCommand } from './command.ts'

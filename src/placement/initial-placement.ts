@@ -1,4 +1,7 @@
-/** Where the replicas of a new cluster lie, and which of them shall lead. */
+/**
+ * Computes the replica placement and the intended leaders of a new cluster. The result must be
+ * deterministic across releases, because replaying the placement log computes it again.
+ */
 import type { NodeId } from '../base/ids.ts'
 import { balance } from './balance.ts'
 import type { PlacementNode } from './failure-domains.ts'
@@ -6,19 +9,19 @@ import { Layout } from './layout.ts'
 import { Ring } from './ring.ts'
 import { inOnePiece } from './slices.ts'
 
-/** A plan for a cluster in use has a wider one, and moves nothing within it. */
-const TOLERANCE = 0.02
 /**
- * How often the leaders of all shards are chosen again. Each pass knows how many shards each node
- * leads after the last one.
+ * Allowed deviation from a node's target, as a fraction. Rebalancing has a wider tolerance, so it
+ * leaves this layout alone.
  */
+const TOLERANCE = 0.02
+/** Number of leader assignment passes. Each pass refines the leader counts of the previous one. */
 const LEADER_PASSES = 4
 
 /**
- * Preferred nodes for each of the ranges that start at `starts`: `replicas` of them (or all nodes,
- * if fewer), in order of preference, the first being the intended leader. The order of `nodes` does
- * not matter.
- * @param starts ascending
+ * The nodes for each of the ranges that start at `starts`: `replicas` nodes per range (or all, if
+ * there are fewer), with the intended leader first. The result does not depend on the order of
+ * `nodes`.
+ * @param starts range starts, ascending
  */
 export function initialPlacement(
   starts: readonly number[],
@@ -38,8 +41,8 @@ export function initialPlacement(
 }
 
 /**
- * Moves to the front of each shard's members the one that leads the fewest shards for its share. Of
- * equal members the first is taken.
+ * Moves to the front of each shard's members the node that leads the fewest shards relative to its
+ * target. Ties go to the earlier member.
  */
 function leadersFirst(layout: Layout): void {
   const led = new Int32Array(layout.targets.length)

@@ -1,70 +1,79 @@
 /**
- * Invitations and revoked certificates (docs/decisions/0037-invitations-carry-sealed-keys.md). An
- * invitation gives a certificate to one new machine: whoever knows its token takes a sealed packet
- * that only the token opens. Placement keeps the packet, and all nodes hear of the invitation.
+ * Invitations and revoked certificates. An invitation delivers a certificate to one new machine
+ * without putting the CA key on any node: kvctl issues the certificate and encrypts it with the
+ * secret of a single-use join token. The new machine fetches the encrypted packet (the field
+ * `sealed`) by the hash of that secret. Only the placement group stores the packet; all nodes know
+ * the invitation.
  */
 import { isRecord } from '../base/is-record.ts'
 import type { Timestamp } from '../base/ids.ts'
 import { shown } from '../base/shown.ts'
 
 export interface Invitation {
-  /** SHA-256 of the token's secret, hexadecimal. It says nothing about the secret. */
+  /** SHA-256 of the join token's secret, hexadecimal. It does not reveal the secret. */
   readonly secretHash: string
-  /** Names and addresses that the certificate is for. */
+  /** Host names and addresses that the certificate is valid for. */
   readonly hosts: readonly string[]
   readonly until: Timestamp
-  /** Random id of the data directory that has taken it; undefined = it is open. */
+  /** Random id of the data directory that redeemed the invitation; undefined = unused. */
   readonly takenBy: string | undefined
 }
 
-/** A certificate that is refused, though a trusted CA has signed it. */
+/** A certificate that is rejected although a trusted CA signed it. */
 export interface RevokedCertificate {
   /** Hexadecimal, in upper case. Those stored by earlier releases may have leading zeros. */
   readonly serial: string
   /** See src/security/certificate-id.ts. Missing = this serial number of every CA. */
   readonly fingerprint?: string | undefined
-  /** Whom it was for, for people; may be empty. */
+  /** The certificate's subject, for display only; may be empty. */
   readonly name: string
-  /** When it ends by itself: from then on nobody needs to know it. */
+  /** The certificate's expiry, after which this record can be dropped. */
   readonly until: Timestamp
 }
 
-/** Each may come again, and changes nothing then. */
+/** Changes to invitations and revocations. All of them are idempotent. */
 export type AdmissionChange =
-  /** The same one again changes nothing. */
+  /** Creates an invitation, unless one with the same hash exists. */
   | {
       readonly kind: 'invite'
       readonly at: Timestamp
       readonly invitation: Omit<Invitation, 'takenBy'>
-      /** The sealed packet, base64. */
+      /** The encrypted packet, in base64. */
       readonly sealed: string
     }
-  /** Answered with the sealed packet, however often the same directory asks. */
+  /**
+   * Redeems an invitation. The reply has the encrypted packet, and the same directory may ask
+   * repeatedly.
+   */
   | {
       readonly kind: 'take-invitation'
       readonly at: Timestamp
       readonly secretHash: string
       readonly directory: string
     }
-  /** Nothing changes if it is gone. */
+  /** No-op if the invitation no longer exists. */
   | { readonly kind: 'withdraw-invitation'; readonly secretHash: string }
-  /** Those that are revoked already stay as they are. */
+  /** Certificates that are already revoked are skipped. */
   | {
       readonly kind: 'revoke'
       readonly certificates: readonly RevokedCertificate[]
       /**
-       * Whether all tokens are void from now on: who had the certificate of a node could read their
-       * keys. The next key comes when nobody who shows it hears anything any more.
+       * Whether to invalidate all login tokens, because the holder of a node certificate could read
+       * the token keys. A new key is created only after connections that use the revoked
+       * certificate have been closed.
        */
       readonly voidsTokens: boolean
     }
-  /** Drops what has expired. */
+  /** Drops expired invitations and revocations. */
   | { readonly kind: 'forget-expired'; readonly at: Timestamp }
 
-/** Every node keeps these lists, so they must stay small. */
+/** Every node stores these lists, so their size is bounded. */
 export const INVITATIONS_MAX = 100
 export const REVOKED_MAX = 2000
-/** Base64: a certificate with its key and the CAs has some 4,000 characters. */
+/**
+ * Maximum length of a packet in base64. A certificate with its key and CAs takes about 4,000
+ * characters.
+ */
 export const SEALED_CHARS_MAX = 32_768
 export const INVITATION_MS_MAX = 24 * 3_600_000
 const HOSTS_MAX = 100
@@ -75,7 +84,7 @@ const DIRECTORY = /^[0-9a-f]{8,64}$/
 const SERIAL = /^([0-9A-F]{2}){1,32}$/
 const BASE64 = /^[A-Za-z0-9+/]+={0,2}$/
 
-/** Why this directory does not get the invitation; undefined = it does. */
+/** Why this data directory cannot redeem the invitation; undefined if it can. */
 export function takingProblem(
   invitation: Invitation | undefined,
   directory: string,
@@ -85,7 +94,7 @@ export function takingProblem(
     return {
       error: 'NOT_FOUND',
       message:
-        'this cluster does not know the join token: it has expired or was withdrawn, or is of another cluster',
+        'this cluster does not know the join token: it has expired, was withdrawn, or belongs to another cluster',
     }
   }
   if (invitation.until <= now) {
@@ -109,7 +118,7 @@ const ADMISSION_KINDS: readonly unknown[] = [
   'forget-expired',
 ] satisfies readonly AdmissionChange['kind'][]
 
-/** What is wrong with the shape of a change, as a phrase; undefined when nothing is. */
+/** Validates the shape of a change. Returns the error message, or undefined if it is valid. */
 export function admissionProblem(change: Readonly<Record<string, unknown>>): string | undefined {
   const { kind, at, secretHash, directory, invitation, sealed, certificates, voidsTokens } = change
   switch (kind) {
@@ -119,14 +128,14 @@ export function admissionProblem(change: Readonly<Record<string, unknown>>): str
       return (
         timeProblem(at) ??
         hashProblem(secretHash) ??
-        (isText(directory, DIRECTORY) ? undefined : 'the data directory has no id')
+        (isText(directory, DIRECTORY) ? undefined : 'the data directory id is missing or invalid')
       )
     case 'withdraw-invitation':
       return hashProblem(secretHash)
     case 'revoke':
       return (
         revokedProblem(certificates) ??
-        (typeof voidsTokens === 'boolean' ? undefined : 'it is not said whether tokens are void')
+        (typeof voidsTokens === 'boolean' ? undefined : 'the field "voidsTokens" must be a boolean')
       )
     default:
       return timeProblem(at)
@@ -137,21 +146,23 @@ function invitationProblem(invitation: unknown): string | undefined {
   if (!isRecord(invitation)) return 'the invitation is not an object'
   const { secretHash, hosts, until } = invitation
   if (!isTexts(hosts) || hosts.length === 0 || hosts.length > HOSTS_MAX) {
-    return `an invitation is for 1 to ${HOSTS_MAX} names and addresses of a host`
+    return `an invitation must list 1 to ${HOSTS_MAX} host names or addresses`
   }
   return hashProblem(secretHash) ?? timeProblem(until)
 }
 
 function revokedProblem(certificates: unknown): string | undefined {
-  if (!Array.isArray(certificates) || certificates.length === 0) return 'no certificate is named'
+  if (!Array.isArray(certificates) || certificates.length === 0)
+    return 'at least one certificate is required'
   for (const each of certificates as readonly unknown[]) {
     if (!isRecord(each)) return 'a certificate is not an object'
     const { serial, fingerprint, name, until } = each
-    if (!isText(serial, SERIAL)) return `${shown(serial)} is no serial number of a certificate`
+    if (!isText(serial, SERIAL)) return `invalid certificate serial number ${shown(serial)}`
     if (fingerprint !== undefined && !isText(fingerprint, HASH)) {
       return 'the fingerprint of a certificate must have 64 lower-case hexadecimal digits'
     }
-    if (!isTexts([name])) return 'the name of a certificate is no text'
+    if (!isTexts([name]))
+      return `a certificate name must be a string of at most ${TEXT_MAX} characters`
     const problem = timeProblem(until)
     if (problem !== undefined) return problem
   }
@@ -160,11 +171,13 @@ function revokedProblem(certificates: unknown): string | undefined {
 
 function sealedProblem(sealed: unknown): string | undefined {
   const isSealed = isText(sealed, BASE64) && (sealed as string).length <= SEALED_CHARS_MAX
-  return isSealed ? undefined : `a sealed packet has at most ${SEALED_CHARS_MAX} characters`
+  return isSealed
+    ? undefined
+    : `an encrypted packet must be base64 of at most ${SEALED_CHARS_MAX} characters`
 }
 
 function hashProblem(hash: unknown): string | undefined {
-  return isText(hash, HASH) ? undefined : 'that is no hash of a join token'
+  return isText(hash, HASH) ? undefined : 'invalid join token hash'
 }
 
 function timeProblem(at: unknown): string | undefined {

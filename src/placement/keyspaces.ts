@@ -1,11 +1,11 @@
 /**
- * Keyspaces: named sets of keys, each with its own partition rule (fixed for ever, since it decides
- * where keys live), conflict policy, retention of history and quota. `default` exists from the
- * start.
+ * Keyspaces are named sets of keys. Each has its own partition rule (immutable, since it determines
+ * where keys are stored), conflict policy, history retention and quota. `default` exists from
+ * bootstrap.
  *
- * Ids rise and are never used again, so an id below a known one is either alive or was dropped:
- * that is how shards tell rows of a dropped keyspace from rows of one that they have not heard of
- * yet. Names are free again at once.
+ * Ids increase and are never reused, so any id below a known one is either live or dropped. That
+ * lets shards distinguish rows of a dropped keyspace from rows of one that they do not know yet. A
+ * name can be reused immediately.
  */
 import type { KeyspaceId, Timestamp } from '../base/ids.ts'
 import type { PartitionRule } from '../base/token.ts'
@@ -17,25 +17,28 @@ export interface Keyspace {
   readonly id: KeyspaceId
   readonly name: string
   readonly partition: PartitionRule
-  /** What happens to conflicting writes that bring no policy of their own. */
+  /** Conflict policy for writes that do not specify one. */
   readonly policy: KeyspacePolicy
-  /** How long a superseded version stays readable; at least the transaction lifetime. */
+  /**
+   * How long a superseded version stays readable, in milliseconds; at least the transaction
+   * lifetime.
+   */
   readonly retentionMs: number
-  /** Most bytes of live keys and values; 0 = no quota. */
+  /** Maximum bytes of live keys and values; 0 = no quota. */
   readonly quotaBytes: number
-  /** Its bytes when it was found to have reached its quota; 0 = it has not. */
+  /** Usage in bytes when the keyspace was found to have reached its quota; 0 = not full. */
   readonly fullBytes: number
   readonly createdAt: Timestamp
 }
 
-/** What is remembered of a dropped keyspace. */
+/** The record that remains of a dropped keyspace. */
 export interface DroppedKeyspace {
   readonly id: KeyspaceId
   readonly name: string
   readonly droppedAt: Timestamp
 }
 
-/** The part of a keyspace that its creator chooses. */
+/** The options that are chosen when a keyspace is created. */
 export type KeyspaceSpec = Omit<Keyspace, 'id' | 'createdAt' | 'fullBytes'>
 
 export const DEFAULT_KEYSPACE_SPEC: KeyspaceSpec = Object.freeze({
@@ -47,8 +50,8 @@ export const DEFAULT_KEYSPACE_SPEC: KeyspaceSpec = Object.freeze({
 })
 
 /**
- * How many dropped keyspaces are remembered by name. Beyond that those with the smallest ids are
- * forgotten.
+ * Maximum number of dropped keyspaces remembered by name. Those with the lowest ids are evicted
+ * first.
  */
 export const DROPPED_KEYSPACES_MAX = 256
 
@@ -57,7 +60,7 @@ export function fullBytesOf({ quotaBytes }: KeyspaceSpec, usedBytes: number): nu
   return quotaBytes !== 0 && usedBytes >= quotaBytes ? usedBytes : 0
 }
 
-/** How `spec` differs from what `known` is, as phrases; empty = it asks for exactly that. */
+/** Describes each difference between `spec` and the existing keyspace; empty if they match. */
 export function differencesOf(known: KeyspaceSpec, spec: KeyspaceSpec): string[] {
   const differences: string[] = []
   const compare = (what: string, is: unknown, asked: unknown): void => {
@@ -71,7 +74,7 @@ export function differencesOf(known: KeyspaceSpec, spec: KeyspaceSpec): string[]
   return differences
 }
 
-/** The rule with its own fields only, in a fixed order: a rule from outside may have others. */
+/** Copies only the known fields, in a fixed order: external input may carry extra ones. */
 export function plainRule(rule: PartitionRule): PartitionRule {
   return rule.kind === 'first'
     ? { kind: 'first', parts: rule.parts, separator: rule.separator }
@@ -84,10 +87,10 @@ const PARTS_MAX = 64
 const SEPARATOR = /^[\x20-\x7e]{1,16}$/
 const RETENTION_MS_MAX = 100 * 365 * 86_400_000
 
-/** What is wrong with a new keyspace, as a phrase; undefined when nothing is. */
+/** Validates a keyspace's options. Returns the error message, or undefined if they are valid. */
 export function keyspaceProblem(spec: KeyspaceSpec, retentionMsMin: number): string | undefined {
   if (typeof spec.name !== 'string' || !NAME.test(spec.name)) {
-    return 'a keyspace name is a letter, then up to 63 letters, digits, dots, dashes or underscores'
+    return 'a keyspace name must be a letter, then up to 63 letters, digits, dots, dashes or underscores'
   }
   return (
     partitionProblem(spec.partition) ??
@@ -98,16 +101,16 @@ export function keyspaceProblem(spec: KeyspaceSpec, retentionMsMin: number): str
 }
 
 function partitionProblem(rule: PartitionRule | null | undefined): string | undefined {
-  // The rule comes from a log entry: its type is what the sender claims.
+  // The rule comes from a log entry, so its static type cannot be trusted.
   const kind: unknown = rule?.kind
   if (kind === 'key' || kind === 'all') return undefined
-  if (kind !== 'first') return "a partition rule is 'key', 'first' or 'all'"
+  if (kind !== 'first') return "a partition rule must be 'key', 'first' or 'all'"
   const { parts, separator } = rule as Extract<PartitionRule, { kind: 'first' }>
   if (!Number.isSafeInteger(parts) || parts < 1 || parts > PARTS_MAX) {
-    return `a partition rule counts 1 to ${PARTS_MAX} parts, not ${shown(parts)}`
+    return `a partition rule must use 1 to ${PARTS_MAX} parts, not ${shown(parts)}`
   }
   if (typeof separator !== 'string' || !SEPARATOR.test(separator)) {
-    return 'a separator is 1 to 16 printable ASCII characters'
+    return 'a separator must be 1 to 16 printable ASCII characters'
   }
   if (separator.includes('{') || separator.includes('}')) {
     return 'a separator cannot contain { or }, which mark the partition inside a key'
@@ -118,7 +121,7 @@ function partitionProblem(rule: PartitionRule | null | undefined): string | unde
 function policyProblem(policy: unknown): string | undefined {
   return POLICIES.includes(policy)
     ? undefined
-    : `a conflict policy is one of ${POLICIES.join(', ')}, not ${shown(policy)}`
+    : `a conflict policy must be one of ${POLICIES.join(', ')}, not ${shown(policy)}`
 }
 
 function retentionProblem(retentionMs: unknown, least: number): string | undefined {
@@ -130,7 +133,7 @@ function retentionProblem(retentionMs: unknown, least: number): string | undefin
 function quotaProblem(quotaBytes: unknown): string | undefined {
   return isWithin(quotaBytes, 0, Number.MAX_SAFE_INTEGER)
     ? undefined
-    : `a quota is a number of bytes, 0 for none, not ${shown(quotaBytes)}`
+    : `a quota must be a number of bytes (0 for none), not ${shown(quotaBytes)}`
 }
 
 function isWithin(value: unknown, least: number, greatest: number): boolean {

@@ -1,22 +1,20 @@
 /**
- * A layout under construction: which nodes hold each shard, and the load of each node. Initial
- * placement and balancing both work on one. Nodes are named by their index in the ring, shards by
- * their position in ring order.
+ * A mutable assignment of shards to nodes, with each node's load. Initial placement and balancing
+ * both operate on one. Nodes are identified by their index in the ring, and shards by their
+ * position in ring order.
  *
- * Load is counted in replicas and judged against the node's target (see `failure-domains.ts`). New
- * replicas go only to nodes below their target (bounded loads with ε = 0 except for rounding;
- * measured, that costs nothing here, as a plan keeps existing replicas in place). An existing
- * replica moves only if a node is further from its target than the tolerance. The distance between
- * the two bounds lets balancing come to rest.
+ * Load is a replica count, compared with the node's target (see failure-domains.ts). New replicas
+ * go only to nodes below their target. This is consistent hashing with bounded loads, with ε = 0
+ * apart from rounding, which costs no extra moves because plans keep existing replicas in place. An
+ * existing replica moves only if a node deviates from its target by more than the tolerance. The
+ * gap between the two bounds is the hysteresis that makes balancing converge.
  */
 import { FailureDomains } from './failure-domains.ts'
 import type { NodeId } from '../base/ids.ts'
 import type { Ring } from './ring.ts'
 import { Effort } from './slices.ts'
 
-/**
- * Targets are sums of fractions. One that is this close to a whole number counts as that number.
- */
+/** Targets are sums of fractions. A target this close to an integer is treated as that integer. */
 const ROUNDING = 1e-6
 
 export class Layout {
@@ -24,26 +22,27 @@ export class Layout {
   readonly domains: FailureDomains
   readonly targets: Float64Array
   readonly loads: Int32Array
-  /** What work on the layout has cost since the last pause. */
+  /** Work done on the layout since the last yield. */
   readonly effort = new Effort()
   /** Nodes of each shard. */
   readonly members: number[][]
-  /** Where each shard's range starts; ascending. */
+  /** The first token of each shard's range, ascending. */
   readonly starts: readonly number[]
-  /** Whether the node takes more replicas. One that takes none may still give some away. */
+  /** Whether the node accepts new replicas. A node that does not may still give replicas away. */
   readonly takes: (node: number) => boolean
   private readonly fill: Int32Array
   private readonly high: Int32Array
   private readonly low: Int32Array
-  /** Which nodes the walk numbered `walk` has met. */
+  /** For each node, the number of the last ring walk that visited it. */
   private readonly met: Uint32Array
   private walk = 0
   private replaced = 0
 
   /**
-   * @param starts ascending; `members` belongs to the layout from here on
-   * @param tolerance how far from its target a node is in balance, as a fraction
-   * @param takes whether the node takes more replicas
+   * @param starts range starts, ascending
+   * @param members nodes of each shard; the layout takes ownership and mutates them
+   * @param tolerance allowed deviation from a node's target, as a fraction
+   * @param acceptsReplicas whether a node accepts new replicas
    */
   constructor(
     ring: Ring,
@@ -60,7 +59,8 @@ export class Layout {
     this.targets = this.domains.targets(starts.length, replicas)
     this.loads = new Int32Array(ring.nodes.length)
     for (const nodes of members) for (const node of nodes) this.loads[node]!++
-    // Half a replica cannot be placed: a whole number next to the target is always within bounds.
+    // Replica counts are integers, so both integers adjacent to the target are always within
+    // bounds.
     this.fill = Int32Array.from(this.targets, (target) => Math.ceil(target - ROUNDING))
     this.high = Int32Array.from(this.targets, (target, node) =>
       Math.max(this.fill[node]!, Math.floor(target * (1 + tolerance))),
@@ -73,7 +73,7 @@ export class Layout {
     this.takes = (node) => open[node]!
   }
 
-  /** How many replicas have been moved from one node to another. */
+  /** Number of replicas moved so far. */
   get moves(): number {
     return this.replaced
   }
@@ -86,13 +86,13 @@ export class Layout {
     return this.loads[node]! < this.low[node]! && this.takes(node)
   }
 
-  /** Whether the node's count stays in balance when it changes by `change`. */
+  /** Whether the node's replica count stays within bounds after changing by `change`. */
   staysInBalance(node: number, change: -1 | 1): boolean {
     const load = this.loads[node]! + change
     return load >= this.low[node]! && load <= this.high[node]!
   }
 
-  /** Whether one replica more would not lift the node above its target. */
+  /** Whether the node can take one more replica without exceeding its target. */
   hasRoom(node: number): boolean {
     return this.loads[node]! + 1 <= this.targets[node]! + ROUNDING
   }
@@ -107,10 +107,10 @@ export class Layout {
   }
 
   /**
-   * The best node for one more replica of `shard`: the first clockwise that the failure domains
-   * allow and that is not full. Domains win over load: if all allowed nodes are full, it is the
-   * least loaded of them. A level of domains is ignored, the narrowest first, only if it allows no
-   * node at all. Undefined if every node has a replica already.
+   * The best node for an additional replica of `shard`: the first one clockwise that the failure
+   * domains allow and that is not full. Failure domains take precedence over load: if all allowed
+   * nodes are full, the least loaded is chosen. A level is relaxed, narrowest first, only if it
+   * allows no node at all. Undefined if every node already has a replica.
    */
   choose(shard: number): number | undefined {
     for (let levels = this.domains.limits.length; levels >= 0; levels--) {
@@ -121,8 +121,8 @@ export class Layout {
   }
 
   /**
-   * The first node clockwise from the shard's start that is not full, and that the domains allow in
-   * place of the member at `position` (−1 = beside all members).
+   * The first node clockwise from the shard's start that is not full, and that the failure domains
+   * allow as a replacement for the member at `position` (−1 = in addition to all members).
    */
   firstWithRoom(
     shard: number,

@@ -1,8 +1,14 @@
-/** How many voters a shard must keep on nodes that live. */
+/**
+ * The minimum number of live voters that a shard must keep when a replica is removed without
+ * replacement.
+ */
 import type { NodeId } from '../base/ids.ts'
 import type { NodeRecord } from './nodes.ts'
 
-/** Whether a voter on the node counts. The liveness of a removed node is not followed any more. */
+/**
+ * Whether a voter on the node counts as live. A removed node's liveness is no longer tracked, so it
+ * never does.
+ */
 export function countsAsLive({
   liveness,
   intent,
@@ -11,10 +17,10 @@ export function countsAsLive({
 }
 
 /**
- * A replica that nothing replaces must not be missed: as many voters as wanted stay on nodes that
- * live, or one on each of these.
- * @param replicas how many each shard should have
- * @param lost the node of a replica that is lost or wrong, and goes for that; 0 = there is none
+ * The required number of live voters: the replication factor, or one per live node if there are
+ * fewer nodes.
+ * @param replicas the replication factor
+ * @param lost the node whose replica is being removed because it is lost or broken; 0 = none
  */
 export function votersWanted(
   nodes: readonly NodeRecord[],

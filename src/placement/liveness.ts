@@ -1,20 +1,23 @@
 /**
- * Which nodes are alive, as the placement leader judges by their heartbeats. Every call brings the
- * time (monotonic milliseconds). The result is the state changes that should be logged. They are
- * returned again until the registry has them, so a lost proposal is only late.
+ * The placement leader's timeout-based failure detector, driven by node status reports
+ * (heartbeats). Callers pass the time in monotonic milliseconds. It outputs the liveness changes to
+ * propose, and repeats each until the registry reflects it, so a lost proposal only causes a delay.
  *
- * A new leader starts from an empty memory: it counts silence from when it began to track, so after
- * a change of leader a dead node is declared down later, never a live one sooner. What
- * administrators want of a node does not count here: a draining node can die like any other.
+ * A new leader measures silence from the moment it starts tracking. A leader change can therefore
+ * delay declaring a dead node down, but never causes a live node to be declared down early. A
+ * node's intent is ignored here: a draining node can fail like any other.
  */
 import { assert } from '../base/assert.ts'
 import type { NodeId } from '../base/ids.ts'
 import type { NodeLiveness } from './nodes.ts'
 
 export interface LivenessOptions {
-  /** Silence after which a node is suspect; several heartbeat intervals. */
+  /** Milliseconds without a report after which a node is suspect; several report intervals. */
   readonly suspectAfterMs: number
-  /** Silence after which a node is down, and its replicas are made anew elsewhere. */
+  /**
+   * Milliseconds without a report after which a node is down and its replicas are rebuilt
+   * elsewhere.
+   */
   readonly downAfterMs: number
 }
 
@@ -23,7 +26,7 @@ export const DEFAULT_LIVENESS: LivenessOptions = Object.freeze({
   downAfterMs: 300_000,
 })
 
-/** A change that is proposed; `from` makes the command void if another one came first. */
+/** A liveness change to propose. `from` makes it a compare-and-swap. */
 export interface LivenessChange {
   readonly node: NodeId
   readonly from: NodeLiveness
@@ -32,9 +35,9 @@ export interface LivenessChange {
 
 interface Tracked {
   liveness: NodeLiveness
-  /** When the last heartbeat came; before the first, when tracking began. */
+  /** Time of the last status report, or of the start of tracking if there was none. */
   lastHeardMs: number
-  /** Whether one has come since tracking began, or since the node was declared down. */
+  /** Whether the node has reported since tracking began, or since it was declared down. */
   hasHeartbeat: boolean
 }
 
@@ -50,25 +53,29 @@ export class Liveness {
     this.options = options
   }
 
-  /** What the registry says of `node`. Silence of a node new to us counts from now. */
+  /**
+   * Records the node's liveness in the registry. For a node not tracked yet, silence is measured
+   * from now.
+   */
   track(node: NodeId, liveness: NodeLiveness, nowMs: number): void {
     const known = this.nodes.get(node)
     if (known === undefined) {
       this.nodes.set(node, { liveness, lastHeardMs: nowMs, hasHeartbeat: false })
       return
     }
-    // Somebody may know that it is lost whom it was heard from a moment ago.
+    // An administrator can declare a node down right after a report. Only a later report brings it
+    // back up.
     if (liveness === 'down' && known.liveness !== 'down') known.hasHeartbeat = false
     known.liveness = liveness
   }
 
-  /** The node was removed. */
+  /** Stops tracking a removed node. */
   forget(node: NodeId): void {
     this.nodes.delete(node)
   }
 
   /**
-   * A heartbeat arrived. It is ignored if the node is not tracked (removed, or not registered yet).
+   * Records a status report. Ignored if the node is not tracked (removed, or not registered yet).
    */
   heartbeat(node: NodeId, nowMs: number): void {
     const known = this.nodes.get(node)
@@ -77,25 +84,28 @@ export class Liveness {
     known.hasHeartbeat = true
   }
 
-  /** The leader's own process did not run for `forMs`: that time is no silence of other nodes. */
+  /**
+   * The leader's own process was paused for `forMs`. That time does not count as silence of other
+   * nodes.
+   */
   stalled(forMs: number, nowMs: number): void {
     for (const known of this.nodes.values()) {
       known.lastHeardMs = Math.min(nowMs, known.lastHeardMs + forMs)
     }
   }
 
-  /** How long `node` has been silent; undefined if it is not tracked. */
+  /** Milliseconds since the node's last report; undefined if it is not tracked. */
   silentMs(node: NodeId, nowMs: number): number | undefined {
     const known = this.nodes.get(node)
     return known && Math.max(0, nowMs - known.lastHeardMs)
   }
 
-  /** Whether the node is silent for so long that it is suspect. */
+  /** Whether the node has been silent long enough to be suspect. */
   isSilent(node: NodeId, nowMs: number): boolean {
     return (this.silentMs(node, nowMs) ?? 0) >= this.options.suspectAfterMs
   }
 
-  /** Changes that the registry should have by now, in order of node id. */
+  /** The changes that the registry does not reflect yet, sorted by node id. */
   due(nowMs: number): readonly LivenessChange[] {
     const changes: LivenessChange[] = []
     for (const [node, tracked] of this.nodes) {
@@ -110,8 +120,7 @@ export class Liveness {
     if (silentMs >= this.options.downAfterMs) return 'down'
     const isQuiet = silentMs >= this.options.suspectAfterMs
     if (liveness === 'up') return isQuiet ? 'suspect' : 'up'
-    // A new leader's memory is empty, which does not mean that a node is alive: only a heartbeat
-    // does.
+    // A new leader's fresh timer is no evidence that the node is alive; only a report is.
     if (hasHeartbeat && !isQuiet) return 'up'
     return liveness === 'down' ? 'down' : 'suspect'
   }

@@ -1,9 +1,9 @@
 /**
- * Shards that have lost their majority for good (docs/design/06-placement.md "Lost majority"), as
- * the map names them, and when a shard counts as one. What placement does about them is in
- * apply-lost-shards.ts.
+ * Records of shards that have permanently lost their quorum, and the condition under which a shard
+ * counts as lost. The recovery procedure is in apply-lost-shards.ts.
  *
- * The records are kept for ever: a node that was away for long must hear that what it has is void.
+ * The records are never deleted: a node that returns after a long absence must learn that its
+ * replica is obsolete.
  */
 import type { NodeId, ReplicaId, ShardId, Timestamp } from '../base/ids.ts'
 import type { Descriptor, ReplicaPlace } from '../shard/descriptor.ts'
@@ -11,18 +11,21 @@ import type { NodeRecord } from './nodes.ts'
 
 export interface LostShard {
   readonly shard: ShardId
-  /** The shard that takes its place. */
+  /** Id of the replacement shard. */
   readonly heir: ShardId
-  /** The replica whose log the heir begins with; 0 = the shard was never on the map. */
+  /** The replica whose log seeds the replacement; 0 = the lost shard was never in the map. */
   readonly replica: ReplicaId | 0
   readonly node: NodeId | 0
-  /** When it was given up. */
+  /** When the shard was abandoned or, once `isReplaced` is set, replaced. */
   readonly at: Timestamp
-  /** Whether the heir has its tokens. */
+  /** Whether the replacement shard has taken over the token range. */
   readonly isReplaced: boolean
 }
 
-/** Why the shard may have a majority still, or again, as a phrase; undefined when it has none. */
+/**
+ * Why the shard cannot be treated as lost: it may still have, or regain, a quorum. Undefined if the
+ * quorum is lost.
+ */
 export function majorityProblem(
   { shard, replicas }: Pick<Descriptor, 'shard' | 'replicas'>,
   nodeOf: (node: NodeId) => NodeRecord | undefined,
@@ -38,8 +41,9 @@ export function majorityProblem(
 }
 
 /**
- * Whether a node counts as lost. A process that was silent for so long does nothing with its old
- * map when it comes back, and a removed one is refused: so another one may take its place.
+ * Whether a node counts as lost and can safely be replaced. A process that was unreachable long
+ * enough to be declared down does not act on its old map when it returns, and a removed node is
+ * rejected.
  */
 export function isLost(record: NodeRecord | undefined): boolean {
   return record === undefined || record.liveness === 'down' || record.intent === 'removed'

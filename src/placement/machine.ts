@@ -1,11 +1,12 @@
 /**
- * The placement group's replicated state machine (shard 0): registry, keyspaces, settings, shard
- * map, operators. Every replica applies the same commands at the same indexes and reaches the same
- * state, the same replies and, byte for byte, the same snapshot. A command that is refused changes
- * nothing.
+ * The replicated state machine of the placement group (shard 0), RingKV's counterpart of TiKV's PD.
+ * It holds the node registry, keyspaces, settings, shard map, operators and tasks. Apply is
+ * deterministic: every replica reaches the same state and a byte-identical snapshot. A rejected
+ * command changes nothing. Texts that apply stores in the state must not change between releases,
+ * because old and new replicas apply the same entries during an upgrade.
  *
- * `version` is the index of the last entry that changed something gateways know; each entry's
- * `changes` is pushed to them, and `deltaSince` serves those that missed some.
+ * `version` is the index of the last entry that changed the cluster view. Each entry's delta is
+ * pushed to the gateways, and `deltaSince` serves those that missed some.
  */
 import { assert, unreachable } from '../base/assert.ts'
 import { MalformedBytes } from '../base/bytes.ts'
@@ -54,18 +55,18 @@ import type { MapDelta } from './view.ts'
 
 const SNAPSHOT_VERSION = 3
 
-/** A snapshot as JSON: every list in a fixed order. */
+/** The JSON form of a snapshot. Every list has a deterministic order. */
 interface SnapshotRecord {
   readonly version: number
   readonly appliedIndex: number
   readonly cluster: ClusterRecord | undefined
   readonly next: PlacementState['next']
   readonly operators: readonly Operator[]
-  /** Missing where none had been asked for before there were any. */
+  /** This and the next two lists are missing from snapshots of older releases. */
   readonly tasks?: readonly Task[]
   readonly maintenance?: readonly Maintenance[]
   readonly unheardNodes?: readonly IdRange[]
-  /** Missing where nobody was invited. */
+  /** Encrypted invitation packets; omitted if there are none. */
   readonly sealed?: readonly SealedPacket[]
   readonly view: MapDelta
 }
@@ -75,7 +76,7 @@ export class PlacementMachine {
   private index: number
   private readonly log: ChangeLog
 
-  /** An empty machine. (Others come from `fromSnapshot`.) */
+  /** Creates an empty state machine. Use `fromSnapshot` to restore one. */
   constructor(snapshot?: SnapshotRecord) {
     const view = new ClusterView()
     if (snapshot !== undefined) view.apply(snapshot.view)
@@ -108,12 +109,12 @@ export class PlacementMachine {
     return this.state.cluster
   }
 
-  /** The machine's own view: read it, never change it. */
+  /** The state machine's own view. Callers must not modify it. */
   get view(): ClusterView {
     return this.state.view
   }
 
-  /** All running operators and the last few hundred that have ended, in order of id. */
+  /** All running operators and the last few hundred finished ones, sorted by id. */
   operators(): readonly Operator[] {
     return [...this.state.operators.values()]
   }
@@ -122,19 +123,19 @@ export class PlacementMachine {
     return this.state.operators.get(id)
   }
 
-  /** All running tasks and the last few hundred that have ended, in order of id. */
+  /** All running tasks and the last few hundred finished ones, sorted by id. */
   tasks(): readonly Task[] {
     return [...this.state.tasks.values()]
   }
 
-  /** The maintenance windows that last. */
+  /** The active maintenance windows. */
   maintenance(now: Timestamp): readonly Maintenance[] {
     return lastingMaintenance(this.state, now)
   }
 
   /**
-   * Applies the entry at `index`, which must be above all before it. `changes` is what gateways
-   * must learn: an empty delta (`since` = `version`) if nothing.
+   * Applies the entry at `index`, which must exceed all earlier indexes. `changes` is the delta for
+   * the gateways; it is empty (`since` = `version`) if the view did not change.
    */
   apply(index: number, command: PlacementCommand): { reply: PlacementReply; changes: MapDelta } {
     this.reach(index)
@@ -142,15 +143,15 @@ export class PlacementMachine {
     return { reply, changes: this.change(changes) }
   }
 
-  /** The entry at `index` has changed the members of the group itself. */
+  /** Applies a membership change of the placement group itself, at `index`. */
   changeMembers(index: number, placement: Descriptor): MapDelta {
     this.reach(index)
     return this.change({ placement })
   }
 
   /**
-   * The state goes on as that of a group in which only `node` has a replica: see era.ts.
-   * @param lastIndex of the log that ends here
+   * Continues from this state with `node` as the group's only member (see recovery-epoch.ts).
+   * @param lastIndex last index of the log that is being discarded
    */
   beginEra(lastIndex: number, node: NodeId): void {
     const jump = counterJump(this.view, node)
@@ -159,13 +160,13 @@ export class PlacementMachine {
     this.change({ placement })
   }
 
-  /** Why the command would be refused now; undefined = it would be accepted. */
+  /** The rejection that the command would get now; undefined if it would be accepted. */
   registrationRefusal(command: RegisterNode): PlacementRefusal | undefined {
     return registrationRefusal(this.state, command)
   }
 
   private reach(index: number): void {
-    assert(index > this.index, () => `entry ${index} comes after entry ${this.index}`)
+    assert(index > this.index, () => `entry ${index} applied after entry ${this.index}`)
     this.index = index
   }
 
@@ -174,11 +175,16 @@ export class PlacementMachine {
     if (changes === undefined) return deltaOf(version, version, {})
     const delta = deltaOf(version, index, changes)
     this.log.record(index, changes)
-    assert(this.state.view.apply(delta), () => `the delta of entry ${index} does not follow`)
+    assert(
+      this.state.view.apply(delta),
+      () => `the delta of entry ${index} does not follow the current view version`,
+    )
     return delta
   }
 
-  /** What changed after `version`; everything, if the change log does not go back so far. */
+  /**
+   * The changes after `version`, or a full delta if the change log does not reach back that far.
+   */
   deltaSince(version: number): MapDelta {
     const { view } = this.state
     if (version >= view.version) return deltaOf(view.version, view.version, {})
@@ -203,7 +209,7 @@ export class PlacementMachine {
     })
   }
 
-  /** The whole state as JSON in UTF-8; equal states give equal bytes. */
+  /** Serializes the whole state as UTF-8 JSON. Equal states yield equal bytes. */
   toSnapshot(): Buffer {
     const record: SnapshotRecord = {
       version: SNAPSHOT_VERSION,
@@ -221,9 +227,9 @@ export class PlacementMachine {
   }
 
   /**
-   * The machine that wrote `bytes`.
-   * @throws FatalError `format-unsupported` on a snapshot of a newer format
-   * @throws MalformedBytes on bytes that no `toSnapshot` wrote
+   * Restores a state machine from a snapshot.
+   * @throws FatalError `format-unsupported` if the snapshot has another format version
+   * @throws MalformedBytes if the bytes were not written by `toSnapshot`
    */
   static fromSnapshot(bytes: Uint8Array): PlacementMachine {
     const parsed = parseRecord(bytes, 'placement snapshot')
@@ -301,7 +307,7 @@ export class PlacementMachine {
 }
 
 /**
- * The bytes of `toSnapshot` for a snapshot that RingKV 0.1.0 wrote.
+ * Converts a snapshot written by RingKV 0.1.0 to the format of `toSnapshot`.
  * @throws MalformedBytes
  */
 export function snapshotFromFormat1(bytes: Uint8Array, voters: readonly NodeId[]): Buffer {
@@ -309,7 +315,7 @@ export function snapshotFromFormat1(bytes: Uint8Array, voters: readonly NodeId[]
   return Buffer.from(JSON.stringify({ ...upgraded, version: SNAPSHOT_VERSION }), 'utf8')
 }
 
-/** Lists in order of id, so that deltas are the same wherever they are made. */
+/** Builds a delta with lists sorted by id, so that every replica produces the same one. */
 function deltaOf(since: number, version: number, changes: EntityChanges): MapDelta {
   return {
     since,

@@ -1,13 +1,13 @@
 /**
- * The shard map: which shard owns a token, and where its replicas are. A gateway looks into it for
- * every request, and a large cluster has a hundred thousand shards, so it is kept in columns
- * instead of objects: about 100 bytes a shard, lookups by binary search without garbage. The
- * placement machine keeps its descriptors in the same structure.
+ * The shard map is the routing table: which shard owns a token, and where its replicas are. A
+ * gateway consults it for every request, and a large cluster has 100,000 shards, so it uses a
+ * columnar layout of typed arrays: about 100 bytes per shard, and allocation-free lookups by binary
+ * search. The placement state machine stores its descriptors in the same structure.
  *
- * Each shard has a slot, a small number that it keeps as long as it is in the map. Callers can keep
- * arrays of their own by slot (leader hints, statistics). Invariants: ranges in the map never
- * overlap, and no descriptor is ever replaced by an older one. The map may have holes while only
- * part of a change has arrived.
+ * Each shard has a slot, a small integer that is stable while the shard is in the map. Callers can
+ * index their own arrays by slot (leader hints, statistics). Invariants: ranges never overlap, and
+ * a descriptor is never replaced by an older one. The map may have gaps while only part of a change
+ * has arrived.
  */
 import { assert } from '../base/assert.ts'
 import type { NodeId, ShardId, Token } from '../base/ids.ts'
@@ -19,16 +19,16 @@ import { ReplicaPool } from './replica-pool.ts'
 const INITIAL_SLOTS = 64
 const GROWTH = 1.25
 
-/** Columns by slot. */
+/** One array per descriptor field, indexed by slot. */
 interface Columns {
   readonly shards: Float64Array
   readonly starts: Uint32Array
-  /** Last token of the range: its end may be 2^32, which does not fit. */
+  /** Last token of the range. The exclusive end may be 2^32, which does not fit in 32 bits. */
   readonly lasts: Uint32Array
   readonly configEpochs: Uint32Array
   readonly rangeEpochs: Uint32Array
   readonly nextReplicas: Uint32Array
-  /** 1 = settled. */
+  /** 1 if the membership is finalized. */
   readonly settled: Uint8Array
   /** Index into `incarnations`. */
   readonly incarnations: Uint32Array
@@ -41,19 +41,19 @@ export class ShardMap {
   private readonly freeSlots: number[] = []
   private readonly slotOfShard = new Map<ShardId, number>()
   private readonly incarnations: string[] = []
-  /** Slots in ring order, and the starts of their ranges beside them, where the search runs. */
+  /** Slots in ring order, with a parallel array of range starts for binary search. */
   private order = new Uint32Array(INITIAL_SLOTS)
   private orderStarts = new Uint32Array(INITIAL_SLOTS)
   private count = 0
-  /** Shards that never come into the map again. */
+  /** Shards that may never reenter the map. */
   private readonly barred = new Set<ShardId>()
 
-  /** How many shards are in the map. */
+  /** Number of shards in the map. */
   get size(): number {
     return this.count
   }
 
-  /** The slot of the shard that owns `token`; −1 where the map has a hole. */
+  /** The slot of the shard that owns `token`; −1 if the map has a gap there. */
   slotOf(token: Token): number {
     const position = this.positionOf(token)
     if (position < 0) return -1
@@ -70,7 +70,7 @@ export class ShardMap {
     return shardId(this.columns.shards[slot]!)
   }
 
-  /** The first token of its range. */
+  /** The first token of the shard's range. */
   startAt(slot: number): number {
     return this.columns.starts[slot]!
   }
@@ -91,13 +91,13 @@ export class ShardMap {
     return nodeId(this.replicas.node(slot, position))
   }
 
-  /** Whether the last replica has no vote: one that joins comes last. */
+  /** Whether the shard's last replica is a learner. A joining replica is always last. */
   hasLearnerAt(slot: number): boolean {
     const count = this.replicas.count(slot)
     return count > 0 && this.replicas.role(slot, count - 1) === 'learner'
   }
 
-  /** The whole descriptor, built anew at each call. */
+  /** Builds the full descriptor; allocates on every call. */
   descriptorAt(slot: number): Descriptor {
     const { columns } = this
     const places: ReplicaPlace[] = []
@@ -129,12 +129,12 @@ export class ShardMap {
     return slot < 0 ? undefined : this.descriptorAt(slot)
   }
 
-  /** All slots in ring order. Do not change the map meanwhile. */
+  /** All slots in ring order. The result is valid only until the map changes. */
   slots(): Uint32Array {
     return this.order.subarray(0, this.count)
   }
 
-  /** All descriptors in ring order. Do not change the map meanwhile. */
+  /** All descriptors in ring order. The map must not change during iteration. */
   *descriptors(): Generator<Descriptor, void> {
     for (let position = 0; position < this.count; position++) {
       yield this.descriptorAt(this.order[position]!)
@@ -157,9 +157,9 @@ export class ShardMap {
   }
 
   /**
-   * Adds a descriptor unless the map has one that is as new. Overlapping shards of an older range
-   * epoch leave the map: they are ancestors whose new state has not arrived yet. Returns whether
-   * the descriptor was added.
+   * Inserts a descriptor unless the map has one that is at least as new, and returns whether it
+   * did. Overlapping shards with an older range epoch are evicted: they are pre-split ancestors
+   * whose new descriptors have not arrived yet.
    */
   upsert(descriptor: Descriptor): boolean {
     const { start, end } = descriptor.range
@@ -182,7 +182,7 @@ export class ShardMap {
     return true
   }
 
-  /** The shard is void: it leaves the map, and no descriptor of it is taken any more. */
+  /** Permanently removes a lost shard from the map. Later descriptors of it are ignored. */
   bar(shard: ShardId): void {
     this.barred.add(shard)
     const slot = this.slotOfShardId(shard)
@@ -215,8 +215,8 @@ export class ShardMap {
   }
 
   /**
-   * Incarnations are few (one, plus one for each restore or recovery), so a list is searched from
-   * its end.
+   * Interns an incarnation. There are few (one, plus one per restore or recovery), so a linear
+   * search suffices.
    */
   private incarnationNumber(incarnation: string): number {
     const known = this.incarnations.lastIndexOf(incarnation)
@@ -255,7 +255,7 @@ export class ShardMap {
 
   private unlink(slot: number): void {
     const position = this.positionOf(this.columns.starts[slot]!)
-    assert(this.order[position] === slot, () => `slot ${slot} is not at its place in ring order`)
+    assert(this.order[position] === slot, () => `slot ${slot} is out of ring order`)
     this.order.copyWithin(position, position + 1, this.count)
     this.orderStarts.copyWithin(position, position + 1, this.count)
     this.count--

@@ -1,53 +1,53 @@
 /**
- * The node registry. A node is its data directory: it presents that directory's random identity and
- * always gets the same node id. No other node ever gets this id. Initial members have their ids
- * from the bootstrap command and are bound to an identity when they first register.
+ * The node registry. A node is identified by its data directory: it presents the directory's random
+ * identity and always receives the same node id, which is never reused. Initial members get their
+ * ids from the bootstrap command, and are bound to an identity when they first register.
  */
 import type { NodeId, Timestamp } from '../base/ids.ts'
 import { shown } from '../base/shown.ts'
 
 /**
- * Whether a node lives, as the placement leader judges it.
+ * A node's liveness, as determined by the placement leader's failure detector.
  *
- * - `up`: heartbeats arrive.
- * - `suspect`: some heartbeats were missed; nothing is done yet.
- * - `down`: silent for longer than `node.down-after`: its replicas are rebuilt elsewhere.
+ * - `up`: status reports are arriving.
+ * - `suspect`: some reports were missed; no action is taken yet.
+ * - `down`: no report for longer than `node.down-after`; its replicas are rebuilt elsewhere.
  */
 export type NodeLiveness = 'up' | 'suspect' | 'down'
 
 /**
- * What administrators want of a node. It does not depend on whether the node lives: a node may die
- * while it is drained.
+ * A node's administrative state. It is independent of liveness: a node may fail while it is
+ * draining.
  *
- * - `member`: it takes part.
- * - `draining`: it shall become empty.
- * - `removed`: it is gone for good.
+ * - `member`: in normal service.
+ * - `draining`: its replicas are being moved to other nodes.
+ * - `removed`: permanently decommissioned.
  */
 export type NodeIntent = 'member' | 'draining' | 'removed'
 
 interface NodeAddresses {
   /** `host:port` of its gRPC services. */
   readonly rpc: string
-  /** `host:port` of metrics, health and console; empty if it serves none. */
+  /** `host:port` of the metrics, health and console endpoints; empty if it serves none. */
   readonly http: string
 }
 
-/** What a node says about itself. */
+/** The attributes that a node reports about itself. */
 export interface NodeProfile {
   readonly addresses: NodeAddresses
-  /** `zone`, `rack` and `host` name failure domains; others are for people. */
+  /** `zone`, `rack` and `host` define failure domains; other labels do not affect placement. */
   readonly labels: Readonly<Record<string, string>>
   /** Relative weight for placement; 1 is an ordinary node. */
   readonly capacity: number
-  /** Version of its software. */
+  /** Software version. */
   readonly version: string
 }
 
-/** One life of a node's process. */
+/** Identifies one run of a node's process. */
 export interface NodeBoot {
-  /** Rises with every start; 0 = the node has not registered yet. */
+  /** Incremented on every start; 0 = the node has not registered yet. */
   readonly counter: number
-  /** Random, new at every start. */
+  /** Random id, regenerated on every start. */
   readonly id: string
 }
 
@@ -57,11 +57,14 @@ export interface NodeRecord extends NodeProfile {
   readonly identity: string
   readonly liveness: NodeLiveness
   readonly intent: NodeIntent
-  /** Its newest life. */
+  /** The node's latest process run. */
   readonly boot: NodeBoot
-  /** Until then it leads nothing that another node can lead. Absent = it may lead. */
+  /**
+   * End of leader eviction: until then the node leads only shards that no other node can. Absent =
+   * no eviction.
+   */
   readonly restsUntil?: Timestamp
-  /** When it registered first. */
+  /** Time of the first registration. */
   readonly registeredAt: Timestamp
 }
 
@@ -82,7 +85,7 @@ export function isNodeIntent(value: unknown): value is NodeIntent {
   return INTENTS.includes(value)
 }
 
-/** Whether replicas may be put on a node, and may stay there. */
+/** Whether the node is eligible to hold replicas. */
 export function mayHoldReplicas({
   liveness,
   intent,
@@ -90,20 +93,20 @@ export function mayHoldReplicas({
   return intent === 'member' && liveness !== 'down'
 }
 
-/** Whether a person wants the node to lead nothing now. */
+/** Whether a leader eviction is in effect on the node. */
 export function isResting({ restsUntil }: Pick<NodeRecord, 'restsUntil'>, now: number): boolean {
   return restsUntil !== undefined && restsUntil > now
 }
 
-/** How the node is, for people: `up`, or `down, draining`. */
+/** The node's state for messages, such as `up` or `down, draining`. */
 export function conditionOf({ liveness, intent }: Pick<NodeRecord, 'liveness' | 'intent'>): string {
   if (intent === 'removed') return intent
   return intent === 'member' ? liveness : `${liveness}, ${intent}`
 }
 
 /**
- * Only the fields of a profile, labels in order of name: no other field of a command gets into the
- * state.
+ * Copies only the profile fields, with labels sorted by name, so that other fields of a command do
+ * not enter the replicated state.
  */
 export function profileOf({ addresses, labels, capacity, version }: NodeProfile): NodeProfile {
   const { rpc, http } = addresses
@@ -111,7 +114,6 @@ export function profileOf({ addresses, labels, capacity, version }: NodeProfile)
   return { addresses: { rpc, http }, labels: Object.fromEntries(sorted), capacity, version }
 }
 
-/** Whether two profiles say the same. */
 export function sameProfile(a: NodeProfile, b: NodeProfile): boolean {
   return (
     a.addresses.rpc === b.addresses.rpc &&
@@ -124,7 +126,7 @@ export function sameProfile(a: NodeProfile, b: NodeProfile): boolean {
 
 type Labels = NodeProfile['labels']
 
-/** Whether all of `wanted` are among the labels. */
+/** Whether `labels` contains all of `wanted`. */
 export function hasLabels(labels: Labels, wanted: Labels): boolean {
   return Object.entries(wanted).every(([name, value]) => labels[name] === value)
 }
@@ -133,24 +135,24 @@ export function sameLabels(a: Labels, b: Labels): boolean {
   return Object.keys(a).length === Object.keys(b).length && hasLabels(a, b)
 }
 
-/** What is wrong with a node's boot, as a phrase; undefined when nothing is. */
+/** Validates a `NodeBoot`. Returns the error message, or undefined if it is valid. */
 export function bootProblem(boot: unknown): string | undefined {
   const { counter, id } = (boot ?? {}) as Readonly<Record<keyof NodeBoot, unknown>>
   return Number.isSafeInteger(counter) && Number(counter) > 0 && isLabel(id)
     ? undefined
-    : 'a boot has a counter above 0 and an id'
+    : 'a boot must have a positive counter and an id'
 }
 
-/** What is wrong with a node's identity, as a phrase; undefined when nothing is. */
+/** Validates a node identity. Returns the error message, or undefined if it is valid. */
 export function identityProblem(identity: unknown): string | undefined {
   return typeof identity === 'string' && IDENTITY.test(identity)
     ? undefined
-    : 'a node identity is 1 to 128 printable characters without spaces'
+    : 'a node identity must be 1 to 128 printable characters without spaces'
 }
 
-/** What is wrong with what a node says about itself, as a phrase; undefined when nothing is. */
+/** Validates a node profile. Returns the error message, or undefined if it is valid. */
 export function profileProblem(profile: NodeProfile): string | undefined {
-  // The profile comes from a log entry: its type is only what the sender claims.
+  // The profile comes from a log entry, so its static type cannot be trusted.
   const { addresses, labels, capacity, version } = profile as {
     readonly [Field in keyof NodeProfile]: unknown
   }
@@ -162,14 +164,15 @@ export function profileProblem(profile: NodeProfile): string | undefined {
   if (typeof capacity !== 'number' || !(capacity >= CAPACITY_MIN && capacity <= CAPACITY_MAX)) {
     return `capacity must be from ${CAPACITY_MIN} to ${CAPACITY_MAX}, not ${shown(capacity)}`
   }
-  if (typeof version !== 'string' || version.length > TEXT_MAX) return 'the version is no text'
+  if (typeof version !== 'string' || version.length > TEXT_MAX)
+    return `the version must be a string of at most ${TEXT_MAX} characters`
   if (typeof labels !== 'object' || labels === null || Array.isArray(labels)) {
-    return 'labels are names with values'
+    return 'labels must be name-value pairs'
   }
   const entries = Object.entries(labels as Record<string, unknown>)
-  if (entries.length > LABELS_MAX) return `a node has at most ${LABELS_MAX} labels`
+  if (entries.length > LABELS_MAX) return `a node can have at most ${LABELS_MAX} labels`
   const wrong = entries.find(([name, value]) => name.length > TEXT_MAX || !isLabel(value))
-  return wrong && `label ${wrong[0]} must be a text of 1 to ${TEXT_MAX} characters`
+  return wrong && `label ${wrong[0]} must be a string of 1 to ${TEXT_MAX} characters`
 }
 
 function isAddress(value: unknown): boolean {

@@ -1,21 +1,22 @@
 /**
- * Operators: changes of placement that take more than one step, each on one shard
- * (docs/design/06-placement.md "Operators"). Their state is part of the replicated state, so the
- * next placement leader goes on where the last one stopped; every transition is a logged command.
- * The node that carries out the steps reports through `advanceOperator`, possibly twice, late, or
- * after a cancel: a report about a step that is over changes nothing.
+ * An operator, as in PD, is a multi-step change to one shard: a replica replacement or a split.
+ * Operators are part of the replicated state and every transition is a logged command, so a new
+ * placement leader resumes where the previous one stopped. Step reports (`advanceOperator`) may
+ * arrive duplicated, late or after a cancellation; a report for any step but the current one is
+ * ignored.
  *
- * A shard has at most one running operator: two would fight over its membership.
+ * A shard has at most one running operator, because two would make conflicting membership changes.
  */
 import { unreachable } from '../base/assert.ts'
 import type { NodeId, ReplicaId, ShardId, Timestamp } from '../base/ids.ts'
 import type { Descriptor } from '../shard/descriptor.ts'
 import { isJointMembership, isVoting, replicaOn } from '../shard/descriptor.ts'
+import { shardName } from './state/shard-name.ts'
 
 /**
- * What wants an operator, the most urgent first: lost replicas, nodes that shall be empty, failure
- * domains, a person, an even load, the size of a shard. A more urgent reason cancels an operator of
- * a less urgent one that can still be cancelled.
+ * Why an operator was created, in descending priority: replica repair, a node drain (`vacate`), a
+ * failure-domain violation, an administrator's request (`asked`), load balancing, and shard size. A
+ * higher-priority operator preempts a lower-priority one that can still be cancelled.
  */
 export const OPERATOR_REASONS = ['repair', 'vacate', 'domains', 'asked', 'balance', 'size'] as const
 export type OperatorReason = (typeof OPERATOR_REASONS)[number]
@@ -26,50 +27,52 @@ export function isMoreUrgent(reason: OperatorReason, than: OperatorReason): bool
 
 /** What an operator does to its shard. */
 export type OperatorAction =
-  /** A new replica on `add` takes the place of `remove`. 0 = there is none. */
+  /** Adds a replica on node `add` and removes replica `remove`. Either may be 0 for none. */
   | { readonly kind: 'replace'; readonly add: NodeId | 0; readonly remove: ReplicaId | 0 }
   /**
-   * Tokens from `token` on become the new shard `child`, whose id placement allots with the
+   * Tokens from `token` on move to the right-hand shard `child`, whose id is allocated with the
    * operator.
    */
   | { readonly kind: 'split'; readonly token: number; readonly child: ShardId }
 
-/** The action as a request names it: a split's child has no id yet. */
+/** An action as requested: a split's right-hand shard has no id yet. */
 export type OperatorRequest =
   Exclude<OperatorAction, { kind: 'split' }> | { readonly kind: 'split'; readonly token: number }
 
 export type OperatorStep =
-  /** The new replica joins without a vote. */
+  /** The new replica joins as a learner. */
   | 'add-learner'
-  /** It gets a snapshot and the log, until it has almost everything. */
+  /** The learner receives a snapshot and log entries until it has nearly caught up. */
   | 'catch-up'
-  /** It votes, and the old one leaves, in one joint change. */
+  /** One joint-consensus change promotes the learner and removes the old replica. */
   | 'swap'
-  /** Every earlier membership is left for good. */
+  /** Finalizes the membership: no earlier one can take effect again. */
   | 'settle'
   | 'release-locks'
   | 'split'
 
-/** `timed-out` and `failed` differ for people only: a step took too long, or it was refused. */
+/**
+ * `timed-out` (a step took too long) and `failed` (a step was rejected) differ only for display.
+ */
 export type OperatorState = 'running' | 'done' | 'failed' | 'timed-out' | 'cancelled'
 
 interface OperatorProgress {
-  /** In the unit of the step: bytes to catch up, locks to release, else 0 of 0. */
+  /** In the step's unit: data to catch up on, or locks to release. Other steps report 0 of 0. */
   readonly done: number
   readonly total: number
 }
 
 export interface Operator {
-  /** Positive, rising, never reused. */
+  /** Positive, increasing, never reused. */
   readonly id: number
   readonly shard: ShardId
   readonly action: OperatorAction
   readonly reason: OperatorReason
   readonly state: OperatorState
-  /** Index into `operatorSteps(action)`; their number once all are done. */
+  /** Index into `operatorSteps(action)`; equal to its length once all steps are done. */
   readonly step: number
   readonly progress: OperatorProgress
-  /** For people: what the operator waits for, or why it ended. */
+  /** For display: what the operator is waiting for, or why it ended. */
   readonly note: string
   readonly createdAt: Timestamp
   readonly changedAt: Timestamp
@@ -77,10 +80,13 @@ export interface Operator {
   readonly deadline: Timestamp
 }
 
-/** What the node that carries out an operator reports about step `step`. */
+/** A progress report for step `step`, from the node that executes the operator. */
 export interface OperatorReport {
   readonly step: number
-  /** `working`: progress only; `finished`: on to the next step; `failed`, `timed-out`: the end. */
+  /**
+   * `working` only updates progress, `finished` advances to the next step, and `failed` and
+   * `timed-out` end the operator.
+   */
   readonly result: 'working' | 'finished' | 'failed' | 'timed-out'
   readonly progress: OperatorProgress
   readonly note: string
@@ -97,22 +103,23 @@ export function operatorSteps(action: OperatorAction | OperatorRequest): readonl
   }
 }
 
-/** The step that a running operator is at; undefined when it has ended. */
+/** The current step of a running operator; undefined if it has ended. */
 export function presentStep({ action, state, step }: Operator): OperatorStep | undefined {
   return state === 'running' ? operatorSteps(action)[step] : undefined
 }
 
 /**
- * Whether the operator can still be cancelled: not when voters are being exchanged, or have been. A
- * swap that is in the shard's log without being on the map yet may still happen. That does no harm,
- * as the next change names the epoch that it goes by: one of the two is void.
+ * Whether the operator can still be cancelled, which is no longer the case once the voter swap has
+ * started. A swap that is in the shard's log but not yet in the map may still take effect after a
+ * cancellation. That is safe: every change names the epoch that it expects, so only one of two
+ * competing changes applies.
  */
 export function mayCancel(operator: Operator, descriptor: Descriptor | undefined): boolean {
   const step = presentStep(operator)
   if (step === undefined || step === 'settle') return false
   if (descriptor === undefined) return true
   const { action } = operator
-  // An only voter stays for a moment beside the one that takes its place.
+  // A sole voter briefly remains a voter alongside its promoted replacement.
   const hasCome =
     action.kind === 'replace' &&
     action.add !== 0 &&
@@ -120,7 +127,7 @@ export function mayCancel(operator: Operator, descriptor: Descriptor | undefined
   return !hasCome && !isJointMembership(descriptor)
 }
 
-/** Whether the operator is cancelled for one with this reason. */
+/** Whether a new operator with this reason preempts the running one. */
 export function givesWay(
   operator: Operator,
   reason: OperatorReason,
@@ -129,7 +136,7 @@ export function givesWay(
   return mayCancel(operator, descriptor) && isMoreUrgent(reason, operator.reason)
 }
 
-/** Why the shard does not allow the request now, as a phrase; undefined when it does. */
+/** Why the request is not applicable to the shard now; undefined if it is. */
 export function requestProblem(
   request: OperatorRequest,
   descriptor: Descriptor,
@@ -152,21 +159,22 @@ function replaceProblem(
   descriptor: Descriptor,
 ): string | undefined {
   const { shard, replicas } = descriptor
-  if (add === 0 && remove === 0) return 'a replacement adds or removes a replica'
+  if (add === 0 && remove === 0) return 'a replacement must add or remove a replica'
   if (add !== 0 && replicaOn(descriptor, add) !== undefined) {
-    return `shard ${shard} has a replica on node ${add} already`
+    return `${shardName(shard)} already has a replica on node ${add}`
   }
   if (remove === 0) return undefined
   const leaving = replicas.find(({ replica }) => replica === remove)
-  if (leaving === undefined) return `shard ${shard} has no replica ${remove}`
-  if (!isVoting(leaving.role)) return `replica ${remove} of shard ${shard} has no vote yet`
+  if (leaving === undefined) return `${shardName(shard)} has no replica ${remove}`
+  if (!isVoting(leaving.role))
+    return `the replica of ${shardName(shard)} on node ${leaving.node} is not a voter yet`
   const others = replicas.filter(({ replica, role }) => isVoting(role) && replica !== remove)
   return add === 0 && others.length === 0
-    ? `replica ${remove} is the only voter of shard ${shard}`
+    ? `the replica on node ${leaving.node} is the only voter of ${shardName(shard)}`
     : undefined
 }
 
-/** The operator after `report`; the same object when the report is about a step that is over. */
+/** The operator after `report`; the same object if the report is not for the current step. */
 export function advanceOperator(
   operator: Operator,
   report: OperatorReport,
@@ -181,7 +189,7 @@ export function advanceOperator(
   return { ...told, step, progress: { done: 0, total: 0 }, state: isDone ? 'done' : 'running' }
 }
 
-/** The operator after a cancel; the same object when it has ended already. See `mayCancel`. */
+/** The cancelled operator; the same object if it has already ended. See `mayCancel`. */
 export function cancelOperator(operator: Operator, reason: string, at: Timestamp): Operator {
   if (operator.state !== 'running') return operator
   return { ...operator, state: 'cancelled', note: reason, changedAt: at }

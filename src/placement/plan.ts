@@ -1,11 +1,10 @@
 /**
- * Which replicas move so that all nodes have their share of the load. A plan depends only on its
- * inputs, not on their order, so it can be shown first and carried out later exactly as shown
- * (docs/design/06-placement.md "Operators", `rebalance --plan`).
+ * Computes a rebalancing plan: the replica moves that give every node its share of the load. A plan
+ * is a pure function of its inputs, regardless of their order, so `kvctl rebalance` can show it
+ * first and later execute exactly the same moves.
  *
- * It is for shards that are in order: each has all its replicas, on nodes that may hold them, and
- * as far apart as failure domains want. What else a shard needs is decided shard by shard, and
- * sooner (decide/needs.ts).
+ * The input must be well-placed shards: fully replicated, on eligible nodes, and within the
+ * failure-domain limits. The replica checker fixes all other shards, with higher priority.
  */
 import { assert } from '../base/assert.ts'
 import type { NodeId, ShardId } from '../base/ids.ts'
@@ -16,16 +15,16 @@ import { Layout } from './layout.ts'
 import { Ring } from './ring.ts'
 import type { Slices } from './slices.ts'
 
-/** Nothing moves within it. */
+/** Allowed deviation from a node's target, as a fraction. Nothing moves within it. */
 const TOLERANCE = 0.1
-/** How many shards are looked at between two pauses. */
+/** Number of shards processed between two yields. */
 const SHARDS_PER_SLICE = 2000
 
 export interface PlanShard {
   readonly shard: ShardId
-  /** First token of its range. */
+  /** First token of the shard's range. */
   readonly start: number
-  /** Size of one replica. */
+  /** Size of one replica, in bytes. */
   readonly bytes: number
   readonly nodes: readonly NodeId[]
 }
@@ -37,10 +36,10 @@ export interface ReplicaMove {
 }
 
 /**
- * The moves, in order of shard id. Those of one shard come in an order in which failure domains
- * allow each of them.
- * @param nodes those that may hold replicas; at least one
- * @param takes which of them may get more
+ * Computes the moves, sorted by shard id. The moves of one shard are ordered so that each satisfies
+ * the failure-domain limits.
+ * @param nodes the nodes eligible to hold replicas; at least one
+ * @param takes whether a node accepts new replicas
  */
 export function* planSlices(
   shards: readonly PlanShard[],
@@ -78,9 +77,9 @@ export function* planSlices(
 }
 
 /**
- * Pairs the nodes that a shard leaves with those that it gains, in an order in which the failure
- * domains allow every move as it comes. There is one: of two valid placements, take the pair that
- * shares the narrowest domain, and the placement in between is valid, too.
+ * Pairs the nodes that a shard loses with those that it gains, ordered so that every intermediate
+ * placement satisfies the failure-domain limits. Such an order exists: between two valid
+ * placements, moving the pair that shares the narrowest domain yields another valid placement.
  */
 function* pairs(
   before: readonly number[],
@@ -90,7 +89,7 @@ function* pairs(
   const present = [...before]
   const leaving = before.filter((node) => !after.includes(node))
   const gained = after.filter((node) => !before.includes(node))
-  assert(leaving.length === gained.length, 'a plan changes how many replicas a shard has')
+  assert(leaving.length === gained.length, "a plan must not change a shard's replica count")
   while (leaving.length > 0) {
     const isAllowed = (from: number) => (to: number) =>
       domains.allows(present, present.indexOf(from), to)

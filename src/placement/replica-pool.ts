@@ -1,13 +1,13 @@
 /**
- * The replicas of many shards in two flat arrays. Each slot of the shard map owns a run of entries;
- * a run that has become too short is given up for a new one at the end, and the pool is rewritten
- * when a quarter of it is waste.
+ * An arena that stores the replica lists of all shards in two flat arrays. Each slot of the shard
+ * map owns a contiguous run of entries. A run that is too short is abandoned for a new one at the
+ * end, and the arena is compacted when a quarter of it is unused.
  */
 import { assert } from '../base/assert.ts'
 import { REPLICA_ROLES, type ReplicaPlace, type ReplicaRole } from '../shard/descriptor.ts'
 
 const WASTE_MAX = 0.25
-/** Small pools are not worth rewriting. */
+/** Minimum number of abandoned entries before compaction is worthwhile. */
 const WASTE_ENTRIES_MIN = 1024
 const REPLICAS_MAX = 255
 const REPLICA_END = 2 ** 30
@@ -16,12 +16,12 @@ const ROLE_BITS = 2
 const ROLE_MASK = 3
 
 export class ReplicaPool {
-  /** By slot: where its run begins, how many entries it has, how many are in use. */
+  /** Per slot: the offset of its run, the run's capacity, and the number of entries in use. */
   private offsets: Uint32Array<ArrayBuffer>
   private rooms: Uint8Array<ArrayBuffer>
   private counts: Uint8Array<ArrayBuffer>
   private nodes: Uint32Array<ArrayBuffer>
-  /** The replica id, and in the lowest bits the number of its role. */
+  /** The replica id, with the role encoded in the lowest bits. */
   private replicas: Uint32Array<ArrayBuffer>
   private end = 0
   private waste = 0
@@ -51,11 +51,14 @@ export class ReplicaPool {
   }
 
   set(slot: number, places: readonly ReplicaPlace[]): void {
-    assert(places.length <= REPLICAS_MAX, `a shard of ${places.length} replicas`)
+    assert(places.length <= REPLICAS_MAX, `too many replicas in one shard: ${places.length}`)
     if (places.length > this.rooms[slot]!) this.move(slot, places.length)
     const offset = this.offsets[slot]!
     places.forEach(({ node, replica, role }, position) => {
-      assert(node < NODE_END && replica < REPLICA_END, `replica ${replica} on node ${node}`)
+      assert(
+        node < NODE_END && replica < REPLICA_END,
+        `id out of range: replica ${replica} on node ${node}`,
+      )
       this.nodes[offset + position] = node
       this.replicas[offset + position] =
         ((replica << ROLE_BITS) | REPLICA_ROLES.indexOf(role)) >>> 0
@@ -84,7 +87,7 @@ export class ReplicaPool {
     this.end += room
   }
 
-  /** Lays the runs out again without waste. */
+  /** Repacks the runs without gaps. */
   private rewrite(): void {
     const { nodes, replicas } = this
     this.nodes = new Uint32Array(nodes.length)

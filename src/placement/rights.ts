@@ -1,6 +1,6 @@
 /**
- * What one user may do, in the form in which it is asked for every request: made once for each
- * change of users and roles.
+ * A user's effective RBAC permissions, precomputed for the check on every request. They are rebuilt
+ * whenever users or roles change.
  */
 import {
   EVERY_KEYSPACE,
@@ -13,7 +13,7 @@ import {
   type User,
 } from './access.ts'
 
-/** All keys that begin with `start`: up to and without `end`, where an empty one is no bound. */
+/** The keys with the prefix `start`, as the range [`start`, `end`). An empty `end` is unbounded. */
 interface Prefix {
   readonly start: Uint8Array
   readonly end: Uint8Array
@@ -21,7 +21,7 @@ interface Prefix {
 
 type Prefixes = readonly Prefix[]
 
-/** Of one right: the prefixes for each keyspace, and for those that are not in the map. */
+/** The prefixes that one permission covers: per named keyspace, and for all other keyspaces. */
 interface Reach {
   readonly byKeyspace: ReadonlyMap<string, Prefixes>
   readonly elsewhere: Prefixes
@@ -30,7 +30,7 @@ interface Reach {
 export class Rights {
   readonly user: User
   readonly isRoot: boolean
-  /** The same for users with the same name, password and rights. */
+  /** Equal for two instances with the same user name, password and permissions. */
   readonly text: string
   private readonly cluster: ReadonlySet<ClusterRight>
   private readonly keys: Readonly<Record<KeyRight, Reach>>
@@ -64,7 +64,7 @@ export class Rights {
     return this.isRoot || this.keys[right].byKeyspace.size > 0
   }
 
-  /** Keys from `start` on, up to and without `end`; an empty `end` = no bound. */
+  /** Whether the permission covers all of [`start`, `end`). An empty `end` is unbounded. */
   coversRange(right: KeyRight, keyspace: string, start: Uint8Array, end: Uint8Array): boolean {
     if (this.isRoot) return true
     for (const prefix of this.prefixes(right, keyspace)) {
@@ -108,7 +108,7 @@ function isWithin(end: Uint8Array, bound: Uint8Array): boolean {
   return bound.length === 0 || (end.length > 0 && Buffer.compare(end, bound) <= 0)
 }
 
-/** The least key above all that begin with `prefix`; empty if there is none. */
+/** The smallest key greater than all keys with this prefix; empty if there is none. */
 function endOf(prefix: Buffer): Uint8Array {
   let last = prefix.length - 1
   while (last >= 0 && prefix[last] === 0xff) last--

@@ -1,12 +1,12 @@
 /**
- * Consistent hashing with virtual nodes (Karger et al., 1997): every node owns points on the ring
- * in proportion to its capacity, and a range is served by the nodes whose points come first,
- * walking clockwise from the range's start. So a node that comes or goes affects only the ranges
- * that end at its points. `layout.ts` limits how much a node takes, after Mirrokni, Thorup and
- * Zadimoghaddam, "Consistent Hashing with Bounded Loads" (2018).
+ * Consistent hashing with virtual nodes (Karger et al., 1997). Every node owns points on the ring
+ * in proportion to its capacity, and a range is served by the first nodes found clockwise from its
+ * start. Adding or removing a node therefore affects only the ranges just before its points.
+ * layout.ts bounds each node's load, following Mirrokni, Thorup and Zadimoghaddam, "Consistent
+ * Hashing with Bounded Loads" (2018).
  *
- * A node's points depend on nothing but its id and capacity, so every replica of the placement
- * group, and every release, computes the same ring.
+ * A node's points depend only on its id and capacity, so every placement replica and every release
+ * computes the same ring.
  */
 import { assert } from '../base/assert.ts'
 import type { NodeId } from '../base/ids.ts'
@@ -15,25 +15,28 @@ import { SeededRandom } from '../base/random.ts'
 import type { PlacementNode } from './failure-domains.ts'
 import { FailureDomains } from './failure-domains.ts'
 
-/** Points of a node of capacity 1, and the fewest of any node. */
+/** Number of points of a node with capacity 1, which is also the minimum. */
 const POINTS_PER_NODE = 64
-/**
- * A very big node does not need finer points than this; its load is set by its target, not by its
- * points.
- */
+/** Maximum points per node. More are unnecessary, because a node's target determines its load. */
 const POINTS_PER_NODE_MAX = 4096
-/** Points are sorted as one number: token above, node index below; together within 2^53. */
+/**
+ * Each point is packed into one number for sorting: the token in the high bits and the node index
+ * in the low bits, within 2^53.
+ */
 const NODE_INDEX_END = 2 ** 20
 
 export class Ring {
   readonly nodes: readonly PlacementNode[]
-  /** Points in clockwise order: where they lie, and the index of the node that owns them. */
+  /** The points in clockwise order: their tokens, and the indexes of the nodes that own them. */
   readonly pointTokens: Uint32Array
   readonly pointNodes: Uint32Array
 
   /** @param nodes at least one, with distinct ids, in any order */
   constructor(nodes: readonly PlacementNode[]) {
-    assert(nodes.length > 0 && nodes.length < NODE_INDEX_END, `a ring of ${nodes.length} nodes`)
+    assert(
+      nodes.length > 0 && nodes.length < NODE_INDEX_END,
+      `invalid number of nodes for a ring: ${nodes.length}`,
+    )
     this.nodes = [...nodes].sort((a, b) => a.id - b.id)
     const points = sortedPoints(this.nodes)
     this.pointTokens = new Uint32Array(points.length)
@@ -58,8 +61,8 @@ export class Ring {
   }
 
   /**
-   * The nodes that a range starting at `token` prefers, load aside: the first `count` met clockwise
-   * that lie in distinct failure domains. Fewer only if there are fewer nodes.
+   * The preference list of a range that starts at `token`, ignoring load: the first `count` nodes
+   * clockwise that are in distinct failure domains. It is shorter only if there are fewer nodes.
    */
   preferred(token: number, count: number): readonly NodeId[] {
     const domains = new FailureDomains(this.nodes, count)

@@ -1,30 +1,31 @@
 /**
- * Settings of the whole cluster, kept in placement and changeable at run time: the limits that
- * leaders write into the entries they propose (docs/design/05-transactions.md "Limits"; apply may
- * not read configuration). A change is checked whole before it counts.
+ * Cluster-wide settings, stored by placement and changeable at run time. Most are limits that shard
+ * leaders copy into the entries they propose, because deterministic apply must not read local
+ * configuration. A change is validated and applied as a whole.
  */
 import { shown } from '../base/shown.ts'
 export interface Settings {
-  /** Longest key. */
+  /** Maximum key size, in bytes. */
   readonly keyBytes: number
-  /** Largest encoded value. */
+  /** Maximum size of an encoded value, in bytes. */
   readonly valueBytes: number
-  /** Actors in one vector clock before the oldest are pruned. */
+  /** Maximum number of actors in a vector clock; the oldest are pruned beyond it. */
   readonly clockActors: number
-  /** Operations, bytes of keys and values, and shards of one transaction. */
+  /** Per-transaction limits: operations, bytes of keys and values, and participant shards. */
   readonly transactionOperations: number
   readonly transactionBytes: number
   readonly transactionParticipants: number
-  /** How long after its id was minted a transaction may still take effect. */
+  /** How long after the creation of its id a transaction may still commit, in milliseconds. */
   readonly transactionLifetimeMs: number
-  /** How far a client's timestamps may be ahead of the node's clock. */
+  /** How far a client's timestamps may be ahead of the node's clock, in milliseconds. */
   readonly clockMaxAheadMs: number
   /**
-   * How far cluster time is ahead of true time. An administrator sets it when logs are stamped
-   * ahead of the time (docs/decisions/0029).
+   * Offset of cluster time from real time, in milliseconds. Timestamps cannot go backwards, so if
+   * logs contain future timestamps, an administrator advances cluster time to them with `kvctl
+   * clock adopt`.
    */
   readonly clockShiftMs: number
-  /** 1 = replicas move for an even load without being asked; 0 = they do not. */
+  /** 1 = rebalance replicas automatically; 0 = only on request. */
   readonly balance: number
 }
 
@@ -41,7 +42,7 @@ export const DEFAULT_SETTINGS: Settings = Object.freeze({
   balance: 1,
 })
 
-/** Least and greatest value of each setting. The system is not built for values beyond them. */
+/** The supported minimum and maximum of each setting. */
 const BOUNDS: Readonly<Record<keyof Settings, readonly [least: number, greatest: number]>> = {
   keyBytes: [1, 65_536],
   valueBytes: [1, 64 * 1024 * 1024],
@@ -57,8 +58,8 @@ const BOUNDS: Readonly<Record<keyof Settings, readonly [least: number, greatest:
 }
 
 /**
- * What is wrong with these changes, as a phrase that names setting, value and bounds; undefined
- * when nothing is.
+ * Validates changes to settings. Returns a message with the setting, its value and its bounds, or
+ * undefined if all are valid.
  */
 export function settingsProblem(changes: Readonly<Record<string, unknown>>): string | undefined {
   for (const [name, value] of Object.entries(changes)) {
@@ -72,8 +73,8 @@ export function settingsProblem(changes: Readonly<Record<string, unknown>>): str
 }
 
 /**
- * Why these settings do not fit the keyspaces, as a phrase; undefined when they do: history must
- * reach back as far as a transaction may live.
+ * Checks that every keyspace retains history for at least the transaction lifetime. Returns the
+ * error message, or undefined if they all do.
  */
 export function lifetimeProblem(
   { transactionLifetimeMs }: Settings,
@@ -87,7 +88,7 @@ export function lifetimeProblem(
   )
 }
 
-/** Every setting with its least and greatest value. */
+/** Every setting with its minimum and maximum. */
 export function settingBounds(): readonly (readonly [keyof Settings, readonly [number, number]])[] {
   return Object.entries(BOUNDS) as [keyof Settings, readonly [number, number]][]
 }

@@ -1,10 +1,10 @@
 /**
- * Long computations in slices. Each `yield` is a place where the caller may let others run; it
- * comes after a few milliseconds at most. What is computed does not depend on the pauses.
+ * Cooperative time slicing for long computations. The generator yields every few milliseconds at
+ * most, and the caller may then run other work. The result does not depend on when it is resumed.
  */
 export type Slices<Result> = Generator<undefined, Result, undefined>
 
-/** Does all of the work at once. */
+/** Runs all slices without pausing. */
 export function inOnePiece<Result>(work: Slices<Result>): Result {
   for (;;) {
     const { done, value } = work.next()
@@ -12,12 +12,12 @@ export function inOnePiece<Result>(work: Slices<Result>): Result {
   }
 }
 
-/** Says when it is time to pause, by the steps that were done: there is no clock here. */
+/** Decides when to yield by counting steps, since deterministic code has no clock. */
 export class Effort {
   private readonly most: number
   private steps = 0
 
-  /** @param most steps of some ten nanoseconds between two pauses */
+  /** @param stepsPerSlice steps between two yields; a step takes on the order of ten nanoseconds */
   constructor(most = 100_000) {
     this.most = most
   }
@@ -26,7 +26,7 @@ export class Effort {
     this.steps += steps
   }
 
-  /** Whether to pause now; counts anew if so. */
+  /** Whether it is time to yield. If so, the count restarts. */
   isSpent(): boolean {
     if (this.steps < this.most) return false
     this.steps = 0

@@ -1,8 +1,11 @@
 /**
- * The state of the placement machine, and the result type of the functions that apply commands.
- * These functions read the view but never change it. They return their changes as values, which
- * become the entry's delta and reach the view and every gateway by the same code. Counters,
- * operators and the cluster record are changed in place, last of all, after every check has passed.
+ * The state of the placement state machine, and the result type of the functions that apply
+ * commands. Those functions read the view but never modify it. They return their changes, which
+ * become the entry's delta and reach the local view and every gateway through the same code.
+ * Counters, operators and the cluster record are modified in place, only after every check has
+ * passed.
+ *
+ * Snapshots are JSON, so the field names of these records are a disk format.
  */
 import type { ErrorCode } from '../base/errors.ts'
 import type { NodeId, Timestamp } from '../base/ids.ts'
@@ -12,17 +15,17 @@ import type { Operator } from './operator.ts'
 import type { Task } from './task.ts'
 import type { ClusterView, MapDelta } from './view.ts'
 
-/** What the bootstrap command fixed. */
+/** The cluster's immutable parameters, set by the bootstrap command. */
 export interface ClusterRecord {
   readonly id: string
-  /** Replicas that each shard should have. */
+  /** Replication factor. */
   readonly replicas: number
   readonly initialShards: number
   readonly members: readonly NodeId[]
   readonly createdAt: Timestamp
 }
 
-/** Ids from `from` up to, and without, `to`. */
+/** The id range [`from`, `to`). */
 export interface IdRange {
   readonly from: number
   readonly to: number
@@ -31,7 +34,7 @@ export interface IdRange {
 export interface PlacementState {
   readonly view: ClusterView
   cluster: ClusterRecord | undefined
-  /** The next ids to allot; none is ever allotted twice. */
+  /** The next id to allocate of each kind (`hold`: protected timestamps). Ids are never reused. */
   readonly next: {
     node: number
     keyspace: number
@@ -40,15 +43,17 @@ export interface PlacementState {
     hold: number
     task: number
   }
-  /** By id, in the order in which they were made. */
+  /** Operators by id, in creation order. */
   readonly operators: Map<number, Operator>
-  /** The same for tasks. */
+  /** Tasks by id, in creation order. */
   readonly tasks: Map<number, Task>
-  /** Ids of nodes that may exist though no record of them is here (era.ts). */
+  /**
+   * Ids of nodes that may exist although their records were lost in a recovery (recovery-epoch.ts).
+   */
   unheardNodes: readonly IdRange[]
-  /** Some may have ended. */
+  /** Maintenance windows, possibly including expired ones. */
   maintenance: readonly Maintenance[]
-  /** The packets of invitations, base64. No node but the placement group has them. */
+  /** The encrypted packets of invitations, in base64. Only the placement group stores them. */
   sealed: readonly SealedPacket[]
 }
 
@@ -57,7 +62,7 @@ export interface SealedPacket {
   readonly sealed: string
 }
 
-/** Present state of the entities that a command changed. */
+/** The new state of the entities that a command changed. */
 export type EntityChanges = Partial<
   Pick<
     MapDelta,

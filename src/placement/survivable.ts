@@ -1,18 +1,20 @@
-/** How many nodes may fail before a shard has no majority any more. */
+/**
+ * The fault tolerance that a plan reports: how many nodes may fail before a shard loses its quorum.
+ */
 import type { NodeId } from '../base/ids.ts'
 import { isVoting, type Descriptor } from '../shard/descriptor.ts'
 import type { TaskMove } from './task.ts'
 
 export interface Survivable {
   readonly before: number
-  /** While voters are exchanged, both the old and the new ones need their majority. */
+  /** During joint consensus, both the old and the new voters need a quorum. */
   readonly during: number
   readonly after: number
 }
 
 /**
- * The least number over all shards of these moves, each with the others done or not.
- * @param moves one a shard; to 0 = some node that lives
+ * The minimum tolerance over all shards that the moves affect, before, during and after the moves.
+ * @param moves at most one per shard; each destination is assumed to be live
  */
 export function survivable(
   moves: readonly (Pick<TaskMove, 'from'> & { readonly descriptor: Descriptor })[],

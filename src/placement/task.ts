@@ -1,14 +1,14 @@
 /**
- * Tasks: what a person asked of the cluster, and what became of it. A task is made of operators,
- * which placement begins by and by (decide/task-work.ts); it goes on when the person leaves, and
- * under every later placement leader.
+ * A task is a long-running request of an administrator, such as a drain, together with its outcome.
+ * The scheduler executes it as a series of operators (task-progress.ts). Tasks are replicated, so
+ * they survive both the client's disconnection and a change of placement leader.
  */
 import type { NodeId, ShardId, Timestamp } from '../base/ids.ts'
 import type { Descriptor } from '../shard/descriptor.ts'
 import { replicaOn } from '../shard/descriptor.ts'
 import type { ShardMap } from './map.ts'
 
-/** A replica that goes from one node to another; from 0 = the shard gains one. */
+/** Moves a shard's replica between two nodes; `from` 0 only adds a replica. */
 export interface TaskMove {
   readonly shard: ShardId
   readonly from: NodeId | 0
@@ -16,36 +16,42 @@ export interface TaskMove {
 }
 
 export type TaskRequest =
-  /** The node shall become empty, and stays in the cluster. */
+  /** Moves all replicas off the node, which stays in the cluster. */
   | { readonly kind: 'drain'; readonly node: NodeId }
-  /** The node shall become empty, and then is gone for good. */
+  /** Drains the node, then removes it permanently. */
   | { readonly kind: 'remove'; readonly node: NodeId }
-  /** Exactly these moves. `plan` names the plan that a person saw (plan-id.ts); empty = none. */
+  /**
+   * Executes exactly these moves. `plan` is the id of the plan shown to the administrator
+   * (plan-id.ts), or empty.
+   */
   | { readonly kind: 'move'; readonly plan: string; readonly moves: readonly TaskMove[] }
   | { readonly kind: 'split'; readonly shard: ShardId; readonly token: number }
 
 export type TaskState = 'running' | 'done' | 'failed' | 'cancelled'
 
 export interface Task {
-  /** Positive, rising, never reused. */
+  /** Positive, increasing, never reused. */
   readonly id: number
   readonly request: TaskRequest
-  /** Who asked, as they call themselves. */
+  /**
+   * The requester: the authenticated user in a secure cluster, otherwise a name that the client
+   * supplies.
+   */
   readonly by: string
   readonly state: TaskState
-  /** For people: how it ended. */
+  /** For display: how the task ended. */
   readonly note: string
   readonly createdAt: Timestamp
-  /** 0 while it runs. */
+  /** 0 while the task is running. */
   readonly endedAt: Timestamp
 }
 
-/** Moves of one task. */
+/** Maximum number of moves per task. */
 export const TASK_MOVES_MAX = 10_000
 
 export type MoveState = 'done' | 'left' | 'void'
 
-/** Whether a move is done, still to be done, or does not fit the shard any more. */
+/** Whether a move is done, still pending (`left`), or no longer applicable (`void`). */
 export function moveState({ shard, from, to }: TaskMove, shards: ShardMap): MoveState {
   const descriptor = shards.byShard(shard)
   if (descriptor === undefined) return 'void'
@@ -55,7 +61,7 @@ export function moveState({ shard, from, to }: TaskMove, shards: ShardMap): Move
   return from !== 0 && hasLeft ? 'void' : 'left'
 }
 
-/** Why the move is not possible now, as a phrase; undefined when it is. */
+/** Why the move is not applicable now; undefined if it is. */
 export function moveProblem(
   { shard, from, to }: TaskMove,
   descriptor: Descriptor | undefined,

@@ -1,4 +1,4 @@
-/** The keys by which the tokens of users are signed. Every node has them. */
+/** The secret keys that sign and verify login tokens. They are replicated to every node. */
 import type { Timestamp } from '../base/ids.ts'
 
 export interface TokenKey {
@@ -12,19 +12,19 @@ const ID_BYTES = 8
 const SECRET_BYTES = 32
 const HEX = /^[0-9a-f]{8,256}$/
 
-/** @param random gives so many random bytes, hexadecimal */
+/** @param random returns the given number of random bytes, in hexadecimal */
 export function newTokenKey(random: (bytes: number) => string, madeAt: Timestamp): TokenKey {
   return { id: random(ID_BYTES), secret: random(SECRET_BYTES), madeAt }
 }
 
-/** What is wrong with the shape of a key, as a phrase; undefined when nothing is. */
+/** Validates the shape of a key. Returns the error message, or undefined if it is valid. */
 export function tokenKeyProblem(key: unknown): string | undefined {
   const { id, secret, madeAt } = (key ?? {}) as { readonly [Field in keyof TokenKey]: unknown }
   const isKey = isHex(id) && isHex(secret) && Number.isSafeInteger(madeAt)
-  return isKey ? undefined : 'that is no key for tokens'
+  return isKey ? undefined : 'invalid token key'
 }
 
-/** Whether it is a key, a hash or an id as text. */
+/** Whether the value is a plausible hexadecimal key, hash or id. */
 export function isHex(value: unknown): boolean {
   return typeof value === 'string' && HEX.test(value)
 }

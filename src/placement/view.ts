@@ -1,9 +1,9 @@
 /**
- * What every gateway knows of the cluster: settings, nodes, keyspaces and the shard map, as of a
- * version (the index of the placement log's entry that last changed any of it). The placement
- * machine keeps one view; gateways keep copies that follow by deltas. A delta has the present state
- * of each thing that has changed, so a copy that gets deltas late, twice or overlapping ends up the
- * same. A copy that misses a delta notices it and asks for what it lacks.
+ * The cluster metadata that every gateway has: settings, nodes, keyspaces and the shard map. Its
+ * version is the index of the last placement log entry that changed any of it. The placement state
+ * machine owns the authoritative view, and gateways update their copies with deltas. A delta
+ * carries the full current state of each changed entity, so late, duplicate and overlapping deltas
+ * are harmless. A copy detects a missed delta and requests what it lacks.
  */
 import { PLACEMENT_SHARD, type KeyspaceId, type NodeId, type ShardId } from '../base/ids.ts'
 import { FIRST_VERSION, type ClusterVersion } from '../base/release.ts'
@@ -17,29 +17,29 @@ import type { NodeRecord } from './nodes.ts'
 import type { Settings } from './settings.ts'
 import { DEFAULT_SETTINGS } from './settings.ts'
 
-/** What has changed in the versions after `since`, up to `version`. */
+/** The changes in the versions after `since`, up to and including `version`. Serialized as JSON. */
 export interface MapDelta {
-  /** 0 with `full`. */
+  /** 0 in a full delta. */
   readonly since: number
   readonly version: number
-  /** True if the delta has everything: a copy drops whatever else it holds. */
+  /** Whether the delta contains the whole view, and so replaces the receiver's copy. */
   readonly full: boolean
   readonly descriptors: readonly Descriptor[]
   readonly nodes: readonly NodeRecord[]
   readonly keyspaces: readonly Keyspace[]
-  /** In order of id. */
+  /** Sorted by id. */
   readonly droppedKeyspaces: readonly DroppedKeyspace[]
   /** Undefined when unchanged. */
   readonly settings: Settings | undefined
-  /** All of them; undefined when unchanged. */
+  /** All protected timestamps; undefined if unchanged. */
   readonly holds: readonly Hold[] | undefined
-  /** Of the placement group; undefined when unchanged. */
+  /** The placement group's descriptor; undefined if unchanged. */
   readonly placement: Descriptor | undefined
-  /** All of them; undefined when unchanged. */
+  /** All lost shards; undefined if unchanged. */
   readonly lostShards: readonly LostShard[] | undefined
-  /** Missing when unchanged, and in everything that older software has written. */
+  /** Missing if unchanged, and in deltas written by older software. */
   readonly clusterVersion?: ClusterVersion | undefined
-  /** Users and roles, all of them; undefined when unchanged, and in an insecure cluster. */
+  /** The complete RBAC rules; undefined if unchanged, and in an insecure cluster. */
   readonly access: AccessRules | undefined
 }
 
@@ -48,7 +48,7 @@ export class ClusterView {
   private readonly nodesById = new Map<NodeId, NodeRecord>()
   private readonly keyspacesById = new Map<KeyspaceId, Keyspace>()
   private readonly keyspacesByName = new Map<string, Keyspace>()
-  /** The latest ones, by id. */
+  /** The most recently dropped keyspaces, by id. */
   private readonly droppedById = new Map<KeyspaceId, DroppedKeyspace>()
   private greatestKeyspace = 0
   private holdsNow: readonly Hold[] = []
@@ -59,7 +59,7 @@ export class ClusterView {
   private clusterVersionNow = FIRST_VERSION
   private versionNow = 0
 
-  /** 0 = nothing is known yet. */
+  /** The view's version; 0 = no delta has been applied yet. */
   get version(): number {
     return this.versionNow
   }
@@ -68,12 +68,12 @@ export class ClusterView {
     return this.settingsNow
   }
 
-  /** Which new behaviour is switched on (src/base/release.ts). */
+  /** The cluster version, which determines the enabled features (src/base/release.ts). */
   get clusterVersion(): ClusterVersion {
     return this.clusterVersionNow
   }
 
-  /** All holds, in the order in which they were taken. Some may have expired. */
+  /** All protected timestamps in creation order, possibly including expired ones. */
   get holds(): readonly Hold[] {
     return this.holdsNow
   }
@@ -88,17 +88,17 @@ export class ClusterView {
     return this.placementNow
   }
 
-  /** The nodes whose placement replicas vote; empty = not known yet. */
+  /** The nodes of the placement group's voters; empty if not known yet. */
   get placementNodes(): readonly NodeId[] {
     return placementNodesOf(this.placementNow)
   }
 
-  /** Of any shard, the placement group included. */
+  /** The descriptor of a data shard or of the placement group. */
   descriptorOf(shard: ShardId): Descriptor | undefined {
     return shard === PLACEMENT_SHARD ? this.placementNow : this.shards.byShard(shard)
   }
 
-  /** Shards that lost their majority for good, in order of id. */
+  /** Shards that permanently lost their quorum, sorted by id. */
   get lostShards(): readonly LostShard[] {
     return this.lostNow
   }
@@ -111,7 +111,7 @@ export class ClusterView {
     return this.nodesById.get(id)
   }
 
-  /** In order of id. */
+  /** All nodes, sorted by id. */
   nodes(): readonly NodeRecord[] {
     return [...this.nodesById.values()].sort((a, b) => a.id - b.id)
   }
@@ -125,48 +125,48 @@ export class ClusterView {
   }
 
   /**
-   * Whether the keyspace with this id was dropped. False for one that this copy has not heard of
-   * yet.
+   * Whether the keyspace with this id was dropped. False for a keyspace that is newer than this
+   * view.
    */
   isDropped(id: KeyspaceId): boolean {
     return id <= this.greatestKeyspace && !this.keyspacesById.has(id)
   }
 
-  /** Whether any keyspace was dropped, as far as is remembered. */
+  /** Whether the view records any dropped keyspace. */
   get hasDropped(): boolean {
     return this.droppedById.size > 0
   }
 
-  /** What is remembered of a dropped keyspace. */
+  /** The record of a dropped keyspace, if it is still retained. */
   dropped(id: KeyspaceId): DroppedKeyspace | undefined {
     return this.droppedById.get(id)
   }
 
-  /** The last keyspace of this name that was dropped, if that is remembered. */
+  /** The most recently dropped keyspace with this name, if its record is still retained. */
   droppedNamed(name: string): DroppedKeyspace | undefined {
     return this.droppedKeyspaces().findLast((keyspace) => keyspace.name === name)
   }
 
-  /** In order of id. */
+  /** All keyspaces, sorted by id. */
   keyspaces(): readonly Keyspace[] {
     return [...this.keyspacesById.values()].sort((a, b) => a.id - b.id)
   }
 
   /**
-   * Applies a delta. Returns false, having changed nothing, if versions between this copy and the
-   * delta are missing: then ask for `deltaSince(view.version)`.
+   * Applies a delta. If there is a gap between this view and the delta, it changes nothing and
+   * returns false; the caller should then request `deltaSince(view.version)`.
    */
   apply(delta: MapDelta): boolean {
     if (delta.since > this.versionNow) return false
     if (delta.version <= this.versionNow) return true
     if (delta.full) this.clear()
-    // Settings that were stored by an older version lack the newer ones.
+    // Settings stored by an older release lack the newer fields.
     if (delta.settings !== undefined) this.settingsNow = { ...DEFAULT_SETTINGS, ...delta.settings }
     if (delta.holds !== undefined) this.holdsNow = delta.holds
     if (delta.placement !== undefined) this.placementNow = delta.placement
     if (delta.lostShards !== undefined) this.loseShards(delta.lostShards)
     if (delta.clusterVersion !== undefined) this.clusterVersionNow = delta.clusterVersion
-    // The same is true of users and roles.
+    // Access rules stored by an older release may lack fields too.
     if (delta.access !== undefined) this.accessNow = { ...RULES_BEFORE_USERS, ...delta.access }
     for (const node of delta.nodes) this.nodesById.set(node.id, node)
     for (const dropped of delta.droppedKeyspaces) this.dropKeyspace(dropped)
@@ -180,7 +180,7 @@ export class ClusterView {
     return true
   }
 
-  /** The whole view as one delta, its lists in order of id (descriptors in ring order). */
+  /** The whole view as a full delta. Lists are sorted by id, and descriptors are in ring order. */
   toDelta(): MapDelta {
     return {
       since: 0,
@@ -194,7 +194,8 @@ export class ClusterView {
       holds: this.holdsNow,
       placement: this.placementNow,
       lostShards: this.lostNow,
-      // Older software has no such field, and equal states have equal bytes.
+      // Omit the field at the first version, so that the bytes equal those of older software that
+      // lacks it.
       ...(this.clusterVersionNow === FIRST_VERSION
         ? {}
         : { clusterVersion: this.clusterVersionNow }),
@@ -216,7 +217,7 @@ export class ClusterView {
     }
     this.greatestKeyspace = Math.max(this.greatestKeyspace, id)
     this.droppedById.set(id, dropped)
-    // The smallest ids go: the greatest one must stay known.
+    // Evict the lowest id. The highest must be retained, because `isDropped` depends on it.
     const [oldest] = this.droppedById.size > DROPPED_KEYSPACES_MAX ? this.droppedKeyspaces() : []
     if (oldest !== undefined) this.droppedById.delete(oldest.id)
   }
@@ -240,7 +241,7 @@ export class ClusterView {
   }
 }
 
-/** Where the replicas of the placement group are that vote. */
+/** The nodes of the placement group's voters. */
 export function placementNodesOf(group: Descriptor | undefined): readonly NodeId[] {
   return group?.replicas.filter(({ role }) => isVoting(role)).map(({ node }) => node) ?? []
 }

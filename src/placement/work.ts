@@ -1,6 +1,7 @@
 /**
- * What placement has to do and has done lately, for lists that people look at. Its leader puts it
- * together when it is asked. It travels as JSON, as replies to commands do.
+ * A report of placement's current and recent work, for the task and event listings of the Admin
+ * service. The placement leader builds it on request. It is sent as JSON, so its field names are a
+ * wire format.
  */
 import { MalformedBytes } from '../base/bytes.ts'
 import type { ShardId, Timestamp } from '../base/ids.ts'
@@ -13,32 +14,32 @@ import type { ShardMap } from './map.ts'
 import type { Operator } from './operator.ts'
 import { moveState, type Task } from './task.ts'
 
-/** Replicas, or shards that are split, with the bytes of their shards. */
+/** A number of replica moves or splits, with the total size of their shards. */
 export interface Amount {
   readonly count: number
   readonly bytes: number
 }
 
 export interface TaskReport {
-  /** Of a long plan only the first moves. */
+  /** The task. A long plan is truncated to its first moves. */
   readonly task: Task
-  /** The rest is told of running tasks only. */
+  /** Remaining work. This and the following fields are filled in only for running tasks. */
   readonly left: Amount
   readonly done: number
-  /** Moves that fit no more, because the shard has changed meanwhile. */
+  /** Moves that are no longer applicable because their shard has changed. */
   readonly dropped: number
-  /** Done in the last minute. */
+  /** Work completed in the last minute. */
   readonly lately: Amount
-  /** The first of what waits. */
+  /** The first blocked shards, with the reasons. */
   readonly waiting: readonly Waiting[]
 }
 
 export interface PlacementWork {
-  /** All running tasks and the last few hundred that have ended, in order of id. */
+  /** All running tasks and the last few hundred finished ones, sorted by id. */
   readonly tasks: readonly TaskReport[]
-  /** The same of operators. */
+  /** All running operators and the last few hundred finished ones, sorted by id. */
   readonly operators: readonly Operator[]
-  /** The windows that last. */
+  /** The active maintenance windows. */
   readonly maintenance: readonly Maintenance[]
 }
 
@@ -47,7 +48,7 @@ export interface WorkInput {
   readonly operators: readonly Operator[]
   readonly shards: ShardMap
   readonly placement: Descriptor | undefined
-  /** Size of one replica; a shard that is missing has not been measured yet. */
+  /** Replica size of each shard, in bytes. Shards that have not been measured yet are missing. */
   readonly bytes: ReadonlyMap<ShardId, number>
   readonly waiting: readonly Waiting[]
   readonly maintenance: readonly Maintenance[]
@@ -55,7 +56,10 @@ export interface WorkInput {
 }
 
 const WORK_VERSION = 1
-/** A plan may have thousands of moves, and there may be hundreds of tasks. */
+/**
+ * Per-task limits on the listed entries: a plan may have thousands of moves, and there may be
+ * hundreds of tasks.
+ */
 const MOVES_SHOWN = 100
 const WAITING_SHOWN = 100
 const LATELY_US = 60_000_000
@@ -84,7 +88,7 @@ function reportOf(task: Task, input: WorkInput): TaskReport {
   return { task: shown, left: { count: left.length, bytes }, done, dropped, lately, waiting }
 }
 
-/** A shard for each replica that has to move, or the shard that has to split. */
+/** The shard of each replica that still has to move, or the shard that still has to split. */
 function shardsLeft(
   { request }: Task,
   { shards, placement }: Pick<WorkInput, 'shards' | 'placement'>,
@@ -92,7 +96,7 @@ function shardsLeft(
   switch (request.kind) {
     case 'drain':
     case 'remove': {
-      // A node that is only drained keeps its vote in placement until another one can have it.
+      // A node that is only drained remains a placement voter until another node can replace it.
       const leaves = request.kind === 'remove' && placement !== undefined
       return [...(leaves ? [placement] : []), ...shards.descriptors()]
         .filter((descriptor) => replicaOn(descriptor, request.node) !== undefined)
@@ -108,8 +112,8 @@ function shardsLeft(
 }
 
 /**
- * An operator does not say which node its old replica was on. So what was moved for a node is known
- * only while no other node becomes empty.
+ * An operator does not record the node of the replica that it removed. Completed moves can
+ * therefore be attributed to a drain only while it is the sole running drain.
  */
 function doneLately({ request }: Task, input: WorkInput): Amount {
   const { operators, tasks, now } = input
@@ -137,14 +141,14 @@ export function encodeWork(work: PlacementWork): Buffer {
 }
 
 /**
- * @throws FatalError `format-unsupported` on an answer of a newer format
- * @throws MalformedBytes on bytes that no `encodeWork` wrote
+ * @throws FatalError `format-unsupported` if the report has another format version
+ * @throws MalformedBytes if the bytes were not written by `encodeWork`
  */
 export function decodeWork(bytes: Uint8Array): PlacementWork {
-  const { version, work } = parseRecord(bytes, 'work of placement')
-  requireVersion('work of placement', version, WORK_VERSION)
+  const { version, work } = parseRecord(bytes, 'placement work report')
+  requireVersion('placement work report', version, WORK_VERSION)
   if (typeof work !== 'object' || work === null) {
-    throw new MalformedBytes('work of placement without contents')
+    throw new MalformedBytes('placement work report has no body')
   }
   return work as PlacementWork
 }

@@ -1,4 +1,4 @@
-/** Users and roles, and what comes of them (docs/design/15-security.md "Who may do what"). */
+/** RBAC in the placement state machine: users, roles, and the permissions that they yield. */
 import assert from 'node:assert/strict'
 import { timestamp } from '../../src/base/ids.ts'
 import type { AccessChange, Grant } from '../../src/placement/access.ts'
@@ -16,7 +16,7 @@ const key = (id: string): TokenKey => ({
 const password = { salt: 'aa'.repeat(16), hash: 'bb'.repeat(32) }
 const readUsers: Grant = { right: 'read', keyspace: 'default', prefix: 'user:' }
 
-/** A machine with the first user, and a copy of its view that follows by deltas. */
+/** A state machine with the initial user, and a copy of its view that is updated by deltas. */
 class Rules {
   readonly machine: PlacementMachine = started()
   readonly copy = new ClusterView()
@@ -27,7 +27,7 @@ class Rules {
     this.apply({ kind: 'begin', admin: 'admin', key: key('a') })
   }
 
-  /** The code of the refusal; `ok` = it was done. */
+  /** Returns the rejection's error code, or `ok`. */
   apply(change: AccessChange, by?: string): string {
     const before = this.machine.version
     const { reply, changes } = this.machine.apply(++this.index, {
@@ -56,7 +56,7 @@ class Rules {
 }
 
 describe('users and roles', () => {
-  it('begin once, with one user who has all rights and no password', () => {
+  it('are initialized once, with one root user that has no password', () => {
     const rules = new Rules()
     assert.deepEqual(rules.users, ['admin: root'])
     assert.equal(rules.access.users[0]!.password, undefined)
@@ -66,7 +66,7 @@ describe('users and roles', () => {
     assert.deepEqual(rules.users, ['admin: root'])
   })
 
-  it('always leave somebody who has all rights', () => {
+  it('reject any change that would leave no root user', () => {
     const rules = new Rules()
     assert.equal(rules.apply({ kind: 'drop-user', name: 'admin' }), 'CONFLICT')
     const revoke = { kind: 'change-user', name: 'admin', grant: [], revoke: ['root'] } as const
@@ -78,7 +78,7 @@ describe('users and roles', () => {
     assert.deepEqual(rules.users, ['ada: root', 'admin: '])
   })
 
-  it('stay as they are when a command comes twice', () => {
+  it('are unchanged by a repeated command', () => {
     const rules = new Rules()
     const ada = { kind: 'add-user', name: 'ada', roles: [], password } as const
     const role = { kind: 'add-role', name: 'reader', grants: [readUsers] } as const
@@ -92,7 +92,7 @@ describe('users and roles', () => {
     assert.equal(rules.apply({ ...role, grants: [] }), 'ALREADY_EXISTS')
   })
 
-  it('do not know what is not there', () => {
+  it('reject changes to unknown users and roles', () => {
     const rules = new Rules()
     for (const change of [
       { kind: 'drop-user', name: 'ada' },
@@ -106,7 +106,7 @@ describe('users and roles', () => {
     }
   })
 
-  it('refuse what has another shape, whatever it is', () => {
+  it('reject every malformed change', () => {
     const rules = new Rules()
     const wrong: readonly unknown[] = [
       ...[undefined, null, 7, {}, { kind: 'other' }, { kind: 'drop-user' }],
@@ -134,25 +134,25 @@ describe('users and roles', () => {
     assert.deepEqual(again.view.access, JSON.parse(JSON.stringify(rules.access)))
   })
 
-  it('are told to a node that missed some changes', () => {
+  it('are sent to a node that missed some changes', () => {
     const rules = new Rules()
     const { version } = rules.machine
     rules.apply({ kind: 'add-user', name: 'ada', roles: [], password: undefined })
     assert.deepEqual(rules.machine.deltaSince(version).access, rules.access)
   })
 
-  it('keep the key before the newest one, so that its tokens are good until they end', () => {
+  it('keep the previous token key, so that its tokens stay valid until they expire', () => {
     const rules = new Rules()
     const ids = () => rules.access.tokenKeys.map(({ id }) => id[0]).join('')
     rules.apply({ kind: 'new-key', after: key('a').id, key: key('b') })
     assert.equal(ids(), 'ba')
     rules.apply({ kind: 'new-key', after: key('a').id, key: key('c') })
-    assert.equal(ids(), 'ba', 'it was asked for by one who did not know of the last change')
+    assert.equal(ids(), 'ba', 'the proposer did not know the latest key')
     rules.apply({ kind: 'new-key', after: key('b').id, key: key('c') })
     assert.equal(ids(), 'cb')
   })
 
-  it('void the tokens of a password that was changed, and of a user who was made anew', () => {
+  it('invalidate tokens when the password changes or the user is recreated', () => {
     const rules = new Rules()
     const since = () => rules.access.users.find(({ name }) => name === 'ada')!.since
     rules.apply({ kind: 'add-user', name: 'ada', roles: [], password })
@@ -169,7 +169,7 @@ describe('users and roles', () => {
     assert.ok(since() > second)
   })
 
-  it('are changed by nobody who was shut out, though the node that was asked has not heard', () => {
+  it('reject a change by a user who lost the permission, even through a node with stale rules', () => {
     const rules = new Rules()
     rules.apply({ kind: 'add-user', name: 'mallory', roles: ['root'], password }, 'admin')
     assert.equal(rules.apply({ kind: 'drop-user', name: 'mallory' }, 'admin'), 'ok')
@@ -179,7 +179,7 @@ describe('users and roles', () => {
   })
 })
 
-describe('rights', () => {
+describe('permissions', () => {
   const bytes = (text: string) => Buffer.from(text, 'latin1')
 
   function granted(...grants: readonly Grant[]): Rights {
@@ -189,13 +189,13 @@ describe('rights', () => {
     return rules.rightsOf('ada')
   }
 
-  it('are none where nothing grants them', () => {
+  it('deny everything that no role grants', () => {
     const rights = granted()
     assert.equal(rights.coversKey('read', 'default', bytes('a')), false)
     assert.equal(rights.allows('observe'), false)
   })
 
-  it('cover keys with the prefix, and ranges that leave it nowhere', () => {
+  it('cover keys with the prefix, and ranges entirely within it', () => {
     const rights = granted(readUsers)
     const key = (text: string) => rights.coversKey('read', 'default', bytes(text))
     assert.deepEqual(['user:', 'user:1', 'user', 'uses:1'].map(key), [true, true, false, false])
@@ -212,13 +212,13 @@ describe('rights', () => {
     assert.ok(!range('user', 'user:2'))
   })
 
-  it('reach to the end of all keys where nothing lies above the prefix', () => {
+  it('cover unbounded ranges if the prefix has no upper bound', () => {
     const rights = granted({ right: 'read', keyspace: 'default', prefix: '\xff\xff' })
     assert.ok(rights.coversRange('read', 'default', bytes('\xff\xff'), bytes('')))
     assert.ok(!rights.coversRange('read', 'default', bytes('\xff'), bytes('')))
   })
 
-  it('on every keyspace add to those on one', () => {
+  it('on all keyspaces add to those on a specific one', () => {
     const rights = granted(readUsers, { right: 'read', keyspace: '*', prefix: 'free:' })
     assert.ok(rights.coversKey('read', 'default', bytes('free:1')))
     assert.ok(rights.coversKey('read', 'default', bytes('user:1')))

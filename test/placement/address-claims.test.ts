@@ -23,13 +23,13 @@ function registered(id: number, port: number): NodeRecord {
 const REGISTRY = [registered(1, 7401), registered(2, 7402), registered(3, 7403)]
 
 describe('the address of a node', () => {
-  it('is free where no other node is registered', () => {
+  it('is free if no other node is registered at it', () => {
     const claims = new AddressClaims()
     claims.heard(ONE, at(7500), 1_000)
     assert.equal(claims.holder(ONE, REGISTRY), undefined)
   })
 
-  it('that another node goes on saying is refused, with the name of that node', () => {
+  it('is rejected, naming the other node, while that node keeps reporting it', () => {
     const claims = new AddressClaims()
     claims.heard(TWO, at(7402), 500)
     claims.heard(ONE, at(7402), 1_000)
@@ -39,7 +39,7 @@ describe('the address of a node', () => {
     assert.deepEqual(claims.holder(ONE, REGISTRY), { node: TWO, isThere: true })
   })
 
-  it('is free as soon as both nodes that changed places were heard', () => {
+  it('is free once both nodes that swapped addresses have reported', () => {
     const claims = new AddressClaims()
     claims.heard(ONE, at(7402), 1_000)
     assert.deepEqual(claims.holder(ONE, REGISTRY), { node: TWO, isThere: false })
@@ -48,7 +48,7 @@ describe('the address of a node', () => {
     assert.equal(claims.holder(ONE, REGISTRY), undefined)
   })
 
-  it('that two nodes are registered at is refused for the one that is there', () => {
+  it('with two registered nodes conflicts with the one that still reports it', () => {
     const claims = new AddressClaims()
     claims.heard(ONE, at(7402), 1_000)
     claims.heard(THREE, at(7402), 1_100)

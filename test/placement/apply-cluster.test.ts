@@ -21,7 +21,7 @@ function refused(reply: PlacementReply, error: ErrorCode, words: RegExp): void {
 }
 
 describe('bootstrap', () => {
-  it('makes the cluster with its members, settings and the default keyspace', () => {
+  it('creates the cluster with its members, settings and the default keyspace', () => {
     const machine = machineAfter([{ ...bootstrapCommand, settings: { keyBytes: 100 } }])
     assert.deepEqual(machine.cluster, {
       id: 'cluster-1',
@@ -42,7 +42,7 @@ describe('bootstrap', () => {
     assert.equal(machine.version, 1)
   })
 
-  it('happens once: the same cluster again is nothing new, another one is refused', () => {
+  it('is idempotent for the same cluster id, and rejected for another', () => {
     const machine = machineAfter([bootstrapCommand])
     assert.equal(send(machine, bootstrapCommand).kind, 'done')
     assert.equal(machine.version, 1)
@@ -50,7 +50,7 @@ describe('bootstrap', () => {
     refused(send(machine, other), 'ALREADY_EXISTS', /cluster-1/)
   })
 
-  it('keeps the default keyspace at least as long as transactions live', () => {
+  it("raises the default keyspace's retention to the transaction lifetime", () => {
     const settings = { transactionLifetimeMs: 600_000 }
     const machine = machineAfter([{ ...bootstrapCommand, settings }])
     const { retentionMs } = machine.view.keyspace(DEFAULT_KEYSPACE)!
@@ -64,7 +64,7 @@ describe('bootstrap', () => {
       { members: [1, 1].map((id) => ({ id: nodeId(id), ...profile(id) })) },
       /twice/,
     ],
-    ['node id 0', { members: [{ id: nodeId(0), ...profile(1) }] }, /0 is no node/],
+    ['node id 0', { members: [{ id: nodeId(0), ...profile(1) }] }, /invalid node id 0/],
     ['no capacity', { members: [{ id: nodeId(1), ...profile(1), capacity: 0 }] }, /capacity/],
     ['no replicas', { replicas: 0 }, /replicas/],
     ['too many shards', { initialShards: 1e6 }, /shards/],
@@ -72,7 +72,7 @@ describe('bootstrap', () => {
     ['settings out of bounds', { settings: { keyBytes: 0 } }, /keyBytes/],
   ]
   for (const [what, changes, words] of wrong) {
-    it(`with ${what} is refused`, () => {
+    it(`with ${what} is rejected`, () => {
       const machine = new PlacementMachine()
       refused(send(machine, { ...bootstrapCommand, ...changes }), 'INVALID_ARGUMENT', words)
       assert.equal(machine.cluster, undefined)
@@ -80,8 +80,8 @@ describe('bootstrap', () => {
   }
 })
 
-describe('the first shards', () => {
-  it('cut the whole ring into equal ranges', () => {
+describe('the initial shards', () => {
+  it('divide the whole ring into equal ranges', () => {
     for (const initialShards of [1, 3, 8, 100]) {
       const machine = machineAfter([
         { ...bootstrapCommand, initialShards },
@@ -102,7 +102,7 @@ describe('the first shards', () => {
     }
   })
 
-  it('have replicas 1 … R, all voters, and one leader in R on each node', () => {
+  it('have replicas 1 … R, all voters, with leaders spread evenly over the nodes', () => {
     const leaders = new Map<number, number>()
     for (const descriptor of started().view.shards.descriptors()) {
       assert.deepEqual(
@@ -122,7 +122,7 @@ describe('the first shards', () => {
     assert.deepEqual([...leaders.values()].sort(), [2, 3, 3])
   })
 
-  it('are made once', () => {
+  it('are created only once', () => {
     const machine = started()
     const { version } = machine
     assert.deepEqual(send(machine, { kind: 'create-initial-shards' }), {
@@ -133,7 +133,7 @@ describe('the first shards', () => {
     assert.equal(machine.version, version)
   })
 
-  it('avoid nodes that are down or drained, and say when that leaves too few', () => {
+  it('avoid nodes that are down or draining, and report the reduced replica count', () => {
     const machine = machineAfter([bootstrapCommand])
     send(machine, { kind: 'set-node-intent', node: nodeId(2), to: 'draining' })
     assert.deepEqual(send(machine, { kind: 'create-initial-shards' }), {
@@ -147,7 +147,7 @@ describe('the first shards', () => {
     }
   })
 
-  it('wait for a node', () => {
+  it('are not created while no node is available', () => {
     const machine = machineAfter([bootstrapCommand])
     for (const id of [1, 2, 3]) {
       send(machine, { kind: 'set-node-liveness', node: nodeId(id), from: 'up', to: 'down' })
@@ -157,7 +157,7 @@ describe('the first shards', () => {
 })
 
 describe('settings', () => {
-  it('change together or not at all', () => {
+  it('change atomically', () => {
     const machine = started()
     const wrong = { keyBytes: 10, valueBytes: -1 }
     refused(
@@ -171,7 +171,7 @@ describe('settings', () => {
     assert.deepEqual(machine.view.settings, { ...DEFAULT_SETTINGS, ...right })
   })
 
-  it('that do not exist are refused by name', () => {
+  it('that do not exist are rejected by name', () => {
     const changes = { keyBites: 1 } as object
     refused(
       send(started(), { kind: 'set-settings', changes }),
@@ -185,7 +185,7 @@ describe('settings', () => {
     )
   })
 
-  it('that change nothing make no new version', () => {
+  it('that change nothing do not create a new version', () => {
     const machine = started()
     const { version } = machine
     const changes = { keyBytes: DEFAULT_SETTINGS.keyBytes }
@@ -193,7 +193,7 @@ describe('settings', () => {
     assert.equal(machine.version, version)
   })
 
-  it('never let transactions outlive the history that they need', () => {
+  it("reject a transaction lifetime above any keyspace's retention", () => {
     const machine = started()
     send(machine, keyspaceCommand('brief', { retentionMs: 60_000 }))
     const changes = { transactionLifetimeMs: 60_001 }

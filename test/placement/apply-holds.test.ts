@@ -30,8 +30,8 @@ function refusal(reply: PlacementReply): string | undefined {
 
 const after = (micros: number) => timestamp(NOW + micros)
 
-describe('holds', () => {
-  it('are taken, listed, renewed and released, each with an id of its own', () => {
+describe('protected timestamps', () => {
+  it('are created, listed, renewed and released, each with a unique id', () => {
     const machine = started()
     const first = held(send(machine, take()))
     const second = held(send(machine, take({ keyspace: DEFAULT_KEYSPACE, purpose: 'scan' })))
@@ -46,14 +46,14 @@ describe('holds', () => {
     assert.equal(held(send(machine, renewal)).expiresAt, NOW + 90e6)
     const release = { kind: 'release-hold', at: after(31e6), hold: first.id } as const
     assert.equal(send(machine, release).kind, 'done')
-    assert.equal(send(machine, release).kind, 'done', 'again is fine')
+    assert.equal(send(machine, release).kind, 'done', 'a repeated release succeeds')
     assert.deepEqual(
       machine.view.holds.map(({ id }) => id),
       [second.id],
     )
   })
 
-  it('go when they expire, whoever speaks first', () => {
+  it('are dropped after expiry by the next command that concerns any of them', () => {
     const machine = started()
     const { id } = held(send(machine, take()))
     const late = { kind: 'renew-hold', at: after(60e6), hold: id, lifeMs: 60_000 } as const
@@ -62,7 +62,7 @@ describe('holds', () => {
     assert.deepEqual(machine.view.holds, [])
   })
 
-  it('last a day at most, however often they are renewed', () => {
+  it('last at most a day, however often they are renewed', () => {
     const machine = started()
     let hold = held(send(machine, take({ lifeMs: 3_600_000 })))
     for (let at = NOW + HOUR / 2; at < hold.expiresAt; at += HOUR / 2) {
@@ -72,7 +72,7 @@ describe('holds', () => {
     assert.equal(hold.expiresAt, NOW + HOLD_AGE_MS_MAX * 1000)
   })
 
-  it('are taken at times that every keyspace they concern still keeps', () => {
+  it('must be within the retention of every keyspace that they cover', () => {
     const machine = started()
     send(machine, keyspaceCommand('brief', { retentionMs: 60_000 }))
     const past = timestamp(NOW - 100e6)
@@ -82,7 +82,7 @@ describe('holds', () => {
     assert.equal(refusal(send(machine, take({ keyspace: 77 as never }))), 'KEYSPACE_UNKNOWN')
   })
 
-  it('are refused with wrong contents, and change nothing then', () => {
+  it('with invalid contents are rejected without changing the state', () => {
     const machine = started()
     const wrong: Partial<Record<keyof CommandOf<'take-hold'>, unknown>>[] = [
       { lifeMs: 0 },
@@ -100,7 +100,7 @@ describe('holds', () => {
     assert.deepEqual(machine.view.holds, [])
   })
 
-  it('are bounded in number', () => {
+  it('are limited in number', () => {
     const machine = started()
     for (let i = 0; i < HOLDS_MAX; i++) held(send(machine, take()))
     assert.equal(refusal(send(machine, take())), 'OVERLOADED')
@@ -108,7 +108,7 @@ describe('holds', () => {
     assert.equal(machine.view.holds.length, 1)
   })
 
-  it('travel in deltas and snapshots', () => {
+  it('are included in deltas and snapshots', () => {
     const machine = started()
     const { version } = machine
     const hold = held(send(machine, take()))

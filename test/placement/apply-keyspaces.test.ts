@@ -25,7 +25,7 @@ const alter = (
 })
 
 describe('keyspaces', () => {
-  it('are made with everything that was asked for, and an id of their own', () => {
+  it('are created with the requested options and a unique id', () => {
     const machine = started()
     const partition: PartitionRule = { kind: 'first', parts: 2, separator: ':' }
     const reply = send(
@@ -47,7 +47,7 @@ describe('keyspaces', () => {
     assert.deepEqual(machine.view.keyspace(keyspaceId(2)), expected)
   })
 
-  it('have names of their own', () => {
+  it('have unique names', () => {
     const machine = started()
     send(machine, keyspaceCommand('users'))
     const other = keyspaceCommand('users', { policy: 'lww', quotaBytes: 5 })
@@ -56,7 +56,7 @@ describe('keyspaces', () => {
     assert.match(reply.kind === 'error' ? reply.message : '', /policy is "auto", not "lww".*quota/)
   })
 
-  it('asked for again with the same rules are there, and nothing changes', () => {
+  it('are created idempotently if the options are the same', () => {
     const machine = started()
     const asked = keyspaceCommand('users', {
       partition: { kind: 'first', parts: 1, separator: ':' },
@@ -68,7 +68,7 @@ describe('keyspaces', () => {
     assert.equal(machine.version, version)
   })
 
-  it('never get the id of a dropped one', () => {
+  it('never reuse the id of a dropped one', () => {
     const machine = started()
     send(machine, keyspaceCommand('users'))
     assert.equal(send(machine, dropKeyspace('users')).kind, 'keyspace')
@@ -78,7 +78,7 @@ describe('keyspaces', () => {
     assert.equal(machine.view.keyspaceNamed('users')?.id, 3)
   })
 
-  it('of a name that means another one by now are neither altered nor dropped', () => {
+  it('are neither altered nor dropped if the name now refers to another id', () => {
     const machine = started()
     send(machine, keyspaceCommand('users'))
     send(machine, dropKeyspace('users'))
@@ -92,7 +92,7 @@ describe('keyspaces', () => {
     assert.equal(machine.view.keyspaceNamed('users')?.id, 3)
   })
 
-  it('that were dropped are told from those that never were, also by a copy of the view', () => {
+  it('that were dropped are distinguished from unknown ones, also in a copy of the view', () => {
     const machine = started()
     send(machine, keyspaceCommand('users'))
     send(machine, dropKeyspace('users'))
@@ -113,7 +113,7 @@ describe('keyspaces', () => {
     assert.match(reply.kind === 'error' ? reply.message : '', /"users" was dropped/)
   })
 
-  it('change what they may, and only that', () => {
+  it('change only the mutable options that are given', () => {
     const machine = started()
     const partition: PartitionRule = { kind: 'all' }
     send(machine, keyspaceCommand('users', { partition }))
@@ -125,7 +125,7 @@ describe('keyspaces', () => {
     )
   })
 
-  it('are full from when they have reached their quota until they are below it again', () => {
+  it('are full from reaching their quota until usage drops below it', () => {
     const machine = started()
     send(machine, keyspaceCommand('users', { quotaBytes: 100 }))
     const judge = (usedBytes: number): number | undefined => {
@@ -135,7 +135,7 @@ describe('keyspaces', () => {
     assert.deepEqual([judge(99), judge(100)], [0, 100])
     const { version } = machine
     assert.equal(judge(101), 100)
-    assert.equal(machine.version, version, 'that it is still full is no news')
+    assert.equal(machine.version, version, 'remaining full creates no new version')
     assert.equal(judge(7), 0)
     judge(500)
     send(machine, alter('users', { quotaBytes: 400 }))
@@ -144,7 +144,7 @@ describe('keyspaces', () => {
     assert.equal(machine.view.keyspaceNamed('users')?.fullBytes, 0, 'a higher quota helps at once')
   })
 
-  it('that were dropped or have no quota are not judged', () => {
+  it('that were dropped or have no quota ignore usage reports', () => {
     const machine = started()
     send(machine, keyspaceCommand('users'))
     const { version } = machine
@@ -154,7 +154,7 @@ describe('keyspaces', () => {
     assert.equal(machine.version, version)
   })
 
-  it('that are altered to what they are make no new version', () => {
+  it('that are altered to their current options do not create a new version', () => {
     const machine = started()
     const { version } = machine
     assert.equal(send(machine, alter('default', { policy: 'auto' })).kind, 'keyspace')
@@ -167,7 +167,7 @@ describe('keyspaces', () => {
     assert.equal(errorOf(send(machine, dropKeyspace('x'))), 'KEYSPACE_UNKNOWN')
   })
 
-  it('named default stay', () => {
+  it('named default cannot be dropped', () => {
     const reply = send(started(), dropKeyspace('default'))
     assert.equal(errorOf(reply), 'INVALID_ARGUMENT')
   })
@@ -189,11 +189,11 @@ describe('keyspaces', () => {
     ['a separator that is not ASCII', first(1, '·')],
     ['a separator that looks like a tag', first(1, '{')],
     ['retention below the transaction lifetime', { retentionMs: 59_999 }],
-    ['retention without end', { retentionMs: Number.MAX_SAFE_INTEGER }],
+    ['unbounded retention', { retentionMs: Number.MAX_SAFE_INTEGER }],
     ['a negative quota', { quotaBytes: -1 }],
   ]
   for (const [what, changes] of wrong) {
-    it(`with ${what} are refused`, () => {
+    it(`with ${what} are rejected`, () => {
       const machine = started()
       const { version } = machine
       const reply = send(machine, { ...keyspaceCommand('users'), ...changes })
@@ -202,7 +202,7 @@ describe('keyspaces', () => {
     })
   }
 
-  it('cannot be altered into what could not be made', () => {
+  it('cannot be altered to options that creation would reject', () => {
     const machine = started()
     for (const changes of [{ retentionMs: 59_999 }, { quotaBytes: -1 }, { policy: 'x' as never }]) {
       assert.equal(errorOf(send(machine, alter('default', changes))), 'INVALID_ARGUMENT')

@@ -44,7 +44,7 @@ describe('registration', () => {
     assert.equal(next.id, 5)
   })
 
-  it('again gives the same id, and no new version unless something changed', () => {
+  it('returns the same id when repeated, and creates a version only if something changed', () => {
     const machine = started()
     send(machine, registerCommand('fresh'))
     const { version } = machine
@@ -56,7 +56,7 @@ describe('registration', () => {
     assert.notEqual(machine.version, version)
   })
 
-  it('is refused to a process on a copy of a directory, and to one on an old state of it', () => {
+  it('is rejected for a copy or an older state of a data directory', () => {
     const machine = started()
     const start = (counter: number, id: string) =>
       errorOf(send(machine, registerCommand('fresh', { boot: { counter, id } })))
@@ -68,7 +68,7 @@ describe('registration', () => {
     assert.equal(start(5, 'a'), 'CONFLICT')
   })
 
-  it('does not care in which order labels are named', () => {
+  it('ignores the order of labels', () => {
     const machine = started()
     const labels = { zone: 'a', host: 'h' }
     send(machine, registerCommand('fresh', { labels }))
@@ -87,19 +87,19 @@ describe('registration', () => {
     assert.equal(errorOf(send(machine, claim)), 'ALREADY_EXISTS')
   })
 
-  it('under an id that nobody has is refused', () => {
+  it('with an unknown id is rejected', () => {
     const reply = send(started(), registerCommand('fresh', { node: nodeId(77) }))
     assert.equal(errorOf(reply), 'NOT_FOUND')
   })
 
-  it('of a removed node is refused for ever', () => {
+  it('of a removed node is always rejected', () => {
     const machine = started()
     send(machine, registerCommand('fresh'))
     want(machine, 4, 'removed')
     assert.equal(errorOf(send(machine, registerCommand('fresh'))), 'PERMISSION_DENIED')
   })
 
-  it('at the address of another node is taken: nodes may change places', () => {
+  it('at the address of another node is accepted, because nodes may swap addresses', () => {
     const machine = started()
     const own = { node: nodeId(2), ...profile(7402, 'zone-2') }
     send(machine, registerCommand('disk-2', own))
@@ -112,17 +112,17 @@ describe('registration', () => {
     ['an address without a port', { addresses: { rpc: 'host', http: '' } }],
     ['no address', { addresses: null }],
     ['an HTTP address without a port', { addresses: { rpc: 'h:1', http: 'h' } }],
-    ['a label that is no text', { labels: { zone: 3 } }],
+    ['a label that is not a string', { labels: { zone: 3 } }],
     ['labels in a list', { labels: ['zone'] }],
     [
       'too many labels',
       { labels: Object.fromEntries(Array.from({ length: 65 }, (_, i) => [i, 'x'])) },
     ],
-    ['capacity beyond reason', { capacity: 1e6 }],
+    ['an out-of-range capacity', { capacity: 1e6 }],
     ['no version', { version: undefined }],
   ]
   for (const [what, changes] of wrong) {
-    it(`with ${what} is refused`, () => {
+    it(`with ${what} is rejected`, () => {
       const machine = started()
       const reply = send(machine, { ...registerCommand('fresh'), ...changes })
       assert.equal(errorOf(reply), 'INVALID_ARGUMENT')
@@ -137,21 +137,21 @@ describe('registration', () => {
 })
 
 describe('liveness of nodes in the registry', () => {
-  it('changes as told, and the answer has the node', () => {
+  it('changes as requested, and the reply contains the node', () => {
     const machine = started()
     assert.equal(nodeOf(judge(machine, 1, 'up', 'suspect')).liveness, 'suspect')
     assert.equal(nodeOf(judge(machine, 1, 'suspect', 'down')).liveness, 'down')
     assert.equal(nodeOf(judge(machine, 1, 'down', 'up')).liveness, 'up')
   })
 
-  it('does not change when the proposer was wrong about the present one', () => {
+  it('does not change if the expected current value does not match', () => {
     const machine = started()
     judge(machine, 1, 'up', 'suspect')
     assert.equal(errorOf(judge(machine, 1, 'up', 'down')), 'CONFLICT')
     assert.equal(machine.view.node(nodeId(1))?.liveness, 'suspect')
   })
 
-  it('that is so already makes no new version', () => {
+  it('that already has the requested value does not create a new version', () => {
     const machine = started()
     const { version } = machine
     assert.equal(nodeOf(judge(machine, 1, 'down', 'up')).liveness, 'up')
@@ -163,8 +163,8 @@ describe('liveness of nodes in the registry', () => {
   })
 })
 
-describe('what is wanted of a node', () => {
-  it('does not hide that the node died', () => {
+describe('node intent', () => {
+  it('is independent of liveness', () => {
     const machine = started()
     want(machine, 1, 'draining')
     const { liveness, intent } = nodeOf(judge(machine, 1, 'up', 'down'))
@@ -172,14 +172,17 @@ describe('what is wanted of a node', () => {
     assert.equal(nodeOf(want(machine, 1, 'member')).liveness, 'down')
   })
 
-  it('ends with removal, which waits until no replica is left', () => {
+  it('can be set to removed only once no replica is left', () => {
     const machine = started()
     const reply = want(machine, 1, 'removed')
     assert.equal(errorOf(reply), 'CONFLICT')
     assert.ok(reply.kind === 'error')
-    assert.match(reply.message, /shards 0, 1, 2, 3, 4 and 4 more/)
+    assert.match(
+      reply.message,
+      /the placement group, shard 1, shard 2, shard 3, shard 4 and 4 more/,
+    )
     const empty = machineAfter([bootstrapCommand, registerCommand('d')])
-    assert.equal(errorOf(want(empty, 1, 'removed')), 'CONFLICT', 'it holds placement')
+    assert.equal(errorOf(want(empty, 1, 'removed')), 'CONFLICT', 'it has a placement replica')
     assert.equal(nodeOf(want(empty, 4, 'removed')).intent, 'removed')
     assert.equal(errorOf(want(empty, 4, 'member')), 'CONFLICT')
     assert.equal(errorOf(judge(empty, 4, 'up', 'down')), 'CONFLICT')

@@ -57,7 +57,7 @@ const add = (
     timeoutMs: 60_000,
   })
 
-/** A new replica on the node, in place of another one; 0 = none. */
+/** A request to add a replica on `node` and remove `replica`; 0 = none. */
 const replace = (node: number, replica = 0): OperatorRequest => ({
   kind: 'replace',
   add: node === 0 ? 0 : nodeId(node),
@@ -83,7 +83,7 @@ const cancel = (machine: PlacementMachine, operator: number) =>
   send(machine, { kind: 'operator-cancel', at: timestamp(6_000), operator, reason: 'not now' })
 
 describe('descriptors from shard leaders', () => {
-  it('are taken in when their epoch is newer', () => {
+  it('are accepted if their epoch is newer', () => {
     const machine = started()
     send(machine, registerCommand('fresh'))
     const next = withReplica(shardOf(machine, 2), 4)
@@ -91,7 +91,7 @@ describe('descriptors from shard leaders', () => {
     assert.deepEqual(shardOf(machine, 2), next)
   })
 
-  it('are ignored when they are old, or told twice', () => {
+  it('are ignored if they are stale or duplicated', () => {
     const machine = started()
     send(machine, registerCommand('fresh'))
     const before = shardOf(machine, 2)
@@ -104,7 +104,7 @@ describe('descriptors from shard leaders', () => {
     assert.deepEqual(shardOf(machine, 2), next)
   })
 
-  it('bring both halves of a split, in either order', () => {
+  it('add both halves of a split, in either order', () => {
     for (const reverse of [false, true]) {
       const machine = started()
       const parent = shardOf(machine, 1)
@@ -118,7 +118,7 @@ describe('descriptors from shard leaders', () => {
     }
   })
 
-  it('of the halves of a split are taken in together only: no token is without an owner', () => {
+  it('of a split are accepted only together, so that every token has an owner', () => {
     const machine = started()
     const parent = shardOf(machine, 1)
     send(machine, splitCommand(1, 1_000))
@@ -130,7 +130,7 @@ describe('descriptors from shard leaders', () => {
     assert.deepEqual(accepted(update(machine, shrunk, child)), [1, 9])
   })
 
-  it('bring what became of a shard that split twice before anybody heard of it', () => {
+  it('are accepted for a shard that split twice before reporting', () => {
     const machine = started()
     const parent = shardOf(machine, 1)
     operatorOf(send(machine, splitCommand(1, 1_000)))
@@ -142,7 +142,7 @@ describe('descriptors from shard leaders', () => {
     assert.equal(machine.view.shards.size, 10)
   })
 
-  it('never let a range grow', () => {
+  it('are ignored if they enlarge a range', () => {
     const machine = started()
     const shard = shardOf(machine, 1)
     const grown = {
@@ -154,7 +154,7 @@ describe('descriptors from shard leaders', () => {
     assert.equal(machine.view.shards.size, 8)
   })
 
-  it('of shards or nodes that placement does not know do not hold up the others', () => {
+  it('of unknown shards or nodes do not block the others', () => {
     const machine = started()
     const good = withReplica(shardOf(machine, 2), 4)
     assert.equal(errorOf(update(machine, good)), 'INVALID_ARGUMENT')
@@ -168,7 +168,7 @@ describe('descriptors from shard leaders', () => {
 })
 
 describe('operators', () => {
-  it('are kept with their steps, in the order in which they were made', () => {
+  it('are stored with their steps, in creation order', () => {
     const machine = started()
     send(machine, registerCommand('fresh'))
     const first = operatorOf(add(machine, replace(4)))
@@ -194,7 +194,7 @@ describe('operators', () => {
     assert.deepEqual(operatorSteps(first.action), ['add-learner', 'catch-up', 'swap', 'settle'])
   })
 
-  it('go through their steps, with progress, to the end', () => {
+  it('advance through their steps to completion, recording progress', () => {
     const machine = started()
     send(machine, registerCommand('fresh'))
     add(machine, replace(4))
@@ -208,7 +208,7 @@ describe('operators', () => {
     assert.deepEqual([last.step, last.state, last.changedAt], [4, 'done', 5_003])
   })
 
-  it('take no report about a step that is over, or not begun', () => {
+  it('ignore reports for past and future steps', () => {
     const machine = started()
     send(machine, registerCommand('fresh'))
     add(machine, replace(4))
@@ -248,7 +248,7 @@ describe('operators', () => {
     assert.equal(add(machine, { kind: 'split', token: 2_000 }).kind, 'operator')
   })
 
-  it('give way to a more urgent one, until voters are exchanged', () => {
+  it('are preempted by a more urgent one until the voter swap starts', () => {
     const machine = started()
     send(machine, registerCommand('fresh'))
     add(machine, replace(4, 1), 1, 'balance')
@@ -262,7 +262,7 @@ describe('operators', () => {
     assert.equal(machine.operator(urgent.id)?.state, 'running')
   })
 
-  it('allot a split its child, never twice', () => {
+  it('allocate a unique id for the right-hand shard of a split', () => {
     const machine = started()
     const children = [0, 1].map(() => {
       const { id, action } = operatorOf(send(machine, splitCommand(1, 1_000)))
@@ -276,12 +276,12 @@ describe('operators', () => {
     ['add a replica to a node that has one', replace(1), 'CONFLICT'],
     ['add a replica to no node', replace(9), 'NOT_FOUND'],
     ['remove a replica that is not there', replace(0, 9), 'CONFLICT'],
-    ['remove a replica that is missed', replace(0, 1), 'CONFLICT'],
+    ['remove a replica that is still needed', replace(0, 1), 'CONFLICT'],
     ['replace nothing by nothing', replace(0), 'CONFLICT'],
     ['split at the start of the range', { kind: 'split', token: 0 }, 'CONFLICT'],
     ['split outside of the range', { kind: 'split', token: TOKEN_END - 1 }, 'CONFLICT'],
-    ['split at no token', { kind: 'split', token: TOKEN_END }, 'INVALID_ARGUMENT'],
-    ['do what nobody knows', { kind: 'merge' } as never, 'INVALID_ARGUMENT'],
+    ['split at an invalid token', { kind: 'split', token: TOKEN_END }, 'INVALID_ARGUMENT'],
+    ['have an unknown kind', { kind: 'merge' } as never, 'INVALID_ARGUMENT'],
   ]
   for (const [what, request, error] of impossible) {
     it(`cannot ${what}`, () => {
@@ -291,7 +291,7 @@ describe('operators', () => {
     })
   }
 
-  it('cannot put replicas on a node that is leaving, or remove the only voter', () => {
+  it('cannot add replicas to a node that is leaving, or remove the only voter', () => {
     const machine = started()
     send(machine, registerCommand('fresh'))
     send(machine, { kind: 'set-node-intent', node: nodeId(4), to: 'draining' })
@@ -308,14 +308,14 @@ describe('operators', () => {
     assert.equal(errorOf(add(machine, replace(0, learner!.replica))), 'CONFLICT')
   })
 
-  it('need a shard, and reports and cancels need an operator', () => {
+  it('require an existing shard, and reports and cancellations an existing operator', () => {
     const machine = started()
     assert.equal(errorOf(send(machine, splitCommand(99, 5))), 'NOT_FOUND')
     assert.equal(errorOf(report(machine, 1, 0, 'working')), 'NOT_FOUND')
     assert.equal(errorOf(cancel(machine, 1)), 'NOT_FOUND')
   })
 
-  it('that ended are forgotten in time, those that run never', () => {
+  it('are eventually dropped from the history, but never while running', () => {
     const machine = started()
     send(machine, registerCommand('fresh'))
     add(machine, replace(4), 2)
@@ -328,7 +328,7 @@ describe('operators', () => {
     assert.deepEqual([kept[0]?.id, kept[0]?.state, kept[1]?.id], [1, 'running', 244])
   })
 
-  it('that ran for long are not forgotten as soon as they fail: others wait for that', () => {
+  it('that ran for a long time stay in the history after they fail', () => {
     const machine = started()
     send(machine, registerCommand('fresh'))
     add(machine, replace(4), 2)
@@ -343,7 +343,7 @@ describe('operators', () => {
     assert.equal(machine.operator(1)?.state, 'failed')
   })
 
-  it('do not make gateways look', () => {
+  it('do not change the map version', () => {
     const machine = started()
     const { version } = machine
     const { changes } = machine.apply(machine.appliedIndex + 1, splitCommand(1, 1_000))

@@ -19,7 +19,7 @@ function taskOf(reply: PlacementReply): Task {
   return reply.task
 }
 
-/** Three nodes with all shards, and an empty fourth. */
+/** Three nodes that hold all shards, and an empty fourth node. */
 function withSpare(): PlacementMachine {
   const machine = started()
   send(machine, registerCommand('fresh'))
@@ -31,7 +31,7 @@ const intentOf = (machine: PlacementMachine, node: number) =>
   machine.view.node(nodeId(node))?.intent
 
 describe('tasks', () => {
-  it('say who asked, when, and how it ended; a repeated request gets the same task', () => {
+  it('record requester, times and outcome, and deduplicate repeated requests', () => {
     const machine = withSpare()
     const task = taskOf(ask(machine, DRAIN))
     assert.deepEqual([task.id, task.by, task.state, task.createdAt], [1, 'ada', 'running', 5_000])
@@ -42,7 +42,7 @@ describe('tasks', () => {
     assert.deepEqual(PlacementMachine.fromSnapshot(machine.toSnapshot()).tasks(), [ended])
   })
 
-  it('drain a node in the same entry, and let it stay when they are cancelled', () => {
+  it('mark a node as draining in the same entry, and undo that when cancelled', () => {
     const machine = withSpare()
     ask(machine, DRAIN)
     assert.equal(intentOf(machine, 3), 'draining')
@@ -51,7 +51,7 @@ describe('tasks', () => {
     assert.equal(intentOf(machine, 3), 'member')
   })
 
-  it('take their moves along when they are cancelled, and no others', () => {
+  it('cancel their own operators when cancelled, and no others', () => {
     const machine = withSpare()
     const [shard, second] = [shardId(1), shardId(2)]
     const moves = [shard, second].map((each) => ({ shard: each, from: nodeId(3), to: nodeId(4) }))
@@ -71,7 +71,7 @@ describe('tasks', () => {
     assert.deepEqual(states, ['cancelled', 'running'])
   })
 
-  it('remove a node only when nothing is left on it, and one long gone at once', () => {
+  it('remove a node only when it is empty, and finish at once if it is already removed', () => {
     const machine = withSpare()
     const remove: TaskRequest = { kind: 'remove', node: nodeId(4) }
     ask(machine, { kind: 'remove', node: nodeId(3) })
@@ -89,7 +89,7 @@ describe('tasks', () => {
     assert.deepEqual([again.state, again.note], ['done', 'node 4 was gone'])
   })
 
-  it('remove a node only after it has left the placement group: a removed one is heard no more', () => {
+  it('remove a node only after it has left the placement group', () => {
     const machine = withSpare()
     ask(machine, { kind: 'remove', node: nodeId(4) })
     const { view } = machine
@@ -103,7 +103,7 @@ describe('tasks', () => {
     assert.deepEqual(emptiedNodes(machine.tasks(), view.shards), [4])
   })
 
-  it('take a plan whole or not at all, and name what does not fit', () => {
+  it('accept a plan as a whole or not at all, and name the inapplicable moves', () => {
     const machine = withSpare()
     const move = (shard: number, from: number, to: number) => ({
       shard: shardId(shard),
@@ -119,7 +119,7 @@ describe('tasks', () => {
     assert.deepEqual(progressOf(task, machine.view.shards), { done: 0, total: 1, dropped: 0 })
   })
 
-  it('of any wrong shape are refused', () => {
+  it('that are malformed are rejected', () => {
     const machine = withSpare()
     const wrong: unknown[] = [
       undefined,
@@ -134,7 +134,7 @@ describe('tasks', () => {
     assert.deepEqual(machine.tasks(), [])
   })
 
-  it('that ended are forgotten in time', () => {
+  it('that have ended are eventually dropped from the history', () => {
     const machine = withSpare()
     for (let id = 1; id <= 300; id++) {
       assert.equal(taskOf(ask(machine, DRAIN)).id, id)
@@ -143,7 +143,7 @@ describe('tasks', () => {
     assert.equal(machine.tasks().length, 256)
   })
 
-  it('that ran for long are not forgotten as soon as they end', () => {
+  it('that ran for a long time stay in the history after they end', () => {
     const machine = withSpare()
     ask(machine, { kind: 'remove', node: nodeId(4) })
     for (let id = 2; id <= 300; id++) {
@@ -154,7 +154,7 @@ describe('tasks', () => {
     assert.equal(machine.tasks().find(({ id }) => id === 1)?.state, 'done')
   })
 
-  it('fail when the node that was to take the replicas has been removed', () => {
+  it('fail if the destination node has been removed', () => {
     const machine = withSpare()
     const moves = [{ shard: shardId(1), from: nodeId(3), to: nodeId(4) }]
     ask(machine, { kind: 'move', plan: '', moves })
@@ -164,7 +164,7 @@ describe('tasks', () => {
     send(machine, { kind: 'set-node-intent', node: nodeId(4), to: 'removed' })
     assert.deepEqual(
       over().map(({ task, state, note }) => [task, state, note]),
-      [[1, 'failed', '1 of 1 moves did not fit any more: node 4 was removed']],
+      [[1, 'failed', '1 of 1 moves were no longer applicable: node 4 was removed']],
     )
   })
 })

@@ -1,6 +1,4 @@
-/**
- * Placement commands as tests need them: plain ones to change, and arbitrary ones for properties.
- */
+/** Placement commands for tests: valid defaults to override, and generators for property tests. */
 import fc from 'fast-check'
 import {
   keyspaceId,
@@ -82,7 +80,7 @@ export const splitCommand = (shard: number, token: number): CommandOf<'operator-
   timeoutMs: 60_000,
 })
 
-/** A machine that has applied `commands` at 1, 2, 3 … */
+/** A state machine that has applied `commands` at indexes 1, 2, 3 … */
 export function machineAfter(commands: readonly PlacementCommand[]): PlacementMachine {
   const machine = new PlacementMachine()
   commands.forEach((command, at) => machine.apply(at + 1, command))
@@ -92,7 +90,7 @@ export function machineAfter(commands: readonly PlacementCommand[]): PlacementMa
 export const started = (): PlacementMachine =>
   machineAfter([bootstrapCommand, { kind: 'create-initial-shards' }])
 
-/** Applies at the next index. */
+/** Applies a command at the next index. */
 export function send(machine: PlacementMachine, command: PlacementCommand): PlacementReply {
   return machine.apply(machine.appliedIndex + 1, command).reply
 }
@@ -138,7 +136,10 @@ const anyRequest = fc.oneof(
   fc.record({ kind: fc.constant('split'), token: anyToken }),
 )
 
-/** Commands that mostly mean something in a small cluster: right, late, repeated and wrong ones. */
+/**
+ * Generates commands that are mostly meaningful in a small cluster: valid, late, repeated and
+ * invalid ones.
+ */
 export const anyCommand = fc.oneof(
   fc.constant(bootstrapCommand),
   fc.constant({ kind: 'create-initial-shards' }),
@@ -289,7 +290,7 @@ export const anyCommand = fc.oneof(
     })),
 ) as fc.Arbitrary<PlacementCommand>
 
-/** A log: usually of a cluster that has been bootstrapped and given shards. */
+/** Generates a log, which usually starts with bootstrap and the initial shards. */
 export const anyLog: fc.Arbitrary<PlacementCommand[]> = fc
   .tuple(fc.integer({ min: 0, max: 9 }), fc.array(anyCommand, { maxLength: 40 }))
   .map(([chance, commands]) =>

@@ -1,4 +1,7 @@
-/** Placement goes on with what one member has: nothing that the others did may come again. */
+/**
+ * Recovery of the placement group from one member must not reuse any id or version of the lost
+ * members.
+ */
 import assert from 'node:assert/strict'
 import { nodeId, replicaId } from '../../src/base/ids.ts'
 import { eraOf, nextEpoch, UNHEARD_MAX } from '../../src/placement/era.ts'
@@ -6,7 +9,7 @@ import { PlacementMachine } from '../../src/placement/machine.ts'
 import { ClusterView } from '../../src/placement/view.ts'
 import { bootstrapCommand, machineAfter, registerCommand, send } from './commands.ts'
 
-/** Nodes 1 to 3, and a shard map; entry 9 is the last of the log. */
+/** Nodes 1 to 3 and a shard map. The log ends at entry 9. */
 function begun(): PlacementMachine {
   const machine = machineAfter([bootstrapCommand, { kind: 'create-initial-shards' }])
   machine.beginEra(9, nodeId(1))
@@ -16,8 +19,8 @@ function begun(): PlacementMachine {
 const register = (node: number, identity: string) =>
   registerCommand(identity, { node: nodeId(node) })
 
-describe('a new era of placement', () => {
-  it('has one member, and an epoch that tells how many there were', () => {
+describe('a recovery of the placement group', () => {
+  it('leaves one member, and a config epoch that encodes the recovery epoch', () => {
     const { placement } = begun().view
     assert.deepEqual(
       placement!.replicas.map(({ node, role }) => [node, role]),
@@ -28,7 +31,7 @@ describe('a new era of placement', () => {
     assert.ok(placement!.replicas[0]!.replica > replicaId(UNHEARD_MAX))
   })
 
-  it('makes a map that every copy takes, also one that is ahead of the member', () => {
+  it('produces a map that every copy accepts, even one that is ahead of the survivor', () => {
     const machine = begun()
     const copy = new ClusterView()
     const before = machineAfter([bootstrapCommand, { kind: 'create-initial-shards' }])
@@ -71,13 +74,13 @@ describe('a new era of placement', () => {
     assert.equal(send(higher, register(low!, 'rival')).kind, 'node')
   })
 
-  it('allots no id that others may have allotted', () => {
+  it('allocates no id that the lost members may have allocated', () => {
     const machine = begun()
     const reply = send(machine, register(0, 'new'))
     assert.ok(reply.kind === 'node' && reply.node.id > UNHEARD_MAX, JSON.stringify(reply))
   })
 
-  it('takes nodes under ids that others have allotted, and no others', () => {
+  it('accepts nodes with ids that the lost members may have allocated, and no others', () => {
     const machine = begun()
     const known = send(machine, register(7, 'seven'))
     assert.ok(known.kind === 'node' && known.node.id === nodeId(7), JSON.stringify(known))

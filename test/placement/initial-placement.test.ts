@@ -54,7 +54,7 @@ describe('initial placement', () => {
     })
   }
 
-  it('does not depend on the order in which nodes are named', () => {
+  it('does not depend on the order of the nodes', () => {
     const starts = equalStarts(40)
     fc.assert(
       fc.property(
@@ -75,7 +75,7 @@ describe('initial placement', () => {
     )
   })
 
-  it('never puts two replicas on a node, and as many as it can on any nodes', () => {
+  it('places as many replicas as possible on any set of nodes, at most one per node', () => {
     fc.assert(
       fc.property(anyNodes, fc.integer({ min: 1, max: 5 }), (nodes, replicas) => {
         for (const preferred of initialPlacement(equalStarts(20), nodes, replicas)) {
@@ -95,7 +95,7 @@ describe('initial placement', () => {
     }
   })
 
-  it('lets domains win over load, and keeps the rest even', () => {
+  it('gives failure domains precedence over load, and balances the other nodes', () => {
     // Zone 0 is a single node: it must hold a replica of everything.
     const nodes = nodesOf(7).map((node) => ({
       ...node,
@@ -118,7 +118,7 @@ describe('initial placement', () => {
     }
   })
 
-  it('keeps to the limits of every level where labels can be honoured at all', () => {
+  it('satisfies the limits of every level whenever the labels allow it', () => {
     fc.assert(
       fc.property(anyNodes, (nodes) => {
         // Distinct zones are always possible here: limits of zones do not depend on other labels.

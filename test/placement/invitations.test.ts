@@ -42,13 +42,13 @@ describe('invitations', () => {
     return reply.kind === 'access' ? (reply.sealed ?? 'nothing') : reply.kind
   }
 
-  it('are for one directory, which may ask again until they expire', () => {
+  it('can be redeemed by one data directory, repeatedly until they expire', () => {
     change(invite())
     const packet = 'c2VhbGVk'
     assert.equal(sealedFor(take('aaaaaaaa')), packet)
     const { version } = machine
     assert.equal(sealedFor(take('aaaaaaaa')), packet)
-    assert.equal(machine.version, version, 'nobody needs to hear of it')
+    assert.equal(machine.version, version, 'a repeated request creates no new version')
     assert.match(sealedFor(take('bbbbbbbb')), /has been used/)
     machine = PlacementMachine.fromSnapshot(machine.toSnapshot())
     assert.equal(sealedFor(take('aaaaaaaa')), packet)
@@ -56,7 +56,7 @@ describe('invitations', () => {
     assert.match(sealedFor(take('aaaaaaaa', 20, 'cd'.repeat(32))), /does not know/)
   })
 
-  it('change nothing when they come twice, and are gone with their packets', () => {
+  it('are idempotent, and are deleted together with their packets', () => {
     change(invite())
     const before = machine.toSnapshot()
     change(invite())
@@ -73,14 +73,14 @@ describe('invitations', () => {
     assert.equal(machine.toSnapshot().includes('c2VhbGVk'), false)
   })
 
-  it('are bounded, and those that have expired make room', () => {
+  it('are limited in number, not counting expired ones', () => {
     const hash = (number: number) => number.toString(16).padStart(64, '0')
     for (let number = 0; number < INVITATIONS_MAX; number++) change(invite(hash(number)))
     assert.match(sealedFor(invite()), /withdraw some/)
     assert.equal(sealedFor(invite(HASH, 1001)), 'nothing')
   })
 
-  it('of a wrong shape are refused', () => {
+  it('that are malformed are rejected', () => {
     const wrong = [
       { ...invite(), sealed: '<>' },
       { ...invite(), invitation: { secretHash: HASH, hosts: [], until: timestamp(1) } },
@@ -95,13 +95,13 @@ describe('invitations', () => {
     }
   })
 
-  it('have no part in certificates that are revoked, each once, until they expire', () => {
+  it('are independent of revocations, which are stored once each until they expire', () => {
     change(revoke('AB01', 'AB02', 'AB01'))
     change(revoke('AB02'))
     const serials = () => machine.view.access!.revoked.map(({ serial }) => serial)
     assert.deepEqual(serials(), ['AB01', 'AB02'])
     const many = Array.from({ length: REVOKED_MAX }, (_, at) => at.toString(16).padStart(6, '0'))
-    assert.match(sealedFor(revoke(...many.map((serial) => serial.toUpperCase()))), /change the CA/)
+    assert.match(sealedFor(revoke(...many.map((serial) => serial.toUpperCase()))), /rotate the CA/)
     change({ kind: 'forget-expired', at: timestamp(500) })
     assert.deepEqual(serials(), [])
   })

@@ -17,7 +17,7 @@ function livenessWith(state: NodeLiveness) {
 const change = (from: string, to: string) => [{ node: NODE, from, to }]
 
 describe('liveness', () => {
-  it('asks for nothing while heartbeats arrive', () => {
+  it('proposes nothing while status reports arrive', () => {
     const liveness = livenessWith('up')
     for (let now = 1_000; now < 200_000; now += 1_000) {
       liveness.heartbeat(NODE, now)
@@ -25,7 +25,7 @@ describe('liveness', () => {
     }
   })
 
-  it('suspects a silent node, then gives it up, and repeats itself until the registry follows', () => {
+  it('marks a silent node suspect, then down, and repeats until the registry is updated', () => {
     const liveness = livenessWith('up')
     assert.deepEqual(liveness.due(4_999), [])
     assert.deepEqual(liveness.due(5_000), change('up', 'suspect'))
@@ -37,11 +37,11 @@ describe('liveness', () => {
     assert.deepEqual(liveness.due(1e9), [])
   })
 
-  it('gives up a node at once when nobody looked for so long', () => {
+  it('marks a node down directly if the timeout passed between two checks', () => {
     assert.deepEqual(livenessWith('up').due(60_000), change('up', 'down'))
   })
 
-  it('takes back a node that is heard of again', () => {
+  it('marks a node up when it reports again', () => {
     for (const state of ['suspect', 'down'] as const) {
       const liveness = livenessWith(state)
       liveness.heartbeat(NODE, 100_000)
@@ -49,21 +49,21 @@ describe('liveness', () => {
     }
   })
 
-  it('of a new leader holds nobody for alive who has not been heard of', () => {
+  it('of a new leader marks no node up before it has reported', () => {
     for (const state of ['suspect', 'down'] as const) {
       assert.deepEqual(livenessWith(state).due(1_000), [])
     }
     assert.deepEqual(livenessWith('suspect').due(60_000), change('suspect', 'down'))
   })
 
-  it('of a new leader declares nobody down before it has waited itself', () => {
+  it('of a new leader waits the full timeout before it marks a node down', () => {
     const liveness = new Liveness(OPTIONS)
     liveness.track(NODE, 'up', 1_000_000)
     assert.deepEqual(liveness.due(1_004_999), [])
     assert.deepEqual(liveness.due(1_059_999), change('up', 'suspect'))
   })
 
-  it('forgets a removed node and ignores what it still sends', () => {
+  it('stops tracking a removed node and ignores its reports', () => {
     const liveness = livenessWith('up')
     liveness.forget(NODE)
     liveness.heartbeat(NODE, 20)
@@ -71,7 +71,7 @@ describe('liveness', () => {
     assert.equal(liveness.silentMs(NODE, 1e9), undefined)
   })
 
-  it('is not set back by a late heartbeat', () => {
+  it('ignores an out-of-order report', () => {
     const liveness = livenessWith('up')
     liveness.heartbeat(NODE, 10_000)
     liveness.heartbeat(NODE, 3_000)
@@ -79,7 +79,7 @@ describe('liveness', () => {
     assert.deepEqual(liveness.due(14_999), [])
   })
 
-  it('names changes in order of node, each with the state that it assumes', () => {
+  it('returns changes sorted by node, each with the expected current state', () => {
     const liveness = new Liveness(OPTIONS)
     for (const id of [9, 2, 5]) liveness.track(nodeId(id), 'up', id)
     assert.deepEqual(
@@ -88,7 +88,7 @@ describe('liveness', () => {
     )
   })
 
-  it('never calls a node down that was heard of within the time for it', () => {
+  it('never marks a node down that reported within the timeout', () => {
     const anyEvent = fc.record({
       after: fc.integer({ min: 0, max: 30_000 }),
       beats: fc.boolean(),
@@ -115,7 +115,7 @@ describe('liveness', () => {
     )
   })
 
-  it('refuses times that make no sense together', () => {
+  it('rejects inconsistent timeouts', () => {
     assert.throws(() => new Liveness({ suspectAfterMs: 10, downAfterMs: 10 }), AssertionError)
   })
 })

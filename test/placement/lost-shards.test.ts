@@ -8,7 +8,7 @@ import { halvesOf, send, splitCommand, started } from './commands.ts'
 
 const SHARD = shardId(3)
 
-describe('a lost shard on the map', () => {
+describe('a lost shard', () => {
   let machine: PlacementMachine
 
   beforeEach(() => (machine = started()))
@@ -45,7 +45,7 @@ describe('a lost shard on the map', () => {
       return sum + range.end - range.start
     }, 0)
 
-  it('is given up only when too few of its replicas can come back', () => {
+  it('can be abandoned only if too few of its replicas can return', () => {
     const replica = replicaOf(1)
     assert.equal(errorOf(giveUp(replica)), 'CONFLICT')
     down(2)
@@ -55,7 +55,7 @@ describe('a lost shard on the map', () => {
     assert.equal(lostOf(giveUp(replica)).node, 1)
   })
 
-  it('counts both halves while its voters are being exchanged', () => {
+  it('is checked against both voter sets of a joint configuration', () => {
     const { replicas, epoch, nextReplica } = onMap()!
     const roles = ['voter', 'voter', 'outgoing'] as const
     const joint: Descriptor = {
@@ -65,12 +65,12 @@ describe('a lost shard on the map', () => {
       nextReplica,
     }
     send(machine, { kind: 'update-descriptor', descriptors: [joint] })
-    // In the new half one of two is no majority, in the old one two of three are.
+    // One of two is no quorum of the new voters, although two of three are one of the old.
     down(replicas[0]!.node)
     assert.equal(lostOf(giveUp(replicas[1]!.replica)).node, replicas[1]!.node)
   })
 
-  it('gives its tokens to one heir, in one step', () => {
+  it('hands its tokens to one replacement shard, atomically', () => {
     down(2, 3)
     const replica = replicaOf(1)
     const before = onMap()!
@@ -90,7 +90,7 @@ describe('a lost shard on the map', () => {
     assert.deepEqual(onMap(heir), founded)
   })
 
-  it('is recovered from one replica, as long as the node of that lives', () => {
+  it("is recovered from the same replica as long as that replica's node is not lost", () => {
     down(3)
     const [first, second] = [replicaOf(1), replicaOf(2)]
     down(2)
@@ -102,7 +102,7 @@ describe('a lost shard on the map', () => {
     assert.equal(lostOf(replace(second)).node, 2)
   })
 
-  it('never comes back, nor does what it had split off without anybody having heard', () => {
+  it('never reenters the map, nor do the shards of its unreported splits', () => {
     const { range } = onMap()!
     const token = range.start + 100
     const reply = send(machine, splitCommand(SHARD, token))

@@ -15,7 +15,7 @@ import { dropKeyspace, send, started } from './commands.ts'
 const overTheWire = (command: PlacementCommand) => decodeCommand(encodeCommand(command))
 const asJson = (value: unknown): unknown => JSON.parse(JSON.stringify(value))
 
-describe('the placement machine', () => {
+describe('the placement state machine', () => {
   it('reaches the same snapshot, byte for byte, and the same replies on every replica', () => {
     fc.assert(
       fc.property(anyLog, (commands) => {
@@ -30,7 +30,7 @@ describe('the placement machine', () => {
     )
   })
 
-  it('goes on from a snapshot as if it had applied everything itself', () => {
+  it('continues from a snapshot as if it had applied the whole log', () => {
     fc.assert(
       fc.property(anyLog, fc.nat(), (commands, cut) => {
         const at = commands.length === 0 ? 0 : cut % commands.length
@@ -48,7 +48,7 @@ describe('the placement machine', () => {
     )
   })
 
-  it('changes nothing when it refuses', () => {
+  it('is unchanged by a rejected command', () => {
     fc.assert(
       fc.property(anyLog, anyCommand, (commands, last) => {
         const machine = machineAfter(commands)
@@ -68,7 +68,7 @@ describe('the placement machine', () => {
     )
   })
 
-  it('answers any contents of a known command and never throws', () => {
+  it('replies to a known command with any contents, and never throws', () => {
     const anyTrap = fc.constantFrom({ toString: false }, { valueOf: 1 }, [{ toString: null }])
     const anyField = fc.oneof(
       fc.jsonValue(),
@@ -95,8 +95,8 @@ describe('the placement machine', () => {
         anyField,
         (empty, command, extra, kind, field) => {
           const machine = empty ? new PlacementMachine() : started()
-          // A good command with one field spoilt, at the top or one level down; and one that is
-          // nothing but noise.
+          // A valid command with one corrupted field, at the top level or one below; and a
+          // completely random one.
           for (const name of Object.keys(command).filter((key) => key !== 'kind')) {
             const inner = (command as unknown as Record<string, unknown>)[name]
             const spoilt = { ...command, ...extra, [name]: field, kind: command.kind }
@@ -123,7 +123,7 @@ describe('the placement machine', () => {
     assert.equal(machine.version, 7)
   })
 
-  it('knows nothing before it is bootstrapped', () => {
+  it('rejects commands before bootstrap', () => {
     const machine = new PlacementMachine()
     const reply = send(machine, keyspaceCommand('users'))
     assert.equal(reply.kind === 'error' && reply.error, 'NOT_FOUND')
@@ -142,7 +142,7 @@ describe('deltas', () => {
         commands.forEach((command, at) => {
           const { changes } = machine.apply(at + 1, command)
           assert.ok(follower.apply(changes))
-          // A follower that looks in now and then.
+          // A follower that polls occasionally.
           if ((join + at) % 5 === 0)
             assert.ok(late.apply(asJson(machine.deltaSince(late.version)) as typeof changes))
         })
@@ -156,13 +156,13 @@ describe('deltas', () => {
     )
   })
 
-  it('late, twice or overlapping do no harm', () => {
+  it('are harmless if they are late, duplicated or overlapping', () => {
     fc.assert(
       fc.property(anyLog, fc.array(fc.nat()), (commands, picks) => {
         const machine = new PlacementMachine()
         const deltas = commands.map((command, at) => machine.apply(at + 1, command).changes)
         const follower = new ClusterView()
-        // Deltas in any order; one with a gap before it is refused and changes nothing.
+        // Deltas in any order. One that follows a gap is rejected and changes nothing.
         for (const pick of picks) {
           const delta = deltas[pick % Math.max(1, deltas.length)]
           if (delta === undefined) continue
@@ -177,7 +177,7 @@ describe('deltas', () => {
     )
   })
 
-  it('hold only what changed', () => {
+  it('contain only what changed', () => {
     const machine = started()
     const { version } = machine
     send(machine, keyspaceCommand('users'))
@@ -196,7 +196,7 @@ describe('deltas', () => {
     assert.equal(machine.deltaSince(version + 2).droppedKeyspaces.length, 0)
   })
 
-  it('give everything to a newcomer, and to one who is too far behind', () => {
+  it('are full for a new node, and for one that is too far behind', () => {
     const machine = started()
     assert.equal(machine.deltaSince(0).full, true)
     const { version } = machine
@@ -212,7 +212,7 @@ describe('deltas', () => {
     assert.equal(PlacementMachine.fromSnapshot(machine.toSnapshot()).deltaSince(version).full, true)
   })
 
-  it('give everything to one who missed a drop that is not remembered by name any more', () => {
+  it('are full for a node that missed a keyspace drop whose record is no longer retained', () => {
     const machine = started()
     send(machine, keyspaceCommand('users'))
     const { version } = machine
@@ -230,7 +230,7 @@ describe('deltas', () => {
     assert.deepEqual([copy.isDropped(last), copy.isDropped(keyspaceId(last + 1))], [true, false])
   })
 
-  it('are empty for one who knows everything, or more', () => {
+  it('are empty for a node that is up to date or ahead', () => {
     const machine = started()
     for (const version of [machine.version, machine.version + 10]) {
       const delta = machine.deltaSince(version)
@@ -250,7 +250,7 @@ describe('commands and snapshots', () => {
     )
   })
 
-  it('of a newer version or an unknown kind are refused loudly', () => {
+  it('of a newer version or an unknown kind cause a fatal error', () => {
     const bytes = (value: unknown) => Buffer.from(JSON.stringify(value))
     const unsupported = (error: unknown) =>
       error instanceof FatalError && error.kind === 'format-unsupported'
@@ -267,7 +267,7 @@ describe('commands and snapshots', () => {
     )
   })
 
-  it('that nobody wrote are malformed', () => {
+  it('that the encoder did not write are rejected as malformed', () => {
     for (const text of ['', '{', '[]', '3', 'null', '"x"']) {
       assert.throws(() => decodeCommand(Buffer.from(text)), MalformedBytes)
       assert.throws(() => PlacementMachine.fromSnapshot(Buffer.from(text)), MalformedBytes)

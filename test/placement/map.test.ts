@@ -29,7 +29,7 @@ function descriptor(
   }
 }
 
-/** What a shard map must do, in the plainest way. */
+/** A naive reference implementation of the shard map. */
 class LinearMap {
   all: Descriptor[] = []
 
@@ -51,7 +51,7 @@ class LinearMap {
   }
 }
 
-/** A ring of 64 steps, so that ranges meet often; its ends are the ring's ends. */
+/** Range boundaries are multiples of 1/64 of the ring, so that ranges often touch. */
 const STEP = TOKEN_END / 64
 const anyDescriptor = fc
   .record({
@@ -82,14 +82,14 @@ const PROBES = Array.from({ length: 64 }, (_, step) => step * STEP).flatMap((sta
 function usedBytes(): number {
   setFlagsFromString('--expose-gc')
   const collect = runInNewContext('gc') as () => void
-  // Buffers found dead by one collection are given back by the next at the latest.
+  // Buffers that one garbage collection finds dead are freed by the next at the latest.
   for (let round = 0; round < 3; round++) collect()
   const { heapUsed, arrayBuffers } = process.memoryUsage()
   return heapUsed + arrayBuffers
 }
 
 describe('ShardMap', () => {
-  it('answers like a list, whatever it is told', () => {
+  it('matches the reference implementation for any sequence of updates', () => {
     fc.assert(
       fc.property(fc.array(anyDescriptor, { maxLength: 40 }), (descriptors) => {
         const map = new ShardMap()
@@ -128,7 +128,7 @@ describe('ShardMap', () => {
     )
   })
 
-  it('owns every token up to the last', () => {
+  it('maps every token, including the last', () => {
     const map = new ShardMap()
     map.upsert(descriptor(1, 0, 2 ** 31))
     map.upsert(descriptor(2, 2 ** 31, TOKEN_END))
@@ -138,7 +138,7 @@ describe('ShardMap', () => {
     assert.equal(map.byToken(token(TOKEN_END - 1))?.shard, 2)
   })
 
-  it('follows a split, whichever half it hears of first', () => {
+  it('applies a split, whichever half arrives first', () => {
     for (const order of [0, 1]) {
       const map = new ShardMap()
       map.upsert(descriptor(1, 0, 100))
@@ -150,7 +150,7 @@ describe('ShardMap', () => {
     }
   })
 
-  it('does not go back to what was before a split', () => {
+  it('ignores a pre-split descriptor after the split', () => {
     const map = new ShardMap()
     map.upsert(descriptor(1, 0, 50, [1, 2]))
     map.upsert(descriptor(2, 50, 100, [1, 2]))
@@ -158,7 +158,7 @@ describe('ShardMap', () => {
     assert.equal(map.byToken(token(70))?.shard, 2)
   })
 
-  it('keeps a shard in its slot through changes', () => {
+  it("keeps a shard's slot stable across changes", () => {
     const map = new ShardMap()
     map.upsert(descriptor(1, 0, 50))
     map.upsert(descriptor(2, 50, 100))
@@ -169,7 +169,7 @@ describe('ShardMap', () => {
     assert.equal(map.slotOf(token(55)), -1)
   })
 
-  it('is empty after clear, and good as new', () => {
+  it('is empty and reusable after clear', () => {
     const map = new ShardMap()
     map.upsert(descriptor(1, 0, 100, [9, 9]))
     map.clear()

@@ -19,13 +19,13 @@ import {
 
 const MOVEMENT_BOUND = 1.25
 /**
- * Where failure domains are uneven and nearly as many as replicas, a replica may find only nodes of
- * domains that its shard has already: another one must make way for it, and the minimum itself is
- * higher than what the lost node had.
+ * If failure domains are uneven and barely outnumber the replicas, a replica may find capacity only
+ * in domains that its shard already uses. Another replica must then move first, so the minimum
+ * number of moves exceeds the lost node's replica count.
  */
 const UNEVEN_MOVEMENT_BOUND = 1.5
 
-/** No node has much more than its share, which failure domains may make uneven. */
+/** Asserts that no node far exceeds its share. Failure domains may make the shares unequal. */
 function assertShares(
   layout: readonly PlanShard[],
   nodes: readonly PlacementNode[],
@@ -43,7 +43,7 @@ function assertShares(
 }
 
 describe('a plan', () => {
-  it('for a layout that is even is empty', () => {
+  it('for a balanced layout is empty', () => {
     for (const [count, shards, replicas, zones] of EVEN_CLUSTERS) {
       const nodes = nodesOf(count, zones)
       assert.deepEqual(planOf(placed(shards, nodes, replicas), nodes, replicas), [])
@@ -51,7 +51,7 @@ describe('a plan', () => {
   })
 
   for (const [count, shards, replicas, zones] of EVEN_CLUSTERS) {
-    it(`for one more node than ${count} in ${zones} zones moves its share and stays even`, () => {
+    it(`for a node that joins ${count} in ${zones} zones moves only its share and stays balanced`, () => {
       const before = placed(shards, nodesOf(count, zones), replicas)
       const nodes = nodesOf(count + 1, zones)
       const moves = planOf(before, nodes, replicas)
@@ -69,7 +69,7 @@ describe('a plan', () => {
     })
 
     if (count > replicas) {
-      it(`after the loss of one of ${count} nodes in ${zones} zones has little left to do`, () => {
+      it(`after the repair of one of ${count} nodes in ${zones} zones has few moves`, () => {
         const all = nodesOf(count, zones)
         const before = placed(shards, all, replicas)
         for (const gone of [0, Math.floor(count / 2), count - 1]) {
@@ -89,7 +89,7 @@ describe('a plan', () => {
     }
   }
 
-  it('moves about the minimum in clusters of any size', () => {
+  it('is close to the minimum number of moves in clusters of any size', () => {
     const anyCluster = fc.record({
       count: fc.integer({ min: 7, max: 1000 }),
       perNode: fc.integer({ min: 4, max: 12 }),
@@ -119,7 +119,7 @@ describe('a plan', () => {
     )
   })
 
-  it('stays within its bounds through a long life of nodes that come and go', () => {
+  it('stays within its bounds over a long sequence of joins and removals', () => {
     const replicas = 3
     let nodes = nodesOf(12)
     let layout = placed(480, nodes, replicas)
@@ -145,7 +145,7 @@ describe('a plan', () => {
     assert.ok(moved <= minimum * MOVEMENT_BOUND, `${moved} moved, minimum ${minimum}`)
   })
 
-  it('leads to rest, in steps that failure domains allow', () => {
+  it('converges, in steps that satisfy the failure domains', () => {
     fc.assert(
       fc.property(fc.integer({ min: 4, max: 9 }), fc.constantFrom(2, 3, 4), (count, zones) => {
         const nodes = nodesOf(count, zones)
@@ -168,7 +168,7 @@ describe('a plan', () => {
     )
   })
 
-  it('gives nothing to a node that takes nothing, and leads to rest without it', () => {
+  it('moves nothing to a node that accepts no replicas, and converges without it', () => {
     fc.assert(
       fc.property(
         fc.integer({ min: 4, max: 9 }),
@@ -186,10 +186,10 @@ describe('a plan', () => {
     )
   })
 
-  it('evens out bytes where replicas are even already, and then rests', () => {
+  it('balances bytes when replica counts are already balanced, and then converges', () => {
     const nodes = nodesOf(4)
     const GIB = 2 ** 30
-    // Node 1 has the large ones.
+    // Node 1 has the large shards.
     const before = placed(40, nodes, 1).map((shard) => ({
       ...shard,
       bytes: shard.nodes[0] === nodeId(1) ? 4 * GIB : GIB,

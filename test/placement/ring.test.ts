@@ -10,7 +10,7 @@ import { anyNodes, nodesOf, sumOf } from './samples.ts'
 const anyToken = fc.nat(TOKEN_END - 1)
 
 describe('the ring', () => {
-  it('finds the first point at or after a token, around the end too', () => {
+  it('finds the first point at or after a token, wrapping around at the end', () => {
     fc.assert(
       fc.property(anyNodes, anyToken, (nodes, at) => {
         const { pointTokens } = new Ring(nodes)
@@ -21,7 +21,7 @@ describe('the ring', () => {
     )
   })
 
-  it('has points in proportion to capacity, 64 at least', () => {
+  it('gives each node points in proportion to its capacity, at least 64', () => {
     const nodes = [0.1, 1, 2.5].map((capacity, index) => ({
       id: nodeId(index + 1),
       capacity,
@@ -32,7 +32,7 @@ describe('the ring', () => {
     assert.deepEqual(counts, [64, 64, 160])
   })
 
-  it('keeps every other preference when a node joins', () => {
+  it('keeps the preference order of the other nodes when a node joins', () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 40 }), anyToken, (count, at) => {
         const before = new Ring(nodesOf(count)).preferred(at, 3)
@@ -58,7 +58,7 @@ describe('the ring', () => {
     }
   })
 
-  it('needs a node', () => {
+  it('requires at least one node', () => {
     assert.throws(() => new Ring([]), AssertionError)
   })
 })
@@ -67,7 +67,7 @@ describe('failure domains', () => {
   const labelled = (...labels: PlacementNode['labels'][]): PlacementNode[] =>
     labels.map((own, index) => ({ id: nodeId(index + 1), capacity: 1, labels: own }))
 
-  it('limit replicas per domain to the least that leaves room for all', () => {
+  it('limit replicas per domain to the smallest number that allows full replication', () => {
     const zones = (...names: string[]) => labelled(...names.map((zone) => ({ zone })))
     assert.deepEqual(new FailureDomains(zones('a', 'b', 'c'), 3).limits, [1])
     assert.deepEqual(new FailureDomains(zones('a', 'a', 'b', 'b'), 3).limits, [2])
@@ -77,7 +77,7 @@ describe('failure domains', () => {
     assert.deepEqual(new FailureDomains(labelled({}, {}, {}), 3).limits, [])
   })
 
-  it('of one name in two zones are two domains', () => {
+  it('with the same name in two zones are distinct', () => {
     const nodes = labelled(
       { zone: 'a', rack: '1' },
       { zone: 'b', rack: '1' },
@@ -107,8 +107,8 @@ describe('failure domains', () => {
           const total = shards * Math.min(replicas, nodes.length)
           assert.ok(sumOf(targets) <= total + 1e-6)
           for (const target of targets) assert.ok(target >= 0 && target <= shards + 1e-6)
-          // Without labels nothing but "one per node" limits: then they add up, and a bigger node
-          // has no less.
+          // Without labels the only limit is one replica per node, so the targets add up and never
+          // decrease with capacity.
           const plain = nodes.map((node) => ({ ...node, labels: {} }))
           const free = [...new FailureDomains(plain, replicas).targets(shards, replicas)]
           assert.ok(Math.abs(sumOf(free) - total) < 1e-6)
@@ -122,7 +122,7 @@ describe('failure domains', () => {
     )
   })
 
-  it('let a zone of one node hold a replica of everything, and no more', () => {
+  it('give a single-node zone exactly one replica of every shard', () => {
     const nodes = labelled(
       { zone: 'a' },
       { zone: 'b' },

@@ -1,4 +1,4 @@
-/** Nodes, layouts and measures that several placement tests use. */
+/** Nodes, layouts and metrics shared by the placement tests. */
 import fc from 'fast-check'
 import type { NodeId, ShardId } from '../../src/base/ids.ts'
 import { nodeId, shardId, timestamp, TOKEN_END } from '../../src/base/ids.ts'
@@ -27,7 +27,7 @@ export const EVEN_CLUSTERS: readonly (readonly [number, number, number, number])
   [300, 6000, 3, 10],
   [1000, 12_000, 3, 20],
 ]
-/** What the fullest node may have, as a multiple of the mean. */
+/** Maximum load of the fullest node, as a multiple of the mean. */
 export const LOAD_BOUND = 1.15
 
 export const planOf = (
@@ -37,7 +37,7 @@ export const planOf = (
   takes?: (node: NodeId) => boolean,
 ): readonly ReplicaMove[] => inOnePiece(planSlices(shards, nodes, replicas, takes))
 
-/** The layout after all that `gone` had is made anew elsewhere, as repairs do it. */
+/** The layout after the replicas of node `gone` are rebuilt elsewhere, the way repair does it. */
 export function repaired(
   shards: readonly PlanShard[],
   nodes: readonly PlacementNode[],
@@ -59,13 +59,13 @@ export function repaired(
     if (!shard.nodes.includes(gone)) return shard
     const staying = shard.nodes.filter((node) => node !== gone)
     const target = targets.choose(staying, shard.nodes, { strict: false, patient: false })
-    if (target.kind !== 'node') throw new Error(`nobody takes a replica of shard ${shard.shard}`)
+    if (target.kind !== 'node') throw new Error(`no node accepts a replica of shard ${shard.shard}`)
     targets.take(target.node)
     return { ...shard, nodes: [...staying, target.node] }
   })
 }
 
-/** Nodes 1 … `count`; with `zones` > 0 dealt to so many zones in turn. */
+/** Nodes 1 … `count`, assigned round-robin to `zones` zones if that is above 0. */
 export function nodesOf(count: number, zones = 0): PlacementNode[] {
   return Array.from({ length: count }, (_, index) => ({
     id: nodeId(index + 1),
@@ -93,7 +93,7 @@ export function placed(
   }))
 }
 
-/** What a plan makes of a layout, checking that each move is possible where it is made. */
+/** Applies a plan to a layout, checking that each move is valid at its turn. */
 export function carriedOut(
   shards: readonly PlanShard[],
   moves: readonly ReplicaMove[],
@@ -124,14 +124,14 @@ export function loadsOf(
 
 export const sumOf = (numbers: readonly number[]) => numbers.reduce((sum, n) => sum + n, 0)
 
-/** Greatest load over the mean, where whole numbers allow better than the bound: else 1. */
+/** Peak load divided by the mean, or 1 if integer rounding does not allow meeting the bound. */
 export function peakOverMean(loads: readonly number[]): number {
   const mean = sumOf(loads) / loads.length
   const peak = Math.max(...loads)
   return peak <= Math.ceil(mean) ? 1 : peak / mean
 }
 
-/** Any nodes: gaps in the ids, some labels missing, capacities apart. */
+/** Generates node sets with gaps in the ids, missing labels and differing capacities. */
 export const anyNodes: fc.Arbitrary<PlacementNode[]> = fc.uniqueArray(
   fc.record({
     id: fc.integer({ min: 1, max: 500 }).map(nodeId),

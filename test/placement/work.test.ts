@@ -8,7 +8,7 @@ import { placementWork } from '../../src/placement/work.ts'
 
 const AT = timestamp(1)
 
-describe('the work of placement', () => {
+describe('the placement work report', () => {
   const waiting: Waiting = {
     reason: 'repair',
     shard: PLACEMENT_SHARD,
@@ -35,12 +35,12 @@ describe('the work of placement', () => {
     return report!
   }
 
-  it('of a node that leaves is done when placement can do without it', () => {
+  it("counts the placement group's replica as remaining work of a removal", () => {
     const { left, waiting: why } = reportOf('remove')
     assert.deepEqual([left.count, why], [1, [waiting]])
   })
 
-  it('of a drained node is done before, as that keeps its vote in placement', () => {
+  it('does not count it for a drain, because a drained node may remain a placement voter', () => {
     const { left, waiting: why } = reportOf('drain')
     assert.deepEqual([left.count, why], [0, []])
   })

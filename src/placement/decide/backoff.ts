@@ -1,8 +1,7 @@
 /**
- * Shards whose last operators failed wait before the next one, 5 s at first, doubling to 5 min.
- * Each waits alone: others in the same queue go on. Nor does it wait with what is more urgent than
- * that which failed. A new placement leader learns the latest failures from the operators that are
- * remembered.
+ * Per-shard exponential backoff after failed operators: 5 s initially, doubling up to 5 min. Other
+ * shards in the same queue are not delayed, and neither is an operator that is more urgent than the
+ * one that failed. A new placement leader rebuilds this state from the operator history.
  */
 import type { ShardId, Timestamp } from '../../base/ids.ts'
 import { isMoreUrgent, type Operator, type OperatorReason } from '../operator.ts'
@@ -14,19 +13,22 @@ interface Failures {
   count: number
   retryAt: number
   why: string
-  /** Of the last one. */
+  /** Reason of the operator that failed last. */
   reason: OperatorReason
 }
 
-/** What was tried, or shall be. */
+/** An operator that was attempted or is about to be. */
 type Attempt = Pick<Operator, 'shard' | 'reason'>
 
 export class Backoff {
   private readonly failures = new Map<ShardId, Failures>()
-  /** Ended operators that have been counted; those that placement forgot are forgotten here. */
+  /**
+   * Ids of the finished operators already counted. An id is dropped when it leaves the operator
+   * history.
+   */
   private counted = new Set<number>()
 
-  /** @param operators all that placement remembers, in order of id */
+  /** @param operators running operators and the history, sorted by id */
   notice(operators: Iterable<Operator>): void {
     const counted = new Set<number>()
     for (const { id, shard, reason, state, note, changedAt } of operators) {
@@ -45,7 +47,7 @@ export class Backoff {
     this.failures.set(shard, { count, retryAt: at + wait, why, reason })
   }
 
-  /** Why the last attempt failed, while the shard waits; undefined when it may try again. */
+  /** The last failure's message while the shard is backing off; undefined if it may retry. */
   waits({ shard, reason }: Attempt, now: Timestamp): string | undefined {
     const known = this.failures.get(shard)
     if (known === undefined || known.retryAt <= now) return undefined

@@ -1,7 +1,8 @@
 /**
- * The plan by which balancing goes: made in slices, then carried out move by move. It is thrown
- * away when other nodes take replicas than it was made for, and made again when it is carried out.
- * That ends, because a plan moves nothing that is within its tolerance.
+ * The balance scheduler holds the current rebalancing plan. The plan is computed incrementally and
+ * then executed move by move. It is discarded when the set of nodes that accept replicas changes,
+ * and recomputed once it has been executed. This converges, because a plan moves nothing that is
+ * within tolerance.
  */
 import type { NodeId, Timestamp } from '../../base/ids.ts'
 import type { ShardMap } from '../map.ts'
@@ -14,18 +15,21 @@ import type { Observations } from './observations.ts'
 import { isCrowded } from './survey.ts'
 
 const SHARDS_PER_SLICE = 5000
-/** Planning a large cluster costs seconds, so it has pauses: longer ones where nothing changes. */
+/**
+ * Minimum microseconds between plans, since planning a large cluster takes seconds. The longer
+ * pause applies while the map is unchanged.
+ */
 const PAUSE_US = 30_000_000
 const LONG_PAUSE_US = 600_000_000
 
 export interface BalanceInput {
   readonly shards: ShardMap
-  /** Running operators count as carried out. */
+  /** Running operators, which are treated as already completed. */
   readonly running: readonly Operator[]
   readonly hosts: Hosts
   readonly replicas: number
   readonly observed: Observations['shards']
-  /** Changes with the map. */
+  /** Version of the shard map. */
   readonly version: number
   readonly now: Timestamp
 }
@@ -33,32 +37,32 @@ export interface BalanceInput {
 export class Balancing {
   private work: Slices<readonly ReplicaMove[]> | undefined
   private movesLeft: readonly ReplicaMove[] = []
-  /** What the last plan was made for, and when. */
+  /** The inputs and the time of the last plan. */
   private hosts = ''
   private version = -1
   private plannedAt = 0
-  /** How many moves were left, and since when it has been so many. */
+  /** Number of remaining moves, and when that number last changed. */
   private left = 0
   private leftSince = 0
 
-  /** What the present plan has left to do. */
+  /** The remaining moves of the current plan. */
   get moves(): readonly ReplicaMove[] {
     return this.movesLeft
   }
 
-  /** Whether there is neither a plan to make nor one to carry out. */
+  /** Whether no plan is being computed or executed. */
   get isDone(): boolean {
     return this.work === undefined && this.movesLeft.length === 0
   }
 
-  /** Keeps only these moves of the plan. */
+  /** Replaces the remaining moves with this subset. */
   keep(moves: readonly ReplicaMove[]): void {
     this.movesLeft = moves
   }
 
   /**
-   * Begins a new plan where one is due.
-   * @param isCalm whether nothing more urgent is changing the map at this moment
+   * Starts computing a new plan if one is due.
+   * @param isIdle whether no more urgent operator is currently changing the map
    */
   look(input: BalanceInput, isCalm: boolean): void {
     const hosts = input.hosts.fingerprint()
@@ -70,7 +74,8 @@ export class Balancing {
       this.left = this.movesLeft.length
       this.leftSince = input.now
     }
-    // Moves that fail again and again must not keep others from being planned.
+    // A plan that makes no progress, because its moves keep failing, must not block replanning
+    // forever.
     const isUnderWay = this.left > 0 && input.now < this.leftSince + LONG_PAUSE_US
     if (!isCalm || this.work !== undefined || isUnderWay) return
     const pause = input.version === this.version ? LONG_PAUSE_US : PAUSE_US
@@ -83,8 +88,8 @@ export class Balancing {
   }
 
   /**
-   * Does one slice of planning: a few milliseconds. Returns whether there is more to do. Call it
-   * as long as there is time, and let others run in between.
+   * Runs one slice of planning, a few milliseconds, and returns whether more remains. Call it
+   * repeatedly within a time budget, yielding to other work in between.
    */
   plan(): boolean {
     const step = this.work?.next()
@@ -96,7 +101,7 @@ export class Balancing {
   }
 }
 
-/** The moves that spread replicas evenly, and no others. */
+/** Computes the moves that balance replicas, and no others. */
 export function* balanceMoves(input: BalanceInput): Slices<readonly ReplicaMove[]> {
   const { hosts, replicas } = input
   const shards = (yield* planShards(input)).filter(({ nodes }) => isInOrder(nodes, hosts))
@@ -104,9 +109,9 @@ export function* balanceMoves(input: BalanceInput): Slices<readonly ReplicaMove[
 }
 
 /**
- * Whether the shard has all its replicas, and they lie where they may. What else it needs is the
- * business of other queues. A plan that counted on it would be for a load that never comes, and the
- * next one would move everything back.
+ * Whether the shard is fully replicated, on eligible nodes, within the failure-domain limits. Other
+ * queues fix shards that are not. A plan that included them would assume a load that never
+ * materializes, and the next plan would undo its moves.
  */
 function isInOrder(nodes: readonly NodeId[], hosts: Hosts): boolean {
   const places = nodes.map((node) => hosts.placeOf(node) ?? -1)
@@ -114,8 +119,8 @@ function isInOrder(nodes: readonly NodeId[], hosts: Hosts): boolean {
 }
 
 /**
- * The map as a planner needs it. Shards that change while this runs are seen as they were, or as
- * they are: a move that does not fit any more is dropped when its turn comes.
+ * Converts the map into planner input. A shard that changes meanwhile may be seen in either state;
+ * a move that is no longer applicable is dropped at execution time.
  */
 export function* planShards(
   input: Pick<BalanceInput, 'shards' | 'running' | 'observed'>,
@@ -125,7 +130,7 @@ export function* planShards(
   const planned: PlanShard[] = []
   for (const slot of shards.slots().slice()) {
     if (planned.length % SHARDS_PER_SLICE === SHARDS_PER_SLICE - 1) yield
-    // The shard has left the map meanwhile.
+    // The shard was removed from the map between slices.
     if (shards.replicaCountAt(slot) === 0) continue
     const shard = shards.shardAt(slot)
     const nodes = Array.from({ length: shards.replicaCountAt(slot) }, (_, position) =>

@@ -1,8 +1,11 @@
 /**
- * Decides which operators to begin, once a second at the placement leader
- * (docs/design/06-placement.md "Who decides"). Queues come in the order of `OPERATOR_REASONS`; a
- * shard belongs to the first that wants it. What is kept here is soft: a new leader begins with
- * nothing and decides the same, only perhaps tries something again a little sooner.
+ * The scheduler decides which operators to start. It runs once a second on the placement leader,
+ * like PD's coordinator: the replica checker runs first, then administrators' tasks, the balance
+ * scheduler and the split checker. These queues run in the priority order of `OPERATOR_REASONS`,
+ * and a shard belongs to the first queue that claims it.
+ *
+ * All state here is soft. A new leader starts empty and reaches the same decisions, except that it
+ * may retry a failed operator slightly sooner.
  */
 import type { Timestamp } from '../../base/ids.ts'
 import type { PlacementCommand } from '../command.ts'
@@ -40,9 +43,9 @@ export const DEFAULT_DECIDING: DecidingOptions = Object.freeze({
 
 export interface DecidingInput {
   readonly view: ClusterView
-  /** How many replicas each shard should have. */
+  /** Replication factor. */
   readonly replicas: number
-  /** All that placement remembers, in order of id. */
+  /** Running operators and the history, sorted by id. */
   readonly operators: readonly Operator[]
   readonly observations: Observations
   readonly tasks: readonly Task[]
@@ -50,14 +53,14 @@ export interface DecidingInput {
 }
 
 export interface Decision {
-  /** To be proposed now; each may be refused, and then `refused` wants to know. */
+  /** Commands to propose now. If an `operator-add` is rejected, the caller must call `rejected`. */
   readonly commands: readonly Extract<
     PlacementCommand,
     { kind: 'operator-add' | 'operator-cancel' }
   >[]
-  /** What waits, the first hundred of each queue. */
+  /** Blocked work: the first hundred entries of each queue. */
   readonly waiting: readonly Waiting[]
-  /** How many shards wait in a queue. */
+  /** Total number of blocked shards in a queue. */
   readonly waitingCount: (reason: OperatorReason) => number
 }
 
@@ -71,17 +74,17 @@ export class Deciding {
     this.options = options
   }
 
-  /** Placement did not accept a proposed operator. */
+  /** Records that the state machine rejected a proposed operator, so that the shard backs off. */
   refused(operator: Pick<Operator, 'shard' | 'reason'>, now: Timestamp, why: string): void {
     this.backoff.failed(operator, now, why)
   }
 
-  /** Whether nothing is left to do for an even load: see `Balancing.isDone`. */
+  /** Whether no rebalancing is pending; see `BalanceScheduler.isDone`. */
   get isBalanced(): boolean {
     return this.balancing.isDone
   }
 
-  /** Goes on with the plan for an even load: see `Balancing.plan`. */
+  /** Continues computing the rebalancing plan; see `BalanceScheduler.plan`. */
   plan(): boolean {
     return this.balancing.plan()
   }
@@ -149,8 +152,9 @@ function isUrgent(reason: OperatorReason): boolean {
 }
 
 /**
- * Whether the move of a plan is still to be done, now or later. Where a plan moves several replicas
- * of a shard, each move fits the shard only as the earlier ones leave it, and is not judged before.
+ * Schedules a planned move if possible, and returns whether it stays in the plan. If a plan moves
+ * several replicas of one shard, each move assumes that the earlier ones are done, so it is not
+ * checked until then.
  */
 function carryOut(round: Round, { shard, from, to }: ReplicaMove, shards: ShardMap): boolean {
   const descriptor = shards.byShard(shard)

@@ -1,7 +1,8 @@
 /**
- * What each node is good for at this moment: whether its replicas are lost, shall leave or may
- * stay, and whether it takes new ones. Nodes that may keep replicas are _hosts_: they alone say
- * what failure domains allow (failure-domains.ts), also while some of them take nothing.
+ * Classifies the nodes for one scheduling round: whether a node's replicas are lost, must move or
+ * may stay, and whether it accepts new ones. A _host_ here is a node that is eligible to hold
+ * replicas. Failure-domain limits (failure-domains.ts) are computed from all hosts, including those
+ * that temporarily accept no new replicas.
  */
 import type { NodeId, Timestamp } from '../../base/ids.ts'
 import { FailureDomains } from '../failure-domains.ts'
@@ -10,16 +11,19 @@ import { hasLabels, mayHoldReplicas, type NodeRecord } from '../nodes.ts'
 import type { Observations } from './observations.ts'
 
 export class Hosts {
-  /** In order of id; `domains` and all loads name hosts by their place in this list. */
+  /**
+   * The hosts, sorted by id. `domains` and all load arrays refer to a host by its index in this
+   * list.
+   */
   readonly list: readonly NodeRecord[]
   readonly domains: FailureDomains
-  /** How many replicas each shard can have: one on each host at most. */
+  /** Achievable replication factor: at most one replica per host. */
   readonly wanted: number
   private readonly places = new Map<NodeId, number>()
   private readonly records: ReadonlyMap<NodeId, NodeRecord>
   private readonly observations: Pick<Observations, 'nodes' | 'maintenance'>
 
-  /** @param replicas how many each shard should have */
+  /** @param replicas the configured replication factor */
   constructor(
     nodes: readonly NodeRecord[],
     observations: Pick<Observations, 'nodes' | 'maintenance'>,
@@ -33,17 +37,17 @@ export class Hosts {
     this.wanted = Math.min(replicas, this.list.length)
   }
 
-  /** Its place in `list`; undefined if it is no host. */
+  /** The node's index in `list`; undefined if it is not a host. */
   placeOf(node: NodeId): number | undefined {
     return this.places.get(node)
   }
 
-  /** Whether what the node held is lost, or as good as lost. */
+  /** Whether the node's replicas count as lost. */
   hasLost(node: NodeId): boolean {
     return isLost(this.records.get(node)) || this.hasDeadDisk(node)
   }
 
-  /** Whether a voter there answers now. */
+  /** Whether a voter on the node is currently available. */
   isLive(node: NodeId): boolean {
     return this.records.get(node)?.liveness === 'up' && !this.hasLost(node)
   }
@@ -52,18 +56,18 @@ export class Hosts {
     return this.records.get(node)?.intent === 'draining'
   }
 
-  /** Whether the node is gone for good. */
+  /** Whether the node has been permanently removed, or is unknown. */
   isRemoved(node: NodeId): boolean {
     return (this.records.get(node)?.intent ?? 'removed') === 'removed'
   }
 
-  /** Whether the node takes new replicas now. */
+  /** Whether the node currently accepts new replicas. */
   takes(node: NodeId): boolean {
     const isFull = (this.observations.nodes.get(node)?.disk ?? 'good') !== 'good'
     return this.places.has(node) && this.isLive(node) && !isFull
   }
 
-  /** Whether people work on the node, have said so, and want it back. */
+  /** Whether the node is a member in an active maintenance window, and so is expected to return. */
   isExpected(node: NodeId, now: Timestamp): boolean {
     const record = this.records.get(node)
     if (record?.intent !== 'member') return false
@@ -72,7 +76,9 @@ export class Hosts {
     )
   }
 
-  /** The same text as long as the same nodes, equally large, are hosts and take replicas. */
+  /**
+   * A string that changes when the hosts, their capacities or their acceptance of replicas change.
+   */
   fingerprint(): string {
     return this.list
       .map(({ id, capacity }) => `${id}${this.takes(id) ? '+' : '-'}${capacity}`)

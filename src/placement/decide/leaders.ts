@@ -1,8 +1,7 @@
 /**
- * Which shards should be led by another of their replicas, so that the work of leaders is spread by
- * load. A leader first leaves where it should not be: where its replica is wrong, and on a node
- * that is drained or should not lead. A shard with an operator is left alone, for its leader has to
- * carry that out.
+ * Leader balancing: chooses leadership transfers that spread request load across nodes. Leaders
+ * first move off broken replicas, and off nodes that are draining or should not lead. A shard with
+ * a running operator is skipped, because its leader is executing that operator.
  */
 import type { NodeId, ReplicaId, ShardId } from '../../base/ids.ts'
 import type { Descriptor } from '../../shard/descriptor.ts'
@@ -19,20 +18,26 @@ export interface LeaderMove {
   readonly replica: ReplicaId
 }
 
-/** A shard without requests costs its leader this many per second: its heartbeats. */
+/** Base load of every shard, in requests per second, which accounts for its heartbeats. */
 const IDLE_LOAD = 1
-/** A node within this factor of its share is in balance. */
+/** A node counts as balanced while its load is within this factor of its share. */
 const TOLERANCE = 1.1
 /**
- * A shard counts so much more where it would go. Loads are rough figures and change all the time:
- * without this, busy shards that are few would go round for ever.
+ * Factor by which a shard's load is overestimated at the destination. Load figures are noisy, and
+ * without this margin a few busy shards would move back and forth indefinitely.
  */
 const CAUTION = 1.5
-/** Share of its capacity that a crowded node has: it gets only what no other node can lead. */
+/**
+ * Fraction of its capacity that a crowded node counts with, so that it leads only what no other
+ * node can.
+ */
 const CROWDED_SHARE = 1e-6
-/** How many leaderships move at a time: callers notice each for some milliseconds. */
+/** Maximum transfers of busy shards per round. Each delays clients by a few milliseconds. */
 const MOVES_MAX = 16
-/** The same of shards without requests: nobody notices, but there may be thousands. */
+/**
+ * Maximum transfers of idle shards per round. Clients do not notice them, and there may be
+ * thousands.
+ */
 const IDLE_MOVES_MAX = 128
 
 export interface LeadersInput {
@@ -41,22 +46,25 @@ export interface LeadersInput {
   readonly operators: readonly Operator[]
   readonly observations: Observations
   /**
-   * Shards whose leaders were asked to hand over a moment ago. Who has not done so has a reason,
-   * and others must not wait behind it.
+   * Shards for which a transfer was recently requested. A transfer that did not happen is probably
+   * blocked, and must not starve the others.
    */
   readonly asked?: ReadonlySet<ShardId>
-  /** Nodes that should leave their busy shards to others (shared-machines.ts). */
+  /** Nodes that should hand their busy shards to other nodes (shared-machines.ts). */
   readonly crowded?: ReadonlySet<NodeId>
 }
 
-/** The nodes that may lead. */
+/** The nodes that are eligible to lead. */
 export function ableToLead(hosts: Hosts, { nodes }: Observations): Hosts['list'] {
   return hosts.list.filter(({ id }) => {
     return hosts.placeOf(id) !== undefined && hosts.isLive(id) && nodes.get(id)?.reluctant !== true
   })
 }
 
-/** The most useful moves now. Each brings the two nodes nearer to their shares, so they end. */
+/**
+ * The most useful transfers right now. Each reduces the imbalance of two nodes, so balancing
+ * converges.
+ */
 export function leaderMoves(input: LeadersInput): readonly LeaderMove[] {
   const { shards, hosts, observations, asked = new Set(), crowded = new Set() } = input
   const leading = new Leading(ableToLead(hosts, observations), crowded)
@@ -90,7 +98,8 @@ export function leaderMoves(input: LeadersInput): readonly LeaderMove[] {
     if (leader !== 0 && isWrong(shard, leader)) move(shard, leader, load + IDLE_LOAD, true)
   }
   for (const [node, led] of leading.misplaced()) {
-    // Placement does not hear it, and others may: if it cannot lead, they notice.
+    // The node may be unreachable only from placement. If it really cannot lead, its followers will
+    // elect another leader.
     if (hosts.placeOf(node) !== undefined && !hosts.isLive(node)) continue
     const [again, first] = [true, false].map((was) => {
       return led.filter(({ shard }) => asked.has(shard) === was)
@@ -108,7 +117,7 @@ export function leaderMoves(input: LeadersInput): readonly LeaderMove[] {
   return moves
 }
 
-/** The voter with the least to do, this shard included, of those that may lead. */
+/** Of the voters eligible to lead, the one with the lowest load after taking this shard. */
 function successorOf(
   { replicas }: Descriptor,
   from: NodeId,
@@ -130,9 +139,9 @@ interface Led {
   readonly load: number
 }
 
-/** Who leads how much. */
+/** Leader load per node. */
 class Leading {
-  /** Relative weight of each node that may lead. */
+  /** Relative weight of each node that is eligible to lead. */
   private readonly capacities: ReadonlyMap<NodeId, number>
   private readonly capacity: number
   private readonly loads = new Map<NodeId, number>()
@@ -158,7 +167,7 @@ class Leading {
     this.total += load
   }
 
-  /** Leaders on nodes that should not lead. */
+  /** The shards led by ineligible nodes, by node. */
   misplaced(): (readonly [NodeId, readonly Led[]])[] {
     return [...this.led].filter(([node]) => !this.has(node)).sort(([a], [b]) => a - b)
   }
@@ -177,12 +186,14 @@ class Leading {
     return [...(this.led.get(node) ?? [])].sort((a, b) => b.load - a.load || a.shard - b.shard)
   }
 
-  /** Load for the node's capacity, with `change` more of it. */
+  /** The node's load plus `change`, relative to its capacity. */
   pressure(node: NodeId, change = 0): number {
     return ((this.loads.get(node) ?? 0) + change) / this.capacities.get(node)!
   }
 
-  /** Whether the receiver has clearly less afterwards than the giver had. */
+  /**
+   * Whether the destination's load after the transfer is clearly below the source's load before it.
+   */
   helps(load: number, from: NodeId, to: NodeId): boolean {
     return this.pressure(to, load * CAUTION) < this.pressure(from)
   }

@@ -1,20 +1,21 @@
-/** Where to split a shard by its load. */
+/** Chooses the split point for a load-based split: the median token of sampled requests. */
 import type { Token } from '../../base/ids.ts'
 import { token } from '../../base/ids.ts'
 
-/** A half that keeps more of the requests than this is no relief. */
+/** A split is useless if one half keeps more than this fraction of the requests. */
 const GREATEST_SHARE = 0.8
 
 /**
- * The token that divides the sampled requests best; undefined when one token has nearly all.
- * @param samples tokens of requests, picked at random, in any order
+ * The token that divides the sampled requests most evenly; undefined if a single token receives
+ * nearly all.
+ * @param samples tokens of randomly sampled requests, in any order
  */
 export function loadMiddle(samples: readonly number[]): Token | undefined {
   const sorted = [...samples].sort((a, b) => a - b)
   const half = sorted.length / 2
   let best: number | undefined
   for (let below = 1; below < sorted.length; below++) {
-    // Only between two tokens can a shard be divided.
+    // A shard can be split only between two distinct tokens.
     if (sorted[below] === sorted[below - 1]) continue
     if (best === undefined || Math.abs(below - half) < Math.abs(best - half)) best = below
   }

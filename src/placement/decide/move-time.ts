@@ -1,20 +1,20 @@
-/** About how long replicas take to move, for people who are shown a plan. */
+/** Estimates how long replica moves take, for the plans shown to administrators. */
 import type { NodeId } from '../../base/ids.ts'
 import { DEFAULT_PACE } from './pace.ts'
 
-/** The steps of one replica, each asked for once a second until it is done. */
+/** Seconds of overhead per move: each operator step is polled once a second. */
 const STEPS_S = 6
 
 interface Move {
-  /** 0 = chosen when its turn comes. */
+  /** Destination; 0 = the scheduler chooses it later. */
   readonly to: NodeId | 0
   readonly bytes: number
 }
 
 /**
- * Seconds, as long as nothing else moves and no node is too busy.
- * @param receivers how many nodes could take what has no node yet
- * @param bytesPerSecond what a node sends; 0 = no limit
+ * Estimated seconds, assuming no other moves and no overloaded nodes.
+ * @param receivers number of nodes that can receive the moves without a destination
+ * @param bytesPerSecond a node's snapshot rate limit; 0 = unlimited
  */
 export function moveSeconds(
   moves: readonly Move[],

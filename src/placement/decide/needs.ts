@@ -1,6 +1,7 @@
 /**
- * What is wrong with where a shard's replicas lie, the most urgent first. One thing at a time: when
- * it is put right, the shard is looked at again.
+ * The replica checker finds the most urgent defect in a shard's replica placement: a lost, broken
+ * or missing replica, a replica on a draining node, a surplus replica, or a failure-domain
+ * violation. It returns one fix at a time, and the shard is checked again after that fix.
  */
 import type { NodeId, ReplicaId, ShardId } from '../../base/ids.ts'
 import type { Descriptor, ReplicaPlace } from '../../shard/descriptor.ts'
@@ -11,29 +12,30 @@ import type { Hosts } from './hosts.ts'
 export interface Need {
   readonly shard: ShardId
   readonly reason: Extract<OperatorReason, 'repair' | 'vacate' | 'domains'>
-  /** The replica that shall go; undefined = one is missing. */
+  /** The replica to remove; undefined if the shard only lacks one. */
   readonly leaving: ReplicaPlace | undefined
-  /** Whether a new replica comes in its place. */
+  /** Whether the fix adds a new replica. */
   readonly adds: boolean
-  /** Voters that answer, whatever state they hold, and how many are a majority. */
+  /** Number of voters on live nodes (broken ones included), and the quorum size. */
   readonly live: number
   readonly majority: number
-  /** Voters that answer, hold what they should, and stay. */
+  /** Number of live, intact voters that remain after the fix. */
   readonly left: number
   /**
-   * A node that must answer first: so many of those that stay have to do without a new voter, as
-   * that may fail at any time. Undefined = the change can be made.
+   * A node that must come back first: the remaining voters must be able to form a quorum without
+   * the new voter, which can fail at any time. Undefined if the fix can proceed.
    */
   readonly missing: NodeId | undefined
 }
 
-/** How many replicas a host has for its capacity. */
+/** A host's replica count relative to its capacity. */
 export type Fullness = (node: NodeId) => number
 
 /**
- * What the shard needs; undefined when all is well, or while its membership is changing.
- * @param broken its replicas that have no state, or a wrong one
- * @param fullness of replicas that lie too close together, the one on the fullest host goes
+ * The fix that the shard needs; undefined if it is healthy or in a joint configuration.
+ * @param broken the shard's replicas whose state is missing or inconsistent
+ * @param fullness among replicas that violate a failure-domain limit, the one on the fullest host
+ *   is removed
  */
 export function needOf(
   descriptor: Descriptor,
@@ -62,8 +64,9 @@ export function needOf(
     }
   }
   const isSurplus = voters.length > replicas
-  // A lost replica may wait long for its node, so a broken one comes first. But that still votes:
-  // where the others are too few without it, it helps to replace the lost one before it goes.
+  // Repair of a lost replica may wait a long time for its node, so a broken replica has priority.
+  // But a broken replica still votes: if the others lack a quorum without it, the lost replica is
+  // replaced first.
   const repairs = [voters.find(isBroken), voters.find(isLost)]
     .filter((place) => place !== undefined)
     .map((place) => need('repair', place, !isSurplus))
@@ -80,7 +83,7 @@ export function needOf(
   return crowded && need('domains', crowded, true)
 }
 
-/** A replica that shares a failure domain with too many others. */
+/** A replica whose failure domain holds too many replicas of the shard. */
 function crowdedOf(
   voters: readonly ReplicaPlace[],
   hosts: Hosts,
@@ -90,6 +93,6 @@ function crowdedOf(
   const places = staying.map(({ node }) => hosts.placeOf(node)!)
   const crowded = staying.filter((_, at) => !hosts.domains.allows(places, at, places[at]!))
   const most = Math.max(...crowded.map(({ node }) => fullness(node)))
-  // Of equal ones the last: the first is where the leader is meant to be.
+  // On a tie choose the last, because the first replica is the intended leader.
   return crowded.findLast(({ node }) => fullness(node) === most)
 }

@@ -1,6 +1,7 @@
 /**
- * What the placement leader has heard beside the replicated state. A new leader knows nothing of it
- * at first and learns it from heartbeats, so whatever is missing here must be harmless.
+ * The scheduler's soft state: what the placement leader knows from status reports, in addition to
+ * the replicated state. A new leader starts without it, so scheduling must be safe when any entry
+ * is missing.
  */
 import type { NodeId, ReplicaId, ShardId, Timestamp, Token } from '../../base/ids.ts'
 import { replicaOn } from '../../shard/descriptor.ts'
@@ -8,30 +9,33 @@ import type { ClusterView } from '../view.ts'
 
 /** What a shard's leader reports. */
 export interface ShardReport {
-  /** 0 = nobody leads, as far as is known. */
+  /** The leader's node; 0 = no known leader. */
   readonly leader: NodeId | 0
-  /** Size of one replica. */
+  /** Size of one replica, in bytes. */
   readonly bytes: number
   /** Requests per second. */
   readonly load: number
-  /** Half of the bytes lie below this token; undefined = not known, or all on one token. */
+  /** Median token by data size; undefined if unknown, or if all data has one token. */
   readonly byteMiddle: Token | undefined
-  /** The same for requests; `loadMiddle` in load-middle.ts finds it. */
+  /** Median token by requests (see load-middle.ts). */
   readonly loadMiddle: Token | undefined
 }
 
 export interface NodeReport {
-  /** A full disk takes no more replicas; a dead one has lost those that it had. */
+  /** A full disk accepts no new replicas; the replicas on a dead disk are lost. */
   readonly disk: 'good' | 'full' | 'dead'
-  /** It should not lead: its disk is full, it is about to stop, or a person wants it to rest. */
+  /**
+   * Whether the node should not lead: it is unhealthy (a full disk, for example), shutting down, or
+   * under leader eviction.
+   */
   readonly reluctant: boolean
-  /** Of its machine, which other nodes may use as well; 0 = not known. */
+  /** CPU count of the node's machine, which other nodes may share; 0 = unknown. */
   readonly processors: number
 }
 
-/** Nodes that people work on for a while: what is lost there is expected back. */
+/** A maintenance window, which suspends replica repair during planned work. */
 export interface Maintenance {
-  /** It concerns nodes that have all of these labels. */
+  /** The window covers the nodes that have all of these labels. */
   readonly labels: Readonly<Record<string, string>>
   readonly until: Timestamp
 }
@@ -39,25 +43,25 @@ export interface Maintenance {
 export interface Observations {
   readonly shards: ReadonlyMap<ShardId, ShardReport>
   readonly nodes: ReadonlyMap<NodeId, NodeReport>
-  /** Replicas that have a log and no state, or that failed a check. */
+  /** Replicas that have a log but no state, or that failed a consistency check. */
   readonly broken: ReadonlyMap<ShardId, readonly ReplicaId[]>
   readonly maintenance: readonly Maintenance[]
 }
 
-/** A node says of a shard that the replica on `node` is broken; 0 = nobody knows which one is. */
+/** A report that the shard's replica on `node` is broken; 0 = it is unknown which replica is. */
 interface Alarm {
   readonly shard: ShardId
   readonly node: NodeId | 0
 }
 
-/** @param alarms those that each node has told last */
+/** @param alarms the alarms in each node's latest status report */
 export function brokenReplicas(
   view: ClusterView,
   alarms: Iterable<readonly [NodeId, readonly Alarm[]]>,
 ): Observations['broken'] {
   const broken = new Map<ShardId, ReplicaId[]>()
   for (const [teller, told] of alarms) {
-    // What a node that is down said last may be mended since.
+    // The last report of a node that is not up may be outdated.
     if (view.node(teller)?.liveness !== 'up') continue
     for (const { shard, node } of told) {
       const descriptor = view.shards.byShard(shard)
@@ -68,7 +72,7 @@ export function brokenReplicas(
   return broken
 }
 
-/** What a new placement leader knows. */
+/** The observations of a new placement leader. */
 export const NOTHING_OBSERVED: Observations = Object.freeze({
   shards: new Map(),
   nodes: new Map(),

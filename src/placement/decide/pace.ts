@@ -1,15 +1,19 @@
 /**
- * How much may happen at a time. A snapshot costs its sender and its receiver disk and network that
- * clients need too, so a node takes part in few at once.
+ * Concurrency limits for operators, comparable to PD's store limit. A snapshot uses disk and
+ * network bandwidth that clients also need, on both sender and receiver, so each node takes part in
+ * only a few at a time.
  */
 import type { NodeId, ShardId } from '../../base/ids.ts'
 import { isMoreUrgent, presentStep, type Operator, type OperatorReason } from '../operator.ts'
 import type { Observations } from './observations.ts'
 
 export interface PaceLimits {
-  /** Snapshots into a node, and out of it, at a time. */
+  /** Maximum concurrent snapshots per node, in each direction. */
   readonly snapshotsPerNode: number
-  /** Operators that run at a time. What is less urgent than a person's request gets half. */
+  /**
+   * Maximum concurrent operators. Those less urgent than an administrator's request may use only
+   * half.
+   */
   readonly operators: number
 }
 
@@ -34,13 +38,13 @@ export class Pace {
     }
   }
 
-  /** Whether one more operator with this reason may begin. */
+  /** Whether another operator with this reason may start. */
   admits(reason: OperatorReason): boolean {
     const isUrgent = !isMoreUrgent('asked', reason)
     return this.running < (isUrgent ? this.limits.operators : Math.ceil(this.limits.operators / 2))
   }
 
-  /** Whether the shard's leader, which sends the snapshot, may send one more. */
+  /** Whether the shard's leader may send another snapshot. */
   maySend(shard: ShardId): boolean {
     const sender = this.senderOf(shard)
     return sender === 0 || (this.outOf.get(sender) ?? 0) < this.limits.snapshotsPerNode
@@ -50,7 +54,10 @@ export class Pace {
     return (this.into.get(node) ?? 0) < this.limits.snapshotsPerNode
   }
 
-  /** An operator begins. @param receiver 0 = nothing is copied */
+  /**
+   * Counts a starting operator.
+   * @param receiver the node that receives a snapshot; 0 = none
+   */
   take(shard: ShardId, receiver: NodeId | 0): void {
     this.running++
     if (receiver === 0) return

@@ -1,7 +1,7 @@
 /**
- * Who shall be in the placement group (docs/design/06-placement.md "The placement group"). Its
- * state is small and everything else waits for it, so it stands in no queue and knows no pace: what
- * it lacks comes first. One thing at a time: when it is done, the group is looked at again.
+ * The replica checker for the placement group itself. The group's state is small and everything
+ * else depends on it, so its changes bypass the queues and the operator limits. It returns one
+ * change at a time, and the group is checked again after that change.
  */
 import { PLACEMENT_SHARD, type NodeId } from '../../base/ids.ts'
 import type { Descriptor } from '../../shard/descriptor.ts'
@@ -21,8 +21,8 @@ export interface GroupChange {
 }
 
 /**
- * Whether the operator only lets the group grow, while a lost member waits to be replaced. The
- * larger group may need that member for its majority: then the operator could only time out.
+ * Whether the operator only grows the group while a lost member awaits replacement. The larger
+ * group may need the lost member for a quorum, in which case the operator could only time out.
  */
 export function holdsUp({ action }: Operator, { reason, request }: GroupChange): boolean {
   const grows = action.kind === 'replace' && action.remove === 0
@@ -30,9 +30,9 @@ export function holdsUp({ action }: Operator, { reason, request }: GroupChange):
 }
 
 /**
- * The next change, or what it waits for. Undefined when all is well, or while the last change is
- * under way.
- * @param departing nodes that wait for nothing else before they are removed
+ * The next membership change, or the reason it is blocked. Undefined if the group is healthy or its
+ * last change is not finalized yet.
+ * @param departing nodes whose removal is blocked only by their placement replica
  */
 export function groupChange(
   group: Descriptor,
@@ -41,9 +41,9 @@ export function groupChange(
 ): GroupChange | Waiting | undefined {
   if (!group.settled) return undefined
   const wanted = groupSize(nodes)
-  // With fewer than three nodes it keeps the copies that it has.
+  // With fewer than three nodes the group keeps the replicas it has.
   const size = wanted === 1 ? group.replicas.length : wanted
-  // Disks do not matter, as the state is small.
+  // Disk state is ignored, because the placement state is small.
   const hosts = new Hosts(nodes, NOTHING_OBSERVED, size)
   const need = needOf(group, hosts, size)
   if (need === undefined) return undefined
@@ -64,15 +64,16 @@ export function groupChange(
     if (target.kind === 'node') {
       return { reason, request: { kind: 'replace', add: target.node, remove } }
     }
-    // A node that is down may come back, and a drained one votes until it is gone: without them the
-    // group could do with less bad luck.
+    // A node that is down may return, and a drained node votes until it is removed. Dropping either
+    // without a replacement would reduce the group's fault tolerance.
     const domain = target.kind === 'none' ? target.domain : ''
     if (leaving === undefined || reason === 'domains') return waits('NO_TARGET', domain)
     const record = nodes.find(({ id }) => id === leaving.node)
     const isGone = record === undefined || record.intent === 'removed'
     if (!isGone && !isDeparting) return waits('NO_TARGET', domain)
   }
-  // Of a node that leaves for good this is a repair: it is none of those that could have a voter.
+  // Dropping a departing node counts as a repair, which excludes that node from the required number
+  // of voters.
   return left > 0 && left >= votersWanted(nodes, wanted, isDeparting ? leaving.node : 0)
     ? { reason: isDeparting ? 'repair' : reason, request: { kind: 'replace', add: 0, remove } }
     : waits('NO_TARGET')

@@ -1,13 +1,14 @@
 /**
- * Names a plan by what it does. Who applies a plan by its id gets exactly the moves that were
- * shown: placement plans again, and another id means that the cluster has changed meanwhile.
+ * A plan's id is a hash of its moves. Applying a plan by id therefore executes exactly the moves
+ * that were shown: the plan is recomputed, and a different id means that the cluster has changed
+ * since.
  */
 import type { TaskMove } from '../task.ts'
 
 const OFFSET = 0xcbf29ce484222325n
 const PRIME = 0x100000001b3n
 
-/** The same for the same moves, in any order: 16 hexadecimal digits (FNV-1a). */
+/** 64-bit FNV-1a hash of the moves, independent of their order, as 16 hexadecimal digits. */
 export function planId(moves: readonly TaskMove[]): string {
   let hash = OFFSET
   for (const byte of Buffer.from(moves.map(textOf).sort().join('\n'), 'utf8')) {
@@ -16,7 +17,7 @@ export function planId(moves: readonly TaskMove[]): string {
   return hash.toString(16).padStart(16, '0')
 }
 
-/** What has changed between the plan that was shown and the one of now. */
+/** The difference between the plan that was shown and the current one. */
 export function planDifference(
   shown: readonly TaskMove[],
   now: readonly TaskMove[],

@@ -1,6 +1,6 @@
 /**
- * What would happen if nodes went away: asked before they are drained or removed, so that a person
- * hears at once what cannot work, instead of waiting for ever.
+ * Preflight checks for draining or removing nodes. An impossible request fails immediately instead
+ * of becoming a task that never finishes.
  */
 import type { NodeId, ShardId } from '../../base/ids.ts'
 import type { Descriptor } from '../../shard/descriptor.ts'
@@ -13,12 +13,14 @@ import { domainOf } from './targets.ts'
 
 export interface RemovalProblem {
   /**
-   * - `NO_QUORUM`: too few replicas of the shard would answer.
-   * - `NO_TARGET`: no node is left that could take the shard's replica.
+   * - `NO_QUORUM`: too few of the shard's replicas would remain available.
+   * - `NO_TARGET`: no remaining node could accept the shard's replica.
    */
   readonly code: 'NO_QUORUM' | 'NO_TARGET'
   readonly shard: ShardId
-  /** Of the replica that has no place to go, such as `zone=a`; empty without labels. */
+  /**
+   * Failure domain of the replica that has no destination, such as `zone=a`; empty without labels.
+   */
   readonly domain: string
 }
 
@@ -29,8 +31,8 @@ export interface RemovalInput {
 }
 
 /**
- * Why these nodes cannot go at this moment, all at once and for good; empty = they can. Every shard
- * must keep a majority that answers.
+ * The shards that would lose their quorum if all of these nodes disappeared now; empty if there are
+ * none.
  */
 export function removalProblems(
   nodes: readonly NodeId[],
@@ -43,7 +45,8 @@ export function removalProblems(
     const broken = observations.broken.get(descriptor.shard) ?? []
     const voters = descriptor.replicas.filter(({ role }) => isVoting(role))
     const left = voters.filter(({ node, replica, role }) => {
-      // Of a joint membership both halves are needed: only who is in both counts.
+      // A joint configuration needs a quorum of both voter sets, so count only voters that are in
+      // both.
       return (
         role === 'voter' && !nodes.includes(node) && hosts.isLive(node) && !broken.includes(replica)
       )
@@ -54,7 +57,10 @@ export function removalProblems(
   return problems
 }
 
-/** Shards whose replicas would have no place to go if these nodes were drained; empty = none. */
+/**
+ * The shards whose replicas would have no destination if these nodes were drained; empty if there
+ * are none.
+ */
 export function drainProblems(
   nodes: readonly NodeId[],
   input: RemovalInput,
@@ -74,7 +80,7 @@ export function drainProblems(
   return problems
 }
 
-/** The descriptors that have a replica on one of the nodes; placement's own comes first. */
+/** The descriptors with a replica on one of the nodes, the placement group's first. */
 function* affected(nodes: readonly NodeId[], { view }: RemovalInput): Generator<Descriptor, void> {
   const { placement } = view
   if (placement?.replicas.some(({ node }) => nodes.includes(node)) === true) yield placement

@@ -1,6 +1,7 @@
 /**
- * One round of deciding: what is busy, what is still free, and what has been proposed so far.
- * Queues come here one after the other, the most urgent first, and each takes what it may have.
+ * The state of one scheduling round: claimed shards, remaining operator capacity, and the commands
+ * proposed so far. The queues use it in priority order, and each takes as much capacity as it is
+ * allowed.
  */
 import type { NodeId, ShardId, Timestamp } from '../../base/ids.ts'
 import type { Descriptor } from '../../shard/descriptor.ts'
@@ -15,11 +16,11 @@ import type { Targets } from './targets.ts'
 import type { Waiting, WaitingCode } from './waiting.ts'
 import { waitingFor } from './waiting.ts'
 
-/** How many waiting elements of a queue are named; the others are counted. */
+/** Maximum number of blocked shards listed per queue. The rest are only counted. */
 const NAMED_MAX = 100
 /**
- * An operator that copies data for a less urgent reason than a repair or a drain has an hour. It is
- * given up then, and tried again.
+ * Timeout of operators other than repairs and drains: one hour. The scheduler retries them
+ * afterwards.
  */
 const TIMEOUT_MS = 3_600_000
 
@@ -38,9 +39,9 @@ export interface RoundParts {
 export class Round {
   readonly parts: RoundParts
   readonly commands: Proposal[] = []
-  /** The first of each queue. */
+  /** The first blocked shards of each queue. */
   readonly waiting: Waiting[] = []
-  /** Shards that a queue has taken up: a less urgent one leaves them alone. */
+  /** Shards that a queue has claimed. Lower-priority queues skip them. */
   readonly claimed = new Set<ShardId>()
   private readonly waitingCounts = new Map<OperatorReason, number>()
 
@@ -59,8 +60,8 @@ export class Round {
   }
 
   /**
-   * Whether the queue may go on with the shard, which is its own from here on. If not, the reason
-   * has been noted.
+   * Claims the shard for the queue, and returns whether the queue may start an operator on it. If
+   * the shard is blocked, the reason is recorded.
    */
   claim(reason: OperatorReason, shard: ShardId): boolean {
     if (this.claimed.has(shard)) return false
@@ -91,8 +92,9 @@ export class Round {
   }
 
   /**
-   * Proposes that a named node takes a replica, in place of the one on `from` (0 = of none), or
-   * says what stands in the way. False = it cannot happen: shard or nodes are not what they were.
+   * Proposes moving a replica from `from` (0 = only add one) to `to`, or records why that is
+   * blocked. Returns false if the move is no longer applicable because the shard or the nodes have
+   * changed.
    */
   move(reason: 'asked' | 'balance', descriptor: Descriptor, from: NodeId | 0, to: NodeId): boolean {
     const { shard, replicas } = descriptor
@@ -102,7 +104,8 @@ export class Round {
     const { pace, targets } = this.parts
     const staying = replicas.filter(({ node }) => node !== from).map(({ node }) => node)
     const obstacle = targets.obstacle(staying, to)
-    // A person can see what is in the way, and help. A plan is made anew.
+    // A blocked balance move is dropped and replanned. A requested move waits, so that the
+    // administrator can see and remove the obstacle.
     if (obstacle !== undefined && reason === 'balance') return false
     if (!this.claim(reason, shard)) return true
     if (obstacle !== undefined) this.wait(reason, shard, obstacle.code, obstacle.detail)

@@ -1,32 +1,35 @@
 /**
- * Which nodes should not lead because their machine is crowded: it has more nodes than processors,
- * and much to do (docs/decisions/0045). Leaders are spread to use more processors, and such a
- * machine has none left. Each node that leads there only cuts the same work into smaller log writes
- * and frames. So as many of its nodes lead as it has pairs of processors.
+ * Concentrates leaders on a busy machine that runs more nodes than it has CPUs. Spreading leaders
+ * is meant to use more CPUs, but such a machine has none to spare, and each additional leading node
+ * only splits the same work into smaller log writes and network frames. So only one node per pair
+ * of CPUs leads there; the others are _crowded_ out.
  *
- * Nodes are on one machine if their addresses have the same host.
+ * Nodes count as sharing a machine if their addresses have the same host.
  */
 import type { NodeId } from '../../base/ids.ts'
 import type { NodeRecord } from '../nodes.ts'
 import type { Observations } from './observations.ts'
 
-/** One for the event loop; one for the threads that write log and tables, and for followers. */
+/** One CPU for the event loop, and one for the log and storage threads and for followers. */
 const PROCESSORS_OF_A_LEADER = 2
-/** Requests a second to the leaders of a machine that make it busy. */
+/** Total requests per second to a machine's leaders at which it counts as busy. */
 const BUSY_LOAD = 2_000
-/** A machine counts as busy for so long afterwards: leaders shall not move in every pause. */
+/**
+ * How long a machine still counts as busy after its load drops, so that leaders do not move in
+ * every lull.
+ */
 const BUSY_FOR_MS = 120_000
 
 type Node = Pick<NodeRecord, 'id' | 'addresses'>
 
 export class SharedMachines {
-  /** By host. */
+  /** Monotonic time until which each machine counts as busy, by host name. */
   private readonly busyUntilMs = new Map<string, number>()
   private crowded: ReadonlySet<NodeId> = new Set()
 
   /**
-   * The nodes that should leave their busy shards to others.
-   * @param nodes those that may lead
+   * The nodes that should hand their busy shards to other nodes.
+   * @param nodes the nodes that are eligible to lead
    */
   crowdedOut(nodes: readonly Node[], observed: Observations, nowMs: number): ReadonlySet<NodeId> {
     for (const [host, untilMs] of this.busyUntilMs) {
@@ -43,7 +46,7 @@ export class SharedMachines {
       const load = there.reduce((sum, node) => sum + loadOf(node), 0)
       if (load >= BUSY_LOAD) this.busyUntilMs.set(host, nowMs + BUSY_FOR_MS)
       if (!this.busyUntilMs.has(host)) continue
-      // A choice stands, because the loads are not known while leaders move.
+      // Prefer the previous choice, because load figures are unreliable while leaders move.
       there.sort((a, b) => wasOut(a) - wasOut(b) || loadOf(b) - loadOf(a) || a - b)
       const leading = Math.max(1, Math.floor(processors / PROCESSORS_OF_A_LEADER))
       for (const node of there.slice(leading)) crowded.add(node)

@@ -1,8 +1,8 @@
 /**
- * Which shards are to be split: those that are too large, in the middle of their bytes, and those
- * that have had too much load for a minute, in the middle of their requests. A split does not help
- * where one token has it all: this is only reported. Nor does it help where the load can be spread
- * by moving whole shards: more shards only make each request dearer.
+ * The split checker splits oversized shards at their median token by size, and shards that have
+ * been hot for a minute at their median token by requests. If a single token has all the load, a
+ * split cannot help, and the condition is only reported. Shards are also not split for load that
+ * moving whole shards can spread, because more shards make each request more expensive.
  */
 import type { ShardId, Timestamp } from '../../base/ids.ts'
 import type { Observations } from './observations.ts'
@@ -10,7 +10,10 @@ import type { Round } from './round.ts'
 
 export interface SplitLimits {
   readonly maxBytes: number
-  /** Requests per second. A shard with less than half of what a node serves may have more. */
+  /**
+   * Requests per second above which a shard is hot. The effective limit is at least half of a
+   * node's average load.
+   */
   readonly maxLoad: number
 }
 
@@ -22,7 +25,7 @@ export const DEFAULT_SPLIT_LIMITS: SplitLimits = Object.freeze({
 const HOT_FOR_US = 60_000_000
 
 export class Splitting {
-  /** Since when each shard has had too much load. */
+  /** When each hot shard first exceeded the load limit. */
   private hotSince = new Map<ShardId, Timestamp>()
 
   propose(round: Round, { shards, nodes }: Observations, limits: SplitLimits): void {
@@ -45,7 +48,7 @@ export class Splitting {
   }
 }
 
-/** Half of what a node serves on average. */
+/** Half of the average load per node, in requests per second. */
 function halfOfNode(shards: Observations['shards'], nodes: number): number {
   let all = 0
   for (const { load } of shards.values()) all += load

@@ -1,7 +1,7 @@
 /**
- * Goes through the whole shard map once: which shards need something, and how many replicas each
- * host has. A hundred thousand shards are looked at every second, so a shard that is in order costs
- * no object.
+ * Scans the whole shard map once, to find the shards that need a fix and to count the replicas per
+ * host. The scan runs every second over up to 100,000 shards, so it allocates nothing for a healthy
+ * shard.
  */
 import type { NodeId, ShardId } from '../../base/ids.ts'
 import type { Descriptor } from '../../shard/descriptor.ts'
@@ -11,9 +11,9 @@ import { needOf, type Need } from './needs.ts'
 import type { Observations } from './observations.ts'
 
 export interface Survey {
-  /** Those with the fewest live voters over their majority first, then in order of shard id. */
+  /** Sorted by the number of live voters beyond the quorum, fewest first, then by shard id. */
   readonly needs: readonly Need[]
-  /** Replicas by host, in the order of `Hosts.list`. */
+  /** Replica count per host, in the order of `ReplicaHosts.list`. */
   readonly loads: Int32Array
 }
 
@@ -53,7 +53,7 @@ function needsOf(
   broken: Observations['broken'],
   loads: Int32Array,
 ): Need[] {
-  // Without what has been chosen to go, so that not all shards choose the same host.
+  // Excludes replicas already chosen for removal, so that not every shard picks the same host.
   const staying = loads.slice()
   const fullness = (node: NodeId): number => {
     const place = hosts.placeOf(node)
@@ -70,7 +70,7 @@ function needsOf(
   return needs
 }
 
-/** Whether replicas at these places are too close together. */
+/** Whether replicas on these hosts violate a failure-domain limit. */
 export function isCrowded({ domains }: Hosts, places: readonly number[]): boolean {
   for (let position = 1; position < places.length; position++) {
     if (!domains.allows(places, position, places[position]!)) return true

@@ -1,7 +1,8 @@
 /**
- * Where a new replica goes: the emptiest host for its share that the failure domains allow. A level
- * of domains is given up, the narrowest first, only where no host at all could honour it, not
- * because those that could are full or busy: a replica in the wrong place would have to move again.
+ * Selects the node for a new replica: the least loaded host, relative to its share, that the
+ * failure domains allow. A failure-domain level is relaxed, narrowest first, only if no host at all
+ * satisfies it. It is never relaxed because the suitable hosts are full or busy, since a misplaced
+ * replica would have to move again.
  */
 import { assert } from '../../base/assert.ts'
 import type { NodeId } from '../../base/ids.ts'
@@ -11,17 +12,20 @@ import type { ShardMap } from '../map.ts'
 import type { Operator } from '../operator.ts'
 import type { Hosts } from './hosts.ts'
 
-/** How far above its share a host may be filled, where another one only has to be waited for. */
+/** Factor of its share up to which a host is filled when a better host is merely busy. */
 const SHARE_TOLERANCE = 1.05
 
 export type Target =
   | { readonly kind: 'node'; readonly node: NodeId }
-  /** Some host would take it later: it receives as much as it may now. */
+  /** A suitable host exists, but is at its limit of incoming snapshots. */
   | { readonly kind: 'busy' }
-  /** `domain`, such as `zone=a`, is where a host would have to take it; empty if there is none. */
+  /**
+   * `domain`, such as `zone=a`, is the failure domain that lacks an available host; empty if there
+   * is none.
+   */
   | { readonly kind: 'none'; readonly domain: string }
 
-/** What keeps a named node from taking a replica. */
+/** Why a specific node cannot accept a replica. */
 interface Obstacle {
   readonly code: 'NODE_DOWN' | 'NO_TARGET'
   readonly detail: string
@@ -34,8 +38,8 @@ export class Targets {
   private readonly mayReceive: (node: NodeId) => boolean
 
   /**
-   * @param loads replicas by host; counts what is chosen here
-   * @param shards how many there are
+   * @param loads replica count per host; updated as targets are reserved
+   * @param shards total number of shards
    */
   constructor(
     hosts: Hosts,
@@ -44,7 +48,7 @@ export class Targets {
     replicas: number,
     mayReceive: (node: NodeId) => boolean,
   ) {
-    assert(loads.length === hosts.list.length, 'loads are by host')
+    assert(loads.length === hosts.list.length, 'loads must have one entry per host')
     this.hosts = hosts
     this.loads = loads
     this.shares = hosts.domains.targets(shards, replicas)
@@ -52,10 +56,10 @@ export class Targets {
   }
 
   /**
-   * @param staying nodes of the replicas beside which the new one will lie
-   * @param barred nodes that cannot take it, because they have, or had, a replica of the shard
-   * @param manner `strict`: all levels of domains must be honoured; `patient`: rather wait for a
-   *   busy host than fill one beyond its share
+   * @param staying nodes of the shard's replicas that remain
+   * @param excluded nodes that have or had a replica of the shard, and so cannot be chosen
+   * @param policy `strict`: satisfy every failure-domain level; `preferWaiting`: wait for a busy
+   *   host instead of filling another beyond its share
    */
   choose(
     staying: readonly NodeId[],
@@ -85,7 +89,7 @@ export class Targets {
     return { kind: 'none', domain: '' }
   }
 
-  /** What keeps `node` from lying beside `staying`; undefined = nothing does. */
+  /** Why `node` cannot hold a replica alongside those on `staying`; undefined if it can. */
   obstacle(staying: readonly NodeId[], node: NodeId): Obstacle | undefined {
     const { domains, list } = this.hosts
     const place = this.hosts.placeOf(node)
@@ -94,14 +98,14 @@ export class Targets {
     const places = this.placesOf(staying)
     for (let levels = domains.limits.length; levels >= 0; levels--) {
       if (domains.allows(places, -1, place, levels)) return undefined
-      // A narrower level counts only if some host could honour it.
+      // A narrower level is enforced only if some host satisfies it.
       const better = list.find((_, other) => domains.allows(places, -1, other, levels))
       if (better !== undefined) return { code: 'NO_TARGET', detail: domainOf(better.labels) }
     }
     return undefined
   }
 
-  /** Counts a running operator as carried out. */
+  /** Adjusts the loads as if the running operator had completed. */
   foresee({ shard, action }: Operator, shards: ShardMap): void {
     const descriptor = shards.byShard(shard)
     if (action.kind !== 'replace' || descriptor === undefined) return
@@ -111,7 +115,7 @@ export class Targets {
     if (action.add !== 0 && replicaOn(descriptor, action.add) === undefined) this.take(action.add)
   }
 
-  /** A replica is on its way to the node. */
+  /** Counts a replica that is about to be added to the node. */
   take(node: NodeId): void {
     const place = this.hosts.placeOf(node)
     if (place !== undefined) this.loads[place]!++
@@ -121,13 +125,13 @@ export class Targets {
     return nodes.map((node) => this.hosts.placeOf(node)).filter((place) => place !== undefined)
   }
 
-  /** How full the host is for its share, with one replica more. */
+  /** The host's load relative to its share, after adding one replica. */
   private pressure(place: number): number {
     return (this.loads[place]! + 1) / Math.max(this.shares[place]!, 1e-9)
   }
 }
 
-/** The widest domain of a node with these labels, as people write it. */
+/** The widest failure domain of a node with these labels, formatted as `label=value`. */
 export function domainOf(labels: Readonly<Record<string, string>>): string {
   const label = FAILURE_DOMAIN_LABELS.find((name) => name in labels)
   return label === undefined ? '' : `${label}=${labels[label]!}`

@@ -1,4 +1,7 @@
-/** What is left to do for the tasks that run, and which of them are over. */
+/**
+ * Derives the progress of running tasks from the shard map: the work that remains, and which tasks
+ * have finished.
+ */
 import type { NodeId, Timestamp } from '../../base/ids.ts'
 import type { PlacementCommand } from '../command.ts'
 import type { ShardMap } from '../map.ts'
@@ -8,20 +11,20 @@ import { moveState } from '../task.ts'
 import type { ClusterView } from '../view.ts'
 
 export interface TaskProgress {
-  /** Replicas to move, or shards to split. */
+  /** Completed and total replica moves or splits. */
   readonly done: number
   readonly total: number
-  /** Moves that fit no more, because the shard has changed meanwhile. */
+  /** Moves that are no longer applicable because their shard has changed. */
   readonly dropped: number
 }
 
-/** Splits that people asked for. */
+/** A split that an administrator requested. */
 export interface AskedSplit {
   readonly shard: TaskMove['shard']
   readonly token: number
 }
 
-/** What the queue of people's requests has to do, in the order in which they came. */
+/** The remaining moves and splits that administrators requested, in request order. */
 export function askedWork(
   tasks: readonly Task[],
   shards: ShardMap,
@@ -38,8 +41,8 @@ export function askedWork(
 }
 
 /**
- * How far the task is. Of a drain only what is left is known, so `total` is what is left and `done`
- * is 0.
+ * For a drain only the remaining work is known, so `total` is the number of remaining replicas and
+ * `done` is 0.
  */
 export function progressOf({ request }: Task, shards: ShardMap): TaskProgress {
   switch (request.kind) {
@@ -56,7 +59,10 @@ export function progressOf({ request }: Task, shards: ShardMap): TaskProgress {
   }
 }
 
-/** Nodes that shall be removed and have no shard any more; they may still be placement members. */
+/**
+ * Nodes being removed that no longer hold any data shard. They may still be members of the
+ * placement group.
+ */
 export function emptiedNodes(tasks: readonly Task[], shards: ShardMap): readonly NodeId[] {
   return tasks
     .filter(({ state }) => state === 'running')
@@ -65,8 +71,8 @@ export function emptiedNodes(tasks: readonly Task[], shards: ShardMap): readonly
 }
 
 /**
- * Commands that end the tasks that are over. A task is done only if all of its moves happened.
- * @param operators all that placement remembers
+ * The commands that end finished tasks. A task succeeds only if all of its moves were made.
+ * @param operators running operators and the history
  */
 export function endedTasks(
   tasks: readonly Task[],
@@ -74,7 +80,8 @@ export function endedTasks(
   operators: readonly Operator[],
   now: Timestamp,
 ): readonly Extract<PlacementCommand, { kind: 'task-end' }>[] {
-  // A removed node is heard no more, so it leaves the placement group before.
+  // The cluster rejects a removed node's messages, so the node must leave the placement group
+  // first.
   const isNeeded = ({ request }: Task): boolean =>
     request.kind === 'remove' &&
     view.placement?.replicas.some(({ node }) => node === request.node) === true
@@ -107,7 +114,7 @@ function endOf(
   }
   const [first] = dropped
   if (first === undefined) return { state: 'done', note: '' }
-  const count = `${dropped.length} of ${request.moves.length} moves did not fit any more`
+  const count = `${dropped.length} of ${request.moves.length} moves were no longer applicable`
   const why =
     view.node(first.to)?.intent === 'removed'
       ? `node ${first.to} was removed`
@@ -115,7 +122,7 @@ function endOf(
   return { state: 'failed', note: `${count}: ${why}` }
 }
 
-/** `moveState`, corrected by what the map alone does not show. */
+/** `moveState`, refined with the node registry and the operator history. */
 function outcomeOf(
   move: TaskMove,
   { createdAt }: Task,
@@ -131,7 +138,7 @@ function outcomeOf(
   })
   // During a swap both nodes may have a voter.
   if (own.some((operator) => operator.state === 'running')) return 'left'
-  // The replica arrived, and has moved on while other moves of the task were running.
+  // The move completed, but the replica moved again while the task's other moves were running.
   const hasArrived =
     (move.from === 0 || !isOn(view.shards, move.shard, move.from)) &&
     own.some((operator) => operator.state === 'done' && operator.createdAt >= createdAt)
@@ -142,7 +149,7 @@ function isOn(shards: ShardMap, shard: TaskMove['shard'], node: NodeId): boolean
   return shards.byShard(shard)?.replicas.some((place) => place.node === node) === true
 }
 
-/** How many replicas the node has, of any role. */
+/** Number of replicas on the node, in any role. */
 export function replicasOn(shards: ShardMap, node: NodeId): number {
   let count = 0
   for (const slot of shards.slots()) {
@@ -153,7 +160,7 @@ export function replicasOn(shards: ShardMap, node: NodeId): number {
   return count
 }
 
-/** Whether the shard ends where it shall be split. */
+/** Whether a shard boundary exists at the requested token. */
 export function isSplit({ token }: AskedSplit, shards: ShardMap): boolean {
   const slot = shards.slotOf(token as Parameters<ShardMap['slotOf']>[0])
   return slot >= 0 && shards.startAt(slot) === token

@@ -1,6 +1,7 @@
 /**
- * The queues that keep data safe: repair, vacate and domains. What they propose never leaves a
- * shard with fewer live voters than it has, nor with fewer than it should have.
+ * Turns the replica checker's fixes into operators, for the queues that protect data: `repair`,
+ * `vacate` and `domains`. Invariant: no operator proposed here leaves a shard with fewer live
+ * voters than it has, unless it has more than it needs.
  */
 import type { Descriptor, ReplicaPlace } from '../../shard/descriptor.ts'
 import { votersWanted } from '../live-voters.ts'
@@ -15,12 +16,12 @@ export interface UrgentContext {
   readonly round: Round
   readonly hosts: Hosts
   readonly nodes: readonly NodeRecord[]
-  /** How many each shard should have. */
+  /** Replication factor. */
   readonly replicas: number
   readonly observations: Observations
 }
 
-/** Proposes what the shard needs, or notes why it waits. */
+/** Proposes an operator for the fix, or records why it is blocked. */
 export function settleNeed(need: Need, descriptor: Descriptor, context: UrgentContext): void {
   const { round, hosts, observations } = context
   const { shard, reason, leaving, live, majority } = need
@@ -33,17 +34,18 @@ export function settleNeed(need: Need, descriptor: Descriptor, context: UrgentCo
     round.wait(reason, shard, 'NODE_DOWN', `${need.missing}`)
     return
   }
-  // A shard that is one loss from having no majority is repaired all the same.
+  // Maintenance does not suspend the repair of a shard that one more failure would leave without a
+  // quorum.
   const isHeld = live > majority && leaving !== undefined && reason === 'repair'
   if (isHeld && hosts.isExpected(leaving.node, round.parts.now)) {
     round.wait(reason, shard, 'PAUSED', 'maintenance')
     return
   }
-  // A new replica would get its state from the wrong one.
+  // The leader is broken, and a new replica would receive its snapshot from it.
   const leader = observations.shards.get(shard)?.leader
   const leading = descriptor.replicas.find(({ node }) => node === leader)
   if (leading !== undefined && observations.broken.get(shard)?.includes(leading.replica) === true) {
-    round.wait(reason, shard, 'PAUSED', 'another replica takes the lead first')
+    round.wait(reason, shard, 'PAUSED', 'leadership must first move off the broken replica')
     return
   }
   if (!need.adds) {
@@ -72,17 +74,18 @@ export function settleNeed(need: Need, descriptor: Descriptor, context: UrgentCo
     running !== undefined &&
     targetBeside(descriptor.replicas.filter(({ role }) => role !== 'learner')).kind !== 'none'
   ) {
-    // It fills the only place that is left, and may wait for the very node that is lost.
-    round.cancel(running, 'a more urgent change needs the place of its new replica')
+    // The running operator's learner occupies the only available node, and may be waiting for the
+    // very node that is lost.
+    round.cancel(running, 'a more urgent change needs its target node')
   } else if (isWrong || (leaving !== undefined && hosts.isRemoved(leaving.node))) {
-    // Without the wrong replica its node can take a new one.
+    // Once the broken replica is removed, its node can accept a new one.
     removeOnly(need, context)
   } else round.wait(reason, shard, 'NO_TARGET', target.domain)
 }
 
 /**
- * For a replica that nothing replaces: it is one too many, its node is gone for good, or what it
- * holds is wrong and no other node can take a new one.
+ * Removes a replica without replacing it: it is surplus, its node has been removed, or it is broken
+ * and no other node can accept a new one.
  */
 function removeOnly(need: Need, { round, nodes, replicas }: UrgentContext): void {
   const { shard, reason, leaving, left } = need

@@ -1,39 +1,39 @@
-/** Why something that shall happen does not happen yet, for people. */
+/** The reasons, shown to administrators, why scheduled work is not progressing. */
 import type { ShardId } from '../../base/ids.ts'
 import type { Operator, OperatorReason } from '../operator.ts'
 import { presentStep } from '../operator.ts'
 
 export type WaitingCode =
-  /** A new replica gets its data; detail: bytes done of all. */
+  /** A new replica is receiving data. Detail: progress as `done/total`. */
   | 'CATCHING_UP'
-  /** As much happens already as may at a time. */
+  /** A concurrency limit has been reached. */
   | 'THROTTLED'
-  /** No node may take the replica; detail: the failure domain that lacks one. */
+  /** No node can accept the replica. Detail: the failure domain that lacks one. */
   | 'NO_TARGET'
-  /** Detail: the operator that the shard has. */
+  /** Another operator is running on the shard. Detail: its id. */
   | 'SHARD_BUSY'
-  /** Too few replicas answer to change anything. */
+  /** Too few replicas are available to change the membership. */
   | 'NO_QUORUM'
-  /** Detail: the node that must answer first. */
+  /** A required node is unavailable. Detail: its id. */
   | 'NODE_DOWN'
-  /** Detail: how many locks of transactions a split waits for. */
+  /** A split is waiting for transaction locks. Detail: their number. */
   | 'LOCKS_HELD'
-  /** Detail: why it is held back. */
+  /** The work is suspended. Detail: the reason. */
   | 'PAUSED'
-  /** The last attempt failed, and the next one comes later; detail: why. */
+  /** The last attempt failed and the shard is backing off. Detail: the error. */
   | 'FAILED'
-  /** One token has all the load, and a split would not help. */
+  /** A single token has all the load, so a split would not help. */
   | 'HOT_TOKEN'
 
 export interface Waiting {
   readonly reason: OperatorReason
   readonly shard: ShardId
   readonly code: WaitingCode
-  /** Empty where the code says all. */
+  /** Empty if the code needs no detail. */
   readonly detail: string
 }
 
-/** What a running operator waits for. */
+/** What a running operator is waiting for. */
 export function waitingFor(operator: Operator): Waiting {
   const { id, shard, reason, progress, note } = operator
   const { done, total } = progress

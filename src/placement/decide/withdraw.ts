@@ -1,8 +1,8 @@
 /**
- * Operators that nobody needs any more, as long as they can be cancelled: the node that should take
- * the replica has gone itself, or the one whose replica is replaced has come back. To go on would
- * copy data for nothing, or wait for ever. So would a shard that has lost its majority meanwhile,
- * and other shards need the places that it takes at the receiving node.
+ * Finds obsolete operators that can still be cancelled: the target node is no longer eligible, or
+ * the node whose replica is being replaced has returned. Continuing would copy data needlessly or
+ * never finish. The same applies to a shard that has lost its quorum, whose operator also occupies
+ * a snapshot slot that other shards need.
  */
 import type { NodeId } from '../../base/ids.ts'
 import { mayCancel, type Operator } from '../operator.ts'
@@ -11,8 +11,8 @@ import type { Hosts } from './hosts.ts'
 import type { Observations } from './observations.ts'
 
 /**
- * Why the operator should be cancelled; undefined = it shall go on.
- * @param broken undefined while some node has not said yet which replicas are
+ * Why the operator should be cancelled; undefined if it should continue.
+ * @param broken the broken replicas; undefined until every live node has reported
  */
 export function withdrawal(
   operator: Operator,
@@ -24,13 +24,14 @@ export function withdrawal(
   const descriptor = shards.byShard(shard)
   if (action.kind !== 'replace' || !mayCancel(operator, descriptor)) return undefined
   const { add, remove } = action
-  if (add !== 0 && hosts.placeOf(add) === undefined) return `node ${add} takes no replicas now`
+  if (add !== 0 && hosts.placeOf(add) === undefined) return `node ${add} is not accepting replicas`
   const voters = (descriptor?.replicas ?? []).filter(({ role }) => role === 'voter')
   const lost = voters.filter(({ node }) => hosts.hasLost(node))
-  if (lost.length > 0 && lost.length * 2 >= voters.length) return 'the shard has lost its majority'
-  // The larger shard may need the lost one for its majority: then its growth could only time out.
+  if (lost.length > 0 && lost.length * 2 >= voters.length) return 'the shard has lost its quorum'
+  // The enlarged shard may need the lost replica for a quorum, in which case this operator could
+  // only time out.
   if (lost.length > 0 && reason === 'repair' && remove === 0)
-    return 'a lost replica is replaced first'
+    return 'a lost replica must be replaced first'
   const leaving = descriptor?.replicas.find(({ replica }) => replica === remove)
   if (leaving === undefined || broken?.get(shard)?.includes(leaving.replica) === true) {
     return undefined
@@ -39,6 +40,6 @@ export function withdrawal(
   const isGoing = (id: NodeId): boolean => hosts.hasLost(id) || hosts.isDraining(id)
   if (reason === 'repair' && broken !== undefined && !hosts.hasLost(node))
     return `node ${node} is back`
-  if (reason === 'vacate' && !isGoing(node)) return `node ${node} is not drained any more`
+  if (reason === 'vacate' && !isGoing(node)) return `node ${node} is no longer draining`
   return undefined
 }

@@ -13,7 +13,7 @@ import { bootstrapCommand, machineAfter, profile, registerCommand, send } from '
 
 const WELL = { disk: 'good', reluctant: false, processors: 0 } as const
 
-/** Nodes 1 … `count` in as many zones, with eight shards. */
+/** Nodes 1 … `count`, each in its own zone, with eight shards. */
 function cluster(count: number, replicas = 3): PlacementMachine {
   const members = Array.from({ length: count }, (_, index) => ({
     id: nodeId(index + 1),
@@ -64,18 +64,18 @@ const holdersOf = (machine: PlacementMachine, node: number) =>
     replicas.some((place) => place.node === nodeId(node)),
   ).length
 
-/** `NO_TARGET(zone=a)` */
+/** Formats a blocked entry, such as `NO_TARGET(zone=a)`. */
 function waitingText({ code, detail }: Waiting): string {
   return detail === '' ? code : `${code}(${detail})`
 }
 
-describe('deciding', () => {
-  it('does nothing where all is well', () => {
+describe('the placement scheduler', () => {
+  it('proposes nothing in a healthy cluster', () => {
     const { commands, waiting } = decide(cluster(4))
     assert.deepEqual([commands, waiting], [[], []])
   })
 
-  it('repairs what a dead node had, two snapshots into a node at a time', () => {
+  it("repairs a dead node's replicas, with at most two incoming snapshots per node", () => {
     const machine = cluster(5)
     dies(machine, 5)
     const { adds, codes } = decide(machine)
@@ -88,14 +88,14 @@ describe('deciding', () => {
     assert.deepEqual(codes, adds.length === holdersOf(machine, 5) ? [] : ['THROTTLED'])
   })
 
-  it('says that no node is left to take a replica', () => {
+  it('reports NO_TARGET if no node can accept a replica', () => {
     const machine = cluster(3)
     dies(machine, 3)
     assert.deepEqual(decide(machine).codes, ['NO_TARGET'])
     assert.deepEqual(decide(machine).commands, [])
   })
 
-  it('names the domain whose only free node is full', () => {
+  it('names the failure domain whose only free node is full', () => {
     const machine = cluster(4)
     send(machine, { kind: 'set-node-intent', node: nodeId(3), to: 'draining' })
     const nodes = new Map([[nodeId(4), { disk: 'full', reluctant: false, processors: 0 } as const]])
@@ -103,13 +103,13 @@ describe('deciding', () => {
     assert.ok(codes.includes('NO_TARGET(zone=z4)'), codes.join(' '))
   })
 
-  it('leaves a shard without a majority alone', () => {
+  it('does not change a shard without a quorum', () => {
     const machine = cluster(5)
     for (const node of [3, 4, 5]) dies(machine, node)
     assert.ok(decide(machine).codes.includes('NO_QUORUM'))
   })
 
-  it('waits alone with what failed, and longer each time', () => {
+  it('backs off exponentially after failures, without delaying other shards', () => {
     const machine = cluster(4)
     dies(machine, 4)
     const deciding = new Deciding()
@@ -122,7 +122,7 @@ describe('deciding', () => {
     assert.deepEqual(tries, [false, false, false, false, false, true])
   })
 
-  it('repairs a shard at once though a less urgent change of it has just failed', () => {
+  it('repairs a shard immediately even if a less urgent operator on it just failed', () => {
     const machine = cluster(4)
     const shard = [...machine.view.shards.descriptors()].find(({ replicas }) =>
       replicas.some(({ node }) => node === nodeId(4)),
@@ -138,20 +138,20 @@ describe('deciding', () => {
     assert.ok(waiting.every(({ code }) => code !== 'FAILED'))
   })
 
-  it('gives up a repair when the node is back', () => {
+  it('cancels a repair when the node returns', () => {
     const machine = cluster(4)
     dies(machine, 4)
     for (const command of decide(machine).adds) send(machine, command)
     const id = nodeId(4)
     send(machine, { kind: 'set-node-liveness', node: id, from: 'down', to: 'up' })
-    // A new leader has not heard yet why it began: the replica may be wrong.
+    // A new leader does not know yet why the repair started: the replica may be broken.
     assert.deepEqual(decide(machine, 2).commands, [])
     const { commands } = decide(machine, 2, { nodes: allWell(4) })
     assert.ok(commands.length > 0)
     assert.ok(commands.every(({ kind }) => kind === 'operator-cancel'))
   })
 
-  it('gives up the growth of a shard that loses a replica, and replaces that first', () => {
+  it('cancels adding a replica when the shard loses another, and replaces that one first', () => {
     const machine = cluster(6)
     const toFive = (second: number) => decide(machine, second, {}, new Deciding(), 5)
     const growth = toFive(1).adds[0]!
@@ -165,7 +165,7 @@ describe('deciding', () => {
     assert.equal(next?.kind === 'replace' && next.remove, lost!.replica)
   })
 
-  it('takes the place that a less urgent change has filled, where no other is left', () => {
+  it('cancels a less urgent operator that occupies the only available node', () => {
     const machine = cluster(4)
     const descriptor = machine.view.shards.byShard(shardId(1))!
     const [lost, leaving] = descriptor.replicas
@@ -183,7 +183,7 @@ describe('deciding', () => {
     const cancelled = commands.filter((command) => command.kind === 'operator-cancel')
     assert.ok(cancelled.some((command) => command.operator === ofShard.id))
     for (const command of cancelled) send(machine, command)
-    // The shard's leader takes the learner away, which no operator needs.
+    // The shard's leader removes the orphaned learner.
     const after = { ...changed, epoch: { ...epoch, config: epoch.config + 2 }, replicas }
     send(machine, { kind: 'update-descriptor', descriptors: [after] })
     const repair = decide(machine, 3).adds.find(({ shard }) => shard === 1)
@@ -198,10 +198,10 @@ describe('deciding', () => {
     for (const command of decide(machine).adds) send(machine, command)
     send(machine, { kind: 'set-node-liveness', node: nodeId(4), from: 'down', to: 'up' })
     const { commands } = decide(machine, 2, { nodes: allWell(4) })
-    assert.ok(commands.length > 0, 'the repair is given up')
+    assert.ok(commands.length > 0, 'the repair is cancelled')
   })
 
-  it('repairs other shards when some lose their majority during their repair', () => {
+  it('repairs other shards when some lose their quorum during their repair', () => {
     const machine = cluster(5)
     dies(machine, 5)
     for (const command of decide(machine).adds) send(machine, command)
@@ -214,18 +214,18 @@ describe('deciding', () => {
       const { replicas } = machine.view.shards.byShard(shard)!
       return state === 'running' && dead.every((id) => replicas.some(({ node }) => node === id))
     })
-    // They would hold the places of the nodes that they copy to, for ever.
+    // Those operators would occupy the snapshot slots of their target nodes indefinitely.
     assert.deepEqual(stuck, [])
   })
 
-  it('holds repairs back during maintenance, unless one more loss would stop the shard', () => {
+  it('suspends repairs during maintenance, unless one more failure would lose the quorum', () => {
     const maintenance = [{ labels: { zone: 'z6' }, until: timestamp(60_000_000) }]
     const machine = cluster(6, 5)
     dies(machine, 6)
     assert.deepEqual(decide(machine, 1, { maintenance }).codes, ['PAUSED(maintenance)'])
     assert.deepEqual(decide(machine, 1, { maintenance }).adds, [])
     assert.ok(decide(machine, 61, { maintenance }).adds.length > 0)
-    // Whoever takes the node out does not expect it back.
+    // A node that is being drained is not expected to return.
     const intent = { kind: 'set-node-intent', node: nodeId(6) } as const
     send(machine, { ...intent, to: 'draining' })
     assert.ok(decide(machine, 1, { maintenance }).adds.length > 0)
@@ -243,7 +243,7 @@ describe('deciding', () => {
     assert.ok(adds[0]?.request.kind === 'replace' && adds[0].request.remove === replica)
   })
 
-  it('has another replica lead before it replaces one that is wrong', () => {
+  it('waits for leadership to move before it replaces a broken replica', () => {
     const machine = cluster(4)
     const shard = shardId(1)
     const [first, second] = machine.view.shards.byShard(shard)!.replicas
@@ -255,7 +255,7 @@ describe('deciding', () => {
     assert.equal(ledBy(second!.node).adds.length, 1)
   })
 
-  it('replaces a dead replica before a wrong one, which still votes', () => {
+  it('replaces a dead replica before a broken one, which still votes', () => {
     const machine = cluster(5)
     const shard = shardId(1)
     const [first, second, third] = machine.view.shards.byShard(shard)!.replicas
@@ -271,10 +271,10 @@ describe('deciding', () => {
       return request?.kind === 'replace' ? request.remove : waits
     }
     assert.equal(ledBy(first!.node), third!.replica)
-    assert.equal(ledBy(second!.node), 'PAUSED', 'the new one would have the state of the wrong one')
+    assert.equal(ledBy(second!.node), 'PAUSED', 'the new replica would copy the broken state')
   })
 
-  it('takes a wrong replica away though a dead one waits for its node', () => {
+  it('removes a broken replica while a dead one waits for its node', () => {
     const machine = cluster(5, 5)
     const shard = shardId(1)
     const { replicas } = machine.view.shards.byShard(shard)!
@@ -285,7 +285,7 @@ describe('deciding', () => {
     assert.equal(send(machine, add).kind, 'operator')
   })
 
-  it('takes a wrong replica away where no other node could take a new one', () => {
+  it('removes a broken replica if no other node can accept a new one', () => {
     const machine = cluster(3)
     const shard = shardId(1)
     const [, second] = machine.view.shards.byShard(shard)!.replicas
@@ -294,7 +294,7 @@ describe('deciding', () => {
     assert.equal(send(machine, add).kind, 'operator')
   })
 
-  it('splits what is too large, and what was hot for a minute', () => {
+  it('splits shards that are too large or have been hot for a minute', () => {
     const machine = cluster(3)
     const middle = loadMiddle([10, 20, 30, 40])
     const shards = new Map([
@@ -310,7 +310,7 @@ describe('deciding', () => {
     assert.deepEqual(decide(machine, 61, { shards }, deciding).codes, ['HOT_TOKEN'])
   })
 
-  it('splits no hot shard where moving leaders spreads the load', () => {
+  it('does not split a hot shard if moving leaders can spread the load', () => {
     const machine = cluster(3)
     const decideWith = (count: number): readonly string[] => {
       const ids = Array.from({ length: count }, (_, index) => shardId(index + 1))
@@ -323,14 +323,14 @@ describe('deciding', () => {
     assert.deepEqual(decideWith(5), ['HOT_TOKEN'])
   })
 
-  it('plans anew for an even load where the last plan comes to no end', () => {
+  it('replans rebalancing if the last plan makes no progress', () => {
     const machine = cluster(3)
     send(machine, { kind: 'set-settings', changes: { balance: 1 } })
     send(machine, registerCommand('fresh', profile(7404, 'z4')))
     const deciding = new Deciding()
     const plansAt: number[] = []
     for (let second = 1; second < 1300; second += 10) {
-      // Nothing that is tried succeeds.
+      // Every attempt fails.
       for (const add of decide(machine, second, {}, deciding).adds) {
         deciding.refused(add, timestamp(second * 1e6), 'no')
       }
@@ -340,7 +340,7 @@ describe('deciding', () => {
     assert.equal(plansAt.length, 3, plansAt.join(' '))
   })
 
-  it('carries out what people asked for', () => {
+  it('executes the moves and splits that administrators requested', () => {
     const machine = cluster(4)
     const shard = shardId(1)
     const { replicas } = machine.view.shards.byShard(shard)!
@@ -352,14 +352,14 @@ describe('deciding', () => {
   })
 })
 
-describe('before nodes go away', () => {
+describe('removal preflight', () => {
   const input = (machine: PlacementMachine) => ({
     view: machine.view,
     replicas: 3,
     observations: NOTHING_OBSERVED,
   })
 
-  it('it is said which shards would lose their majority', () => {
+  it('lists the shards that would lose their quorum', () => {
     const machine = cluster(3)
     assert.deepEqual(removalProblems([nodeId(1)], input(machine)), [])
     const problems = removalProblems([nodeId(1), nodeId(2)], input(machine))
@@ -370,17 +370,17 @@ describe('before nodes go away', () => {
     assert.equal(removalProblems([nodeId(1)], input(machine)).length, 9)
   })
 
-  it('it is said which shard has no place to go', () => {
+  it('lists the shards whose replicas have no destination', () => {
     assert.deepEqual(drainProblems([nodeId(4)], input(cluster(4))), [])
     const [problem] = drainProblems([nodeId(3)], input(cluster(3)))
     assert.deepEqual([problem?.code, problem?.domain], ['NO_TARGET', 'zone=z3'])
   })
 })
 
-describe('a plan that was shown', () => {
+describe('a plan id', () => {
   const move = (shard: number) => ({ shard: shardId(shard), from: nodeId(1), to: nodeId(2) })
 
-  it('has the same name only for the same moves', () => {
+  it('is equal only for the same moves', () => {
     assert.equal(planId([move(1), move(2)]), planId([move(2), move(1)]))
     assert.notEqual(planId([move(1)]), planId([move(2)]))
     const difference = planDifference([move(1), move(2)], [move(2), move(3)])
@@ -388,8 +388,8 @@ describe('a plan that was shown', () => {
   })
 })
 
-describe('the middle of a load', () => {
-  it('divides the requests, and is nowhere when one token has them', () => {
+describe('the load-based split point', () => {
+  it('divides the requests evenly, and is undefined if one token has them all', () => {
     assert.equal(loadMiddle([5, 1, 9, 7]), 7)
     assert.equal(loadMiddle([]), undefined)
     assert.equal(loadMiddle([4, 4, 4, 4]), undefined)

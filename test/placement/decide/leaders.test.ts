@@ -15,7 +15,7 @@ import { bootstrapCommand, machineAfter, send, splitCommand, started } from '../
 
 const NODES = [1, 2, 3].map(nodeId)
 
-/** What should move where shard s is led by `leaders[s - 1]` with `loads[s - 1]`. */
+/** The transfers chosen when shard s has leader `leaders[s - 1]` and load `loads[s - 1]`. */
 function movesFor(
   machine: PlacementMachine,
   leaders: readonly NodeId[],
@@ -38,7 +38,7 @@ function movesFor(
 const all = <T>(value: T): T[] => Array.from({ length: 8 }, () => value)
 
 describe('leaders', () => {
-  it('come to rest, with no node far above the others', () => {
+  it('converge, with no node far above the others', () => {
     fc.assert(
       fc.property(
         fc.array(fc.constantFrom(...NODES), { minLength: 8, maxLength: 8 }),
@@ -47,7 +47,7 @@ describe('leaders', () => {
           const machine = started()
           const now = [...leaders]
           for (let round = 0; ; round++) {
-            assert.ok(round < 20, 'they move for ever')
+            assert.ok(round < 20, 'the transfers do not converge')
             const moves = movesFor(machine, now, loads)
             if (moves.length === 0) break
             for (const { shard, from, to } of moves) {
@@ -59,14 +59,14 @@ describe('leaders', () => {
             return loads.reduce((sum, load, at) => sum + (now[at] === node ? load + 1 : 0), 0)
           })
           const mean = sums.reduce((sum, each) => sum + each, 0) / NODES.length
-          // No better than the largest shard allows.
+          // The largest shard limits the achievable balance.
           assert.ok(Math.max(...sums) <= Math.max(mean * 1.1, mean + Math.max(...loads) + 1))
         },
       ),
     )
   })
 
-  it('go by load, not by count', () => {
+  it('are balanced by load, not by count', () => {
     const machine = started()
     const leaders = [1, 2, 2, 2, 3, 3, 3, 3].map(nodeId)
     assert.deepEqual(movesFor(machine, leaders, [400, 133, 133, 133, 100, 100, 100, 100]), [])
@@ -74,7 +74,7 @@ describe('leaders', () => {
     assert.ok(moves.length >= 4)
   })
 
-  it('move a few at a time where there are requests, and many where nobody notices', () => {
+  it('move a few at a time for busy shards, and many at a time for idle ones', () => {
     const machine = machineAfter([
       { ...bootstrapCommand, initialShards: 512 },
       { kind: 'create-initial-shards' },
@@ -92,7 +92,7 @@ describe('leaders', () => {
     ])
   })
 
-  it('leave nodes that are drained or skewed, and never go there', () => {
+  it('move off nodes that are draining or have clock skew, and never onto them', () => {
     const machine = started()
     send(machine, { kind: 'set-node-intent', node: nodeId(1), to: 'draining' })
     const skewed = new Map([[nodeId(2), { disk: 'good', reluctant: true, processors: 0 } as const]])
@@ -101,7 +101,7 @@ describe('leaders', () => {
     assert.equal(moves.length, 6)
   })
 
-  it('leave replicas that hold something wrong', () => {
+  it('move off broken replicas', () => {
     const machine = started()
     const [first] = machine.view.shards.byShard(shardId(1))!.replicas
     const broken = new Map([[shardId(1), [first!.replica]]])
@@ -111,7 +111,7 @@ describe('leaders', () => {
     assert.notEqual(move.to, first!.node)
   })
 
-  it('stay where the shard has an operator', () => {
+  it('do not move while the shard has a running operator', () => {
     const machine = started()
     send(machine, splitCommand(1, 1_000))
     const moves = movesFor(machine, all(nodeId(1)), [1000, 0, 0, 0, 0, 0, 0, 0])

@@ -5,9 +5,9 @@ import { SeededRandom } from '../../../src/base/random.ts'
 import type { ModelOptions } from './model.ts'
 import { Model } from './model.ts'
 
-/** After the last fault: the longest pause of a failed shard, and time to copy. */
+/** Time allowed after the last fault: the longest backoff, plus time to copy data. */
 const SECONDS_TO_REST = 3000
-/** As long as nothing happens for this long, nothing will: it is longer than any pause. */
+/** A quiet period of this length means convergence, because it exceeds every scheduler delay. */
 const SECONDS_OF_REST = 650
 
 const anyCluster: fc.Arbitrary<ModelOptions> = fc.record({
@@ -17,7 +17,7 @@ const anyCluster: fc.Arbitrary<ModelOptions> = fc.record({
   replicas: fc.constantFrom(1, 3, 5),
 })
 
-/** Something that befalls a node; only one is away at a time, so that data is never lost. */
+/** A node fault. Only one node is affected at a time, so that no data is lost. */
 type Fault = 'dies' | 'drains' | 'full disk' | 'dead disk'
 const anyFaults = fc.array(
   fc.record({
@@ -46,18 +46,18 @@ function heal(model: Model, node: ReturnType<typeof nodeId>): void {
   model.disks.delete(node)
 }
 
-/** Runs until nothing has happened for long. */
+/** Runs the model until it has converged. */
 function toRest(model: Model): void {
   let quiet = 0
   for (let second = 0; quiet < SECONDS_OF_REST; second++) {
-    assert.ok(second < SECONDS_TO_REST, `no rest: ${JSON.stringify(model.running)}`)
+    assert.ok(second < SECONDS_TO_REST, `did not converge: ${JSON.stringify(model.running)}`)
     model.turn()
     quiet = model.able.length === 0 ? quiet + 1 : 0
   }
 }
 
-describe('placement decides in a cluster that fails', () => {
-  it('until every shard has its replicas, and no queue undoes what it did', () => {
+describe('the scheduler under random faults', () => {
+  it('converges to full replication, and no queue undoes its own work', () => {
     fc.assert(
       fc.property(anyCluster, anyFaults, fc.nat(), (options, faults, seed) => {
         const model = new Model(options, new SeededRandom(seed))
@@ -66,12 +66,12 @@ describe('placement decides in a cluster that fails', () => {
           const node = nodeId((index % options.nodes) + 1)
           strike(model, fault, node)
           for (let second = 0; second < seconds; second++) model.turn()
-          // A dead disk does not come back: what was there must be elsewhere first.
+          // A dead disk loses its data, so its replicas must be rebuilt elsewhere first.
           if (stays || fault === 'dead disk') toRest(model)
           heal(model, node)
         }
         model.failures = 0
-        // What was begun while a node was away may be put right when it is back.
+        // Operators that started while a node was unavailable may be reversed when it returns.
         const begun = model.machine.operators().at(-1)?.id ?? 0
         toRest(model)
         assert.deepEqual(model.running, [])
@@ -83,7 +83,7 @@ describe('placement decides in a cluster that fails', () => {
         const left = new Set<string>()
         for (const { shard, node, came, operator, reason } of model.changes) {
           if (operator <= begun) continue
-          // Balance evens out the bytes, too, and may want back what failure domains took away.
+          // Balancing also considers bytes, and may undo a move that was made for failure domains.
           const place = `${reason}: shard ${shard} on node ${node}`
           if (!came) left.add(place)
           else assert.ok(!left.has(place), `${place} is back`)

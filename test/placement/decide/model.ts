@@ -1,6 +1,7 @@
 /**
- * A small cluster in which operators take time, nodes die and come back, and attempts fail. The
- * placement machine is the real one; what shard leaders would do is played here, a second a turn.
+ * A model of a small cluster in which operators take time, nodes fail and return, and attempts
+ * fail. It uses the real placement state machine and simulates the shard leaders, one second per
+ * turn.
  */
 import assert from 'node:assert/strict'
 import type { NodeId, ReplicaId, ShardId } from '../../../src/base/ids.ts'
@@ -23,7 +24,7 @@ export interface ModelOptions {
   readonly replicas: number
 }
 
-/** A replica that came to a node, or left it, by an operator. */
+/** A replica that an operator added to a node or removed from it. */
 export interface Change {
   readonly shard: ShardId
   readonly node: NodeId
@@ -41,7 +42,7 @@ export class Model {
   readonly changes: Change[] = []
   readonly disks = new Map<NodeId, NodeReport>()
   readonly broken = new Map<ShardId, ReplicaId[]>()
-  /** Of a hundred catch-ups, how many fail in each second. */
+  /** Percentage of catch-ups that fail in each second. */
   failures = 0
   decision: Decision | undefined
   private readonly deciding = new Deciding({
@@ -74,7 +75,7 @@ export class Model {
     return this.machine.operators().filter(({ state }) => state === 'running')
   }
 
-  /** Operators that can go on: without a majority a shard waits for its nodes. */
+  /** The operators that can make progress; a shard without a quorum cannot. */
   get able(): Operator[] {
     return this.running.filter(({ shard }) => {
       return this.hasQuorum(this.descriptors.find((each) => each.shard === shard)!)
@@ -96,7 +97,7 @@ export class Model {
     this.send({ kind: 'set-node-liveness', node, from, to })
   }
 
-  /** One second: placement decides, and shard leaders carry out. */
+  /** Simulates one second: the scheduler runs, and shard leaders execute the operators. */
   turn(): void {
     this.seconds++
     while (this.deciding.plan());
@@ -186,7 +187,7 @@ export class Model {
           .map((place): ReplicaPlace => ({ ...place, role: 'voter' }))
         const before = this.liveVoters(descriptor)
         const left = this.liveVoters({ shard, replicas: after })
-        // The leader has logged nothing yet, and it would lose a voter.
+        // The leader has not proposed the swap yet, and the swap would cost it a live voter.
         if (!isAddLive) {
           this.report(operator, 'failed')
           return

@@ -4,18 +4,18 @@ import { moveSeconds } from '../../../src/placement/decide/move-time.ts'
 
 const MIB = 2 ** 20
 
-describe('the time that moves take', () => {
+describe('the estimated duration of moves', () => {
   const moves = (count: number, to: number, bytes: number) =>
     Array.from({ length: count }, () => ({ to: nodeId(to), bytes }))
 
-  it('grows with their number and their bytes, for each node that receives', () => {
+  it('grows with the number and size of the moves per receiving node', () => {
     assert.equal(moveSeconds([], 3, MIB), 0)
     assert.equal(moveSeconds(moves(2, 1, 0), 3, MIB), 6)
     assert.equal(moveSeconds(moves(10, 1, MIB), 3, MIB), 30 + 10)
     assert.equal(moveSeconds([...moves(10, 1, MIB), ...moves(4, 2, MIB)], 3, MIB), 30 + 10)
   })
 
-  it('is shared by all that can take what has no node yet', () => {
+  it('spreads moves without a destination over all eligible nodes', () => {
     assert.equal(moveSeconds(moves(12, 0, MIB), 3, MIB), 12 + 4)
     assert.equal(moveSeconds(moves(12, 0, MIB), 0, 0), 36)
   })

@@ -1,4 +1,4 @@
-/** Who shall be in the placement group, by what is known of the nodes. */
+/** The membership changes that are chosen for the placement group, given the node registry. */
 import assert from 'node:assert/strict'
 import { nodeId, replicaId, timestamp } from '../../../src/base/ids.ts'
 import { groupChange } from '../../../src/placement/decide/placement-group.ts'
@@ -8,7 +8,7 @@ import { profile } from '../commands.ts'
 
 type Changes = Partial<Pick<NodeRecord, 'liveness' | 'intent' | 'labels'>>
 
-/** Nodes 1, 2, … in zones of their own. */
+/** Nodes 1, 2, …, each in its own zone. */
 function nodesOf(count: number, changes: Readonly<Record<number, Changes>> = {}): NodeRecord[] {
   return Array.from({ length: count }, (_, at) => ({
     ...profile(7401 + at, `zone-${at}`),
@@ -22,7 +22,7 @@ function nodesOf(count: number, changes: Readonly<Record<number, Changes>> = {})
   }))
 }
 
-/** As `reason: +node −replica`, or what that waits for. */
+/** Formats the next change as `reason: +node −replica`, or the reason it is blocked. */
 function changeOf(
   members: readonly number[],
   nodes: readonly NodeRecord[],
@@ -41,7 +41,7 @@ describe('the placement group', () => {
   const draining = { intent: 'draining' } as const
   const removed = { intent: 'removed' } as const
 
-  it('stays as it is where all is well', () => {
+  it('is unchanged while it is healthy', () => {
     assert.equal(changeOf([1, 2, 3], nodesOf(3)), undefined)
     assert.equal(changeOf([1, 2, 3], nodesOf(4)), undefined)
     assert.equal(changeOf([1, 2, 3, 4, 5], nodesOf(9)), undefined)
@@ -49,20 +49,20 @@ describe('the placement group', () => {
     assert.equal(changeOf([1, 2, 3], nodesOf(4, { 2: { liveness: 'suspect' } })), undefined)
   })
 
-  it('replaces who is lost, or shall go', () => {
+  it('replaces a member that is lost or leaving', () => {
     assert.equal(changeOf([1, 2, 3], nodesOf(4, { 2: down })), 'repair: +4 −2')
     assert.equal(changeOf([1, 2, 3], nodesOf(4, { 2: removed })), 'repair: +4 −2')
     assert.equal(changeOf([1, 2, 3], nodesOf(4, { 3: draining })), 'vacate: +4 −3')
     assert.equal(changeOf([1, 2, 3], nodesOf(4, { 1: draining, 3: down })), 'repair: +4 −3')
   })
 
-  it('waits for a node that is down where there is no other, not for one that is gone', () => {
+  it('without a spare node, waits for a member that is down but not for a removed one', () => {
     assert.equal(changeOf([1, 2, 3], nodesOf(3, { 2: down })), 'repair: NO_TARGET')
     assert.equal(changeOf([1, 2, 3], nodesOf(3, { 2: removed })), 'repair: +0 −2')
     assert.equal(changeOf([1, 3], nodesOf(3, { 2: removed })), undefined)
   })
 
-  it('keeps a drained node where there is no other, until that is to be removed', () => {
+  it('without a spare node, keeps a drained member until it is being removed', () => {
     assert.equal(changeOf([1, 2, 3], nodesOf(3, { 2: draining })), 'vacate: NO_TARGET')
     assert.equal(changeOf([1, 2, 3], nodesOf(3, { 2: draining }), [2]), 'repair: +0 −2')
     assert.equal(changeOf([1, 2], nodesOf(2, { 2: draining }), [2]), 'repair: +0 −2')
@@ -70,20 +70,20 @@ describe('the placement group', () => {
     assert.equal(changeOf([1, 2, 3], alsoDown, [2]), 'repair: NO_TARGET')
   })
 
-  it('lets a node go that shall be removed, though one that is down could take its place', () => {
+  it('drops a member that is being removed, even if a node that is down could replace it', () => {
     const nodes = nodesOf(6, { 5: draining, 6: down })
     assert.equal(changeOf([1, 2, 3, 4, 5], nodes), 'vacate: NO_TARGET')
     assert.equal(changeOf([1, 2, 3, 4, 5], nodes, [5]), 'repair: +0 −5')
   })
 
-  it('does nothing without a majority, or before the last change is settled', () => {
+  it('does not change without a quorum, or before its last change is finalized', () => {
     assert.equal(changeOf([1, 2, 3], nodesOf(5, { 2: down, 3: down })), 'repair: NO_QUORUM')
     const group = foundingGroup('c', [nodeId(1), nodeId(2), nodeId(3)])
     const nodes = nodesOf(4, { 2: down })
     assert.equal(groupChange({ ...group, settled: false }, nodes), undefined)
   })
 
-  it('grows to three, and to five where there are five failure domains', () => {
+  it('grows to three voters, and to five if there are five failure domains', () => {
     assert.equal(changeOf([1], nodesOf(3)), 'repair: +2 −0')
     assert.equal(changeOf([1, 2], nodesOf(3)), 'repair: +3 −0')
     assert.equal(changeOf([1, 2, 3], nodesOf(5)), 'repair: +4 −0')
@@ -92,7 +92,7 @@ describe('the placement group', () => {
     assert.equal(changeOf([1, 2, 3, 4, 5], nodesOf(5, { 5: sameZone })), 'domains: +0 −5')
   })
 
-  it('prefers a failure domain of its own for a new member', () => {
+  it('prefers an unused failure domain for a new member', () => {
     const nodes = nodesOf(5, { 3: down, 4: { labels: { zone: 'zone-0' } } })
     const change = groupChange(foundingGroup('c', [1, 2, 3].map(nodeId)), nodes)
     assert(change !== undefined && 'request' in change)
