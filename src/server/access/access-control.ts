@@ -1,6 +1,7 @@
 /**
- * Knows who calls this node, and what they may do. It goes by the users and roles that came with
- * the map, and asks nobody. In an insecure cluster everybody may do everything.
+ * Authentication and RBAC authorization for callers of this node. Callers authenticate by mTLS
+ * certificate or bearer token. All checks are local, against the users and roles that are
+ * replicated with the cluster view. An insecure cluster allows every request.
  */
 import { RingKvError } from '../../base/errors.ts'
 import type { Identify, Identity, Shown } from '../../net/grpc/caller.ts'
@@ -30,18 +31,23 @@ import { REQUEST_RIGHTS } from './request-rights.ts'
 export interface AccessControlOptions {
   readonly cluster: ClusterState
   readonly clusterId: string
-  /** Milliseconds since 1970. */
+  /** Wall-clock time in milliseconds since the Unix epoch. */
   readonly nowMs: () => number
   /** Undefined = the cluster is insecure. */
   readonly secrets: Secrets | undefined
-  /** Hears of revoked certificates, and knows those from before the last start. */
+  /**
+   * Is notified of revoked certificates, and remembers revocations from before the last restart.
+   */
   readonly certificates?: Certificates | undefined
-  /** Users whose rights or password have changed, or who are gone: what they have open must end. */
+  /**
+   * Called with the users that were dropped or whose permissions or password changed. Their open
+   * streams must be closed.
+   */
   readonly changed: (users: ReadonlySet<string>) => void
 }
 
 const TOKEN_LIFE_MS = 15 * 60_000
-/** After this time every node has heard of a new key, or is cut off. */
+/** Time after which every node has received a new token key, unless it is partitioned. */
 const KEY_NEWS_MS = 60_000
 const NO_KEY_RETRY_MS = 1_000
 
@@ -53,7 +59,10 @@ export class AccessControl {
   private readonly options: AccessControlOptions
   private readonly passwords: Passwords | undefined
   private byUser = new Map<string, Demand>()
-  /** They stay: a node that has just started may hear an older list first. */
+  /**
+   * Entries are never removed, because a node that has just started may receive an older list
+   * first.
+   */
   private readonly revoked = new RevokedSet<CertificateId>()
 
   constructor(options: AccessControlOptions) {
@@ -65,12 +74,17 @@ export class AccessControl {
     if (this.isSecure) cluster.onChange(() => this.follow(rulesOf(cluster)))
   }
 
-  /** Whether requests can be judged: a node that has just started knows no users yet. */
+  /**
+   * Whether requests can be authorized. A node that has just started does not know the users yet.
+   */
   get isReady(): boolean {
     return !this.isSecure || this.rules !== undefined
   }
 
-  /** Who that is. Whoever shows nothing good is nobody, and is refused at the first request. */
+  /**
+   * Authenticates a caller. Invalid credentials yield an anonymous identity whose first request is
+   * rejected.
+   */
   readonly identify: Identify = (shown: Shown): Identity => {
     const { certificate, untilMs, token, certificateId } = shown
     if (token !== '') return this.bearer(token)
@@ -81,20 +95,20 @@ export class AccessControl {
     return nobody(
       new RingKvError(
         'UNAUTHENTICATED',
-        'this cluster is secure: show a certificate that it trusts, or log in with a password',
+        'authentication required: present a client certificate that the cluster trusts, or log in with a password',
       ),
     )
   }
 
   /**
-   * What the caller may do.
-   * @throws RingKvError UNAUTHENTICATED if it is no user, or no longer
+   * The authorizer for the caller's permissions.
+   * @throws RingKvError UNAUTHENTICATED if the caller is not, or is no longer, a valid user
    */
   demandOf(identity: Identity | undefined): Demand {
     const demand = this.byUser.get(identity?.user ?? '')
     if (demand === undefined || !this.isCurrent(identity!, demand)) throw this.stranger(identity)
     if (identity!.untilMs <= this.options.nowMs()) {
-      throw new RingKvError('UNAUTHENTICATED', 'what you have shown has expired: connect again')
+      throw new RingKvError('UNAUTHENTICATED', 'your credentials have expired: connect again')
     }
     return demand
   }
@@ -104,7 +118,7 @@ export class AccessControl {
     const { body } = request
     if (body === undefined) return
     try {
-      // The check of a body takes that body: see `REQUEST_RIGHTS`.
+      // `REQUEST_PERMISSIONS` pairs each request kind with a check of that body type.
       const check = REQUEST_RIGHTS[body] as (may: Demand, body: unknown) => void
       check(this.demandOf(from.identity), request[body])
     } catch (error) {
@@ -121,7 +135,7 @@ export class AccessControl {
     }
   }
 
-  /** Whether what the caller has open may go on. */
+  /** Whether the caller's open sessions and streams may continue. */
   stands(identity: Identity | undefined): boolean {
     if (!this.isSecure) return true
     if (!this.isReady) return identity?.problem === undefined
@@ -134,7 +148,7 @@ export class AccessControl {
   }
 
   /**
-   * @param from address of who asks, without its port
+   * @param from the caller's address, without its port
    * @throws RingKvError UNAUTHENTICATED, OVERLOADED
    */
   async login(
@@ -151,10 +165,10 @@ export class AccessControl {
     if (this.signingKey() === undefined) throw noKey()
     const before = this.userNamed(user)
     const isRight = await this.passwords.isRight(password, before?.password, { user, from })
-    // The user may have been dropped, or have got another password, meanwhile.
+    // The user may have been dropped, or its password changed, while the hash was computed.
     const now = this.userNamed(user)
     if (!isRight || now === undefined || now.since !== before?.since) {
-      throw new RingKvError('UNAUTHENTICATED', 'there is no such user with this password')
+      throw new RingKvError('UNAUTHENTICATED', 'invalid user name or password')
     }
     const key = this.signingKey()
     if (key === undefined) throw noKey()
@@ -165,8 +179,8 @@ export class AccessControl {
   }
 
   /**
-   * What placement keeps of a user's password, if this is the one.
-   * @param from address of who asks, without its port
+   * Verifies a user's password, and returns its stored hash.
+   * @param from the caller's address, without its port
    * @throws RingKvError PERMISSION_DENIED, OVERLOADED
    */
   async provenHashOf(user: string, password: string, from: string): Promise<PasswordHash> {
@@ -176,13 +190,13 @@ export class AccessControl {
     throw new RingKvError(
       'PERMISSION_DENIED',
       known === undefined
-        ? `"${user}" has no password: who manages users gives one by "kvctl user passwd ${user}"`
-        : `that is not the password that "${user}" has now`,
+        ? `user "${user}" has no password: an administrator can set one with "kvctl user passwd ${user}"`
+        : `the current password of user "${user}" is incorrect`,
     )
   }
 
   /**
-   * What placement keeps of a password; undefined for an empty one.
+   * Hashes a new password for storage; undefined for an empty one.
    * @throws RingKvError INVALID_ARGUMENT
    */
   async hashOf(password: string) {
@@ -193,7 +207,7 @@ export class AccessControl {
     return this.rules?.users.find(({ name }) => name === user)
   }
 
-  /** The newest one that all nodes know by now. */
+  /** The newest key that has had time to reach all nodes, or else the oldest key. */
   private signingKey(): TokenKey | undefined {
     const keys = this.rules?.tokenKeys ?? []
     const knownMs = this.options.nowMs() - KEY_NEWS_MS
@@ -203,7 +217,7 @@ export class AccessControl {
   private bearer(token: string): Identity {
     const { clusterId, nowMs } = this.options
     if (!this.isReady) {
-      const message = 'this node does not know the users yet: it is starting'
+      const message = 'this node is starting and has not loaded the users yet'
       return nobody(new RingKvError('NO_QUORUM', message))
     }
     try {
@@ -220,14 +234,15 @@ export class AccessControl {
     if (this.isRevoked(identity?.certificateId)) return new RingKvError('UNAUTHENTICATED', REVOKED)
     const user = identity?.user ?? ''
     const why = this.byUser.has(user)
-      ? `the password of "${user}" was changed, or all tokens are void: log in again`
-      : `"${user}" is no user of this cluster (see kvctl user add)`
+      ? `the password of "${user}" was changed, or all tokens were invalidated: log in again`
+      : `"${user}" is not a user of this cluster (see kvctl user add)`
     return new RingKvError('UNAUTHENTICATED', why)
   }
 
   /**
-   * A certificate can be revoked. A token is void when its user has got another password, or is
-   * another one of the same name, and when its key may have been stolen.
+   * Whether the credentials are still valid. A certificate can be revoked. A token becomes invalid
+   * when its user's password changes, when the user is recreated, or when its signing key is
+   * dropped.
    */
   private isCurrent({ since, certificateId, key }: Identity, { rights }: Demand): boolean {
     if (since !== undefined) {
@@ -262,19 +277,23 @@ export class AccessControl {
   }
 }
 
-/** Undefined = they are not known yet. */
+/** The access rules in effect; undefined if they are not known yet. */
 function rulesOf({ view }: ClusterState): AccessRules | undefined {
   const { access, clusterVersion, shards } = view
-  // A new cluster gets its version before its first shards.
+  // A new cluster raises its version before it creates shards, so the version is meaningful only
+  // from then on.
   if (access !== undefined || shards.size === 0) return access
   const canKeepUsers = gateProblem('change-access', clusterVersion.number) === undefined
   return canKeepUsers ? undefined : RULES_BEFORE_USERS
 }
 
-/** A node that starts knows none, and there is none for some seconds after all tokens were void. */
+/**
+ * There is no signing key while a node starts, and for a few seconds after all tokens were
+ * invalidated.
+ */
 function noKey(): RingKvError {
   const details = { retryAfterMs: NO_KEY_RETRY_MS }
-  return new RingKvError('OVERLOADED', 'nobody can log in for some seconds: try again', details)
+  return new RingKvError('OVERLOADED', 'login is unavailable for a few seconds: try again', details)
 }
 
 function nobody(problem: RingKvError): Identity {

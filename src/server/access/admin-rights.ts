@@ -1,4 +1,7 @@
-/** Which right each call of administrators needs, and which calls change something. */
+/**
+ * The RBAC table of the Admin service: the permission that each RPC requires, and whether the RPC
+ * mutates state.
+ */
 import { keyspaceId } from '../../base/ids.ts'
 import type { ADMIN_SERVICE } from '../../net/grpc/services.ts'
 import type { ClusterView } from '../../placement/view.ts'
@@ -11,9 +14,9 @@ type RequestOf<Name extends keyof Service> = ReturnType<Service[Name]['requestDe
 type Check<Request> = (may: Demand, request: Request, view: ClusterView) => void
 
 interface Rule<Request> {
-  /** Undefined = it is open to everybody, even to those who are no users. */
+  /** Undefined = the RPC is open to unauthenticated callers. */
   readonly check: Check<Request> | undefined
-  /** Whether it can change something, and is told to who listens. */
+  /** Whether the RPC can mutate state, and is therefore recorded in the audit log. */
   readonly changes: boolean
 }
 
@@ -27,7 +30,7 @@ const ofKeyspace = {
 const ofHold = {
   check: (may: Demand, { id }: { readonly id: number }, view: ClusterView) => {
     const hold = view.holds.find((each) => each.id === id)
-    // A hold that is gone has no keyspace. The handler reports that it is gone, and changes
+    // A protected timestamp that no longer exists has no keyspace. The handler then changes
     // nothing.
     if (hold === undefined && may.rights.coversSome('admin')) return
     may.keyspace(hold === undefined ? '' : view.keyspace(keyspaceId(hold.keyspace))?.name)
@@ -62,7 +65,7 @@ export const ADMIN_RIGHTS: { readonly [Name in keyof Service]: Rule<RequestOf<Na
   TransferLeader: operates,
   CancelTask: operates,
   SetMaintenance: operates,
-  // These three show keys.
+  // The next three RPCs reveal keys, so `observe` is not enough.
   CheckShard: operates,
   RecoverShard: operates,
   ListUndecided: { ...operates, changes: false },
@@ -76,14 +79,14 @@ export const ADMIN_RIGHTS: { readonly [Name in keyof Service]: Rule<RequestOf<Na
   TakeHold: { check: (may, { keyspace }) => may.keyspace(keyspace), changes: true },
   RenewHold: ofHold,
   ReleaseHold: ofHold,
-  // Open to everybody. Failures are rate-limited, and the guard records the result.
+  // Open to unauthenticated callers. Failures are rate-limited, and the guard audits the result.
   Login: { check: undefined, changes: false },
   WhoAmI: { check: () => undefined, changes: false },
   ListUsers: { ...secures, changes: false },
   AddUser: secures,
   DropUser: secures,
   SetPassword: {
-    // The handler looks whether the old password is right.
+    // The handler verifies the old password.
     check: (may, { name, oldPassword }) => {
       if (oldPassword === '' || name !== may.rights.user.name) may.cluster('security')
     },
@@ -97,7 +100,7 @@ export const ADMIN_RIGHTS: { readonly [Name in keyof Service]: Rule<RequestOf<Na
   InviteNode: secures,
   ListInvitations: { ...secures, changes: false },
   WithdrawInvitation: secures,
-  // Open to everybody, and recorded like Login. A 256-bit secret needs no rate limit.
+  // Open to unauthenticated callers, and audited like Login. A 256-bit secret needs no rate limit.
   TakeInvitation: { check: undefined, changes: false },
   RevokeCertificates: secures,
   ListRevoked: { ...secures, changes: false },

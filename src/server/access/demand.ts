@@ -1,6 +1,7 @@
 /**
- * Demands rights of one user, and refuses by naming the one that is missing. A refusal comes before
- * anything is looked up, so it says nothing of what is stored, nor whether the keyspace exists.
+ * Enforces one user's RBAC permissions: each check throws an error that names the missing
+ * permission. Authorization precedes any lookup, so the error reveals neither stored data nor
+ * whether the keyspace exists.
  */
 import { refusalError, type RingKvError } from '../../base/errors.ts'
 import { keyOfBytes, keyText } from '../../base/ids.ts'
@@ -32,7 +33,7 @@ export class Demand {
     this.rights = rights
   }
 
-  /** @throws RingKvError PERMISSION_DENIED, as the others do */
+  /** @throws RingKvError PERMISSION_DENIED, like all checks of this class */
   cluster(right: ClusterRight): void {
     if (!this.rights.allows(right)) throw this.missing(right, 'the cluster')
   }
@@ -43,13 +44,13 @@ export class Demand {
     throw this.missing(right, `key ${shownKey(bytesOf(key))} of keyspace "${shown(name)}"`)
   }
 
-  /** One of both is enough. */
+  /** Requires either the read or the write permission on the key. */
   readOrWrite(keyspace: Name, key: Bytes): void {
     if (this.rights.coversKey('write', keyspace || DEFAULT_KEYSPACE, bytesOf(key))) return
     this.key('read', keyspace, key)
   }
 
-  /** A right on some of the keys is not enough. */
+  /** Requires the permission on every key of the range. */
   range(right: KeyRight, range: KeyRange): void {
     const name = range.keyspace || DEFAULT_KEYSPACE
     const prefix = bytesOf(range.prefix)
@@ -61,7 +62,8 @@ export class Demand {
       const keys = all ? 'all keys' : `the keys from ${shownKey(from)} to ${shownKey(to)}`
       throw this.missing(right, `${keys} of keyspace "${shown(name)}"`)
     }
-    // With a prefix there should be no other bounds: who gives both must have the right to all.
+    // A prefix should come without other bounds. A request with both needs the permission on all
+    // keys.
     const isPlain = from.length === 0 && to.length === 0
     const end = isPlain ? Buffer.from(endOfPrefix(keyOfBytes(prefix)), 'latin1') : NO_BYTES
     if (this.rights.coversRange(right, name, isPlain ? prefix : NO_BYTES, end)) return
@@ -73,7 +75,7 @@ export class Demand {
     return this.rights.coversRange('admin', name || EVERY_KEYSPACE, NO_BYTES, NO_BYTES)
   }
 
-  /** The keyspace itself; empty = all of them. */
+  /** Requires the `admin` permission on the keyspace; empty = on all of them. */
   keyspace(name: Name): void {
     if (this.administers(name)) return
     const keyspace = name || EVERY_KEYSPACE
@@ -83,7 +85,10 @@ export class Demand {
 
   private missing(right: KeyRight | ClusterRight, what: string): RingKvError {
     const { name } = this.rights.user
-    return refusalError('PERMISSION_DENIED', `user "${name}" lacks the right "${right}" on ${what}`)
+    return refusalError(
+      'PERMISSION_DENIED',
+      `user "${name}" lacks the permission "${right}" on ${what}`,
+    )
   }
 }
 

@@ -1,9 +1,9 @@
 /**
- * Rate-limits failed password checks on this node (docs/SECURITY.md "Failed logins"). Each failure
- * is charged to three token buckets: of the source address, of the user, and of the pair. The pair
- * has the lowest limit, so one client that guesses at one user exhausts neither of the others. A
- * pair that has logged in before is subject only to its own bucket. Unknown users are treated like
- * known ones, so that the limit does not reveal which names exist.
+ * Rate-limits failed password checks on this node. Each failure is charged to three token buckets:
+ * one for the source address, one for the user, and one for the pair. The pair has the lowest
+ * limit, so one client guessing one user's password exhausts neither of the others. A pair that has
+ * logged in before is subject only to its own bucket. Unknown users are treated like known ones, so
+ * that the limit does not reveal which names exist.
  */
 import { isIPv6 } from 'node:net'
 import { RingKvError } from '../../base/errors.ts'
@@ -20,15 +20,15 @@ const PAIR_RATE: Rate = { burst: 10, intervalMs: 3_000 }
 const USER_RATE: Rate = { burst: 20, intervalMs: 2_000 }
 const ADDRESS_RATE: Rate = { burst: 30, intervalMs: 1_000 }
 /**
- * Entries of each table. Passwords are hashed one at a time, so a bucket refills long before this
- * many failures can evict it.
+ * Maximum entries per table. Passwords are hashed one at a time, so a bucket refills long before
+ * enough failures occur to evict it.
  */
 export const TRACKED_MAX = 10_000
-/** Longer than any user name. */
+/** Length limit that exceeds every valid user name. */
 const NAME_CHARS_MAX = 100
 
 export interface LoginAttempt {
-  /** As the caller sent it. */
+  /** The user name as the caller sent it, not validated. */
   readonly user: string
   /** Source address, without its port. */
   readonly from: string

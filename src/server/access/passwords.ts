@@ -1,7 +1,8 @@
 /**
- * Makes and compares the hashes of passwords. Each takes 16 MiB and some 50 ms of a thread, so one
- * is made at a time, and only a few may wait. Addresses take turns, and the one with most waiting
- * has to give way: whoever guesses all the time keeps nobody else from logging in.
+ * Hashes and verifies passwords. A scrypt hash takes 16 MiB and about 50 ms of a thread, so
+ * verifications run one at a time from a bounded queue. The queue is fair across source addresses:
+ * they alternate, and on overflow the address with the most entries loses one. A brute-force client
+ * therefore cannot starve other logins.
  */
 import { timingSafeEqual } from 'node:crypto'
 import { RingKvError } from '../../base/errors.ts'
@@ -14,11 +15,11 @@ const RETRY_AFTER_MS = 1_000
 const SALT_BYTES = 16
 const PASSWORD_CHARS_MIN = 8
 const PASSWORD_CHARS_MAX = 1024
-/** What the password of nobody is compared with, so that it takes as long. */
+/** Compared against when the user has no password hash, so that timing does not reveal it. */
 const NOBODY: PasswordHash = { salt: '00'.repeat(SALT_BYTES), hash: '00'.repeat(32) }
 
 interface Waiting {
-  /** Address of who asks, without its port. */
+  /** The caller's address, without its port. */
   readonly from: string
   readonly begin: () => void
   readonly refuse: (error: RingKvError) => void
@@ -28,7 +29,7 @@ export class Passwords {
   private readonly secrets: Secrets
   private readonly limiter: LoginLimiter
   private waiting: readonly Waiting[] = []
-  /** Whose hash is being made, or was made last. */
+  /** The address whose attempt is being verified, or was verified last. */
   private served = ''
   private isBusy = false
 
@@ -38,14 +39,14 @@ export class Passwords {
   }
 
   /**
-   * For administrators, who wait for no guests.
+   * Hashes a new password. The caller is authenticated, so this bypasses the login queue.
    * @throws RingKvError INVALID_ARGUMENT
    */
   async hashOf(password: string): Promise<PasswordHash> {
     if (password.length < PASSWORD_CHARS_MIN || password.length > PASSWORD_CHARS_MAX) {
       throw new RingKvError(
         'INVALID_ARGUMENT',
-        `a password has ${PASSWORD_CHARS_MIN} to ${PASSWORD_CHARS_MAX} characters`,
+        `a password must have ${PASSWORD_CHARS_MIN} to ${PASSWORD_CHARS_MAX} characters`,
       )
     }
     const salt = this.secrets.random(SALT_BYTES)
@@ -98,14 +99,18 @@ export class Passwords {
     next.begin()
   }
 
-  /** The last one of the address that has most waiting. */
+  /** Rejects the newest attempt of the address with the most queued attempts. */
   private refuseOne(): void {
     const count = (address: string) => this.waiting.filter(({ from }) => from === address).length
     const greediest = this.waiting.reduce((a, b) => (count(b.from) >= count(a.from) ? b : a))
     this.waiting = this.waiting.filter((each) => each !== greediest)
-    const error = new RingKvError('OVERLOADED', 'too many log in here at once: try again soon', {
-      retryAfterMs: RETRY_AFTER_MS,
-    })
+    const error = new RingKvError(
+      'OVERLOADED',
+      'too many concurrent logins on this node: try again soon',
+      {
+        retryAfterMs: RETRY_AFTER_MS,
+      },
+    )
     greediest.refuse(error)
   }
 }

@@ -1,12 +1,14 @@
-/** Whatever was refused for a missing right, with who asked, passes here. */
+/** Publishes every authentication or authorization failure to listeners such as the audit log. */
 import type { ErrorCode } from '../../base/errors.ts'
 
 export interface Refusal {
-  /** Empty = nobody is known: the caller has shown nothing good. */
+  /** Empty if the caller did not authenticate. */
   readonly user: string
   /** Address of the caller. */
   readonly address: string
-  /** Name of the call, as in proto/, such as `DrainNode`; for requests of clients as `kv.put`. */
+  /**
+   * The RPC name as in proto/, such as `DrainNode`; for client requests, a name such as `kv.put`.
+   */
   readonly action: string
   readonly code: ErrorCode
   readonly reason: string
@@ -17,7 +19,7 @@ export type RefusalListener = (refusal: Refusal) => void
 export class Refusals {
   private readonly listeners = new Set<RefusalListener>()
 
-  /** Returns how to stop it. Listeners must not throw. */
+  /** Returns a function that unsubscribes. Listeners must not throw. */
   listen(listener: RefusalListener): () => void {
     this.listeners.add(listener)
     return () => this.listeners.delete(listener)

@@ -1,7 +1,7 @@
 /**
- * Which rights each request of clients needs, on every key and range that it touches. An answer
- * that can show what is stored needs `read` too, even that of a write: an increment says the sum,
- * and a conflict what the others have written.
+ * The RBAC table for client requests: the permissions that each requires on every key and range
+ * that it touches. A write also requires `read` if its response can reveal stored data: an
+ * increment returns the sum, and a conflict returns other clients' values.
  */
 import type { wire } from '../../net/wire/protobuf.ts'
 import type { Demand } from './demand.ts'
@@ -34,7 +34,7 @@ export const REQUEST_RIGHTS: {
   listAppend: edit,
   listPrepend: edit,
   listRemove: edit,
-  // Its answer counts the keys.
+  // The response reveals the number of keys.
   deleteRange: (may, range) => {
     may.range('write', range)
     may.range('read', range)
@@ -47,7 +47,7 @@ export const REQUEST_RIGHTS: {
     for (const operation of then ?? []) operate(may, operation)
     for (const operation of otherwise ?? []) operate(may, operation)
   },
-  // A time is no secret.
+  // Returns only a timestamp, so no permission is required.
   begin: () => undefined,
   commit: (may, { reads, ranges, writes }) => {
     for (const read of reads ?? []) readKey(may, read)
@@ -57,7 +57,7 @@ export const REQUEST_RIGHTS: {
     }
     for (const operation of writes ?? []) operate(may, operation)
   },
-  // The operation may have read some of its keys, and written others.
+  // The operation being resolved may have read some of its keys and written others.
   resolve: (may, { keys }) => {
     for (const { keyspace, key } of keys ?? []) may.readOrWrite(keyspace, key)
   },
@@ -79,7 +79,7 @@ function overwrite(may: Demand, write: Overwrite): void {
   if (!isPlain) may.key('read', keyspace, key)
 }
 
-/** A malformed one may have several kinds at once: each must be allowed. */
+/** A malformed operation may set several kinds at once, so each is checked. */
 function operate(may: Demand, operation: wire.Operation.$Properties): void {
   const { put, get, increment, listAppend, listPrepend, listRemove } = operation
   if (put) overwrite(may, put)

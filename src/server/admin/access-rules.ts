@@ -1,4 +1,7 @@
-/** Reads and changes who may do what, for the calls of the Admin service that are about that. */
+/**
+ * Reads and changes the RBAC rules, on behalf of the Admin RPCs for users, roles, invitations and
+ * revocations.
+ */
 import { RingKvError } from '../../base/errors.ts'
 import { accessChangeProblem, type AccessChange, type AccessRules } from '../../placement/access.ts'
 import type { PlacementReply } from '../../placement/command.ts'
@@ -13,21 +16,23 @@ export function rulesOf({ access }: Node): AccessRules {
   if (access.rules !== undefined) return access.rules
   throw new RingKvError(
     'INVALID_ARGUMENT',
-    'this cluster is insecure: it has no users, and everybody may do everything',
+    'this cluster is insecure: it has no users, and all requests are allowed',
   )
 }
 
 /**
- * Resolves when this node goes by the change, or soon; the others do within seconds.
- * @param by the user who asks; undefined = it is nobody's change
- * @throws RingKvError with which placement refuses it, INVALID_ARGUMENT or NO_QUORUM
+ * Proposes the change, then waits briefly until this node enforces it. Other nodes follow within
+ * seconds.
+ * @param by the requesting user; undefined if the caller is not a user
+ * @throws RingKvError placement's rejection, INVALID_ARGUMENT or NO_QUORUM
  */
 export async function changeRules(
   node: Node,
   change: AccessChange,
   by: string | undefined,
 ): Promise<Extract<PlacementReply, { kind: 'access' }>> {
-  // Placement checks it too, but what is wrong shall not fill its log: guests can ask as well.
+  // Placement validates too, but unauthenticated callers reach this code and must not fill its log
+  // with invalid commands.
   const problem = accessChangeProblem(change)
   if (problem !== undefined) throw new RingKvError('INVALID_ARGUMENT', problem)
   const command = { kind: 'change-access', change, by } as const
@@ -35,7 +40,8 @@ export async function changeRules(
     ? await proposeAgain(node, command)
     : await node.placement.propose(command)
   if (reply.kind === 'error') throw new RingKvError(reply.error, reply.message)
-  if (reply.kind !== 'access') throw new RingKvError('INTERNAL', `placement said ${reply.kind}`)
+  if (reply.kind !== 'access')
+    throw new RingKvError('INTERNAL', `unexpected placement reply ${reply.kind}`)
   const isHere = () => (node.cluster.view.access?.revision ?? 0) >= reply.revision
   await node.placement.heard(isHere, HEARD_WITHIN_MS)
   return reply

@@ -1,6 +1,6 @@
 /**
- * The Admin service: what administrators ask of a node. Any node answers, from its own copy of the
- * cluster state.
+ * The gRPC Admin service. Any node serves it: reads use the node's copy of the cluster state and
+ * the placement leader's reports, and changes are proposed to the placement group.
  */
 import type { sendUnaryData, ServerUnaryCall } from '@grpc/grpc-js'
 import { answerMarginMs } from '../../base/answer-margin.ts'
@@ -56,17 +56,20 @@ import { decideTransaction, listUndecided } from './undecided.ts'
 
 type Unary<In, Out> = (call: ServerUnaryCall<In, Out>, callback: sendUnaryData<Out>) => void
 
-/** The longest time for a call with a later deadline, or with none. */
+/** Timeout for calls that have a later deadline or none. */
 const TIMEOUT_MS_MAX = 30_000
 
 export interface AdminServiceOptions {
   readonly clock: Clock
   readonly scheduler: Scheduler
-  /** Where changes are recorded; undefined = nowhere. */
+  /** The audit log for changes; undefined = no auditing. */
   readonly audit?: Audit | undefined
 }
 
-/** Founding takes a second or two; without a majority it does not end. */
+/**
+ * How long a change waits for bootstrap, which normally takes a second or two but can be blocked by
+ * missing nodes.
+ */
 const FOUNDED_WITHIN_MS = 5_000
 
 /** The implementation to add to a server together with `ADMIN_SERVICE`. */
@@ -76,7 +79,7 @@ export function adminService(
 ): Handlers<typeof ADMIN_SERVICE> {
   const reads = <In, Out>(answer: (request: In) => Out | Promise<Out>) =>
     unary(options, node, answer, false)
-  // A cluster that is being founded has nothing to change yet: the first commands wait for it.
+  // Before bootstrap completes there is nothing to change, so early requests wait for it.
   const isFounded = (): boolean => node.cluster.view.shards.size > 0
   const changes = <In, Out>(answer: (request: In) => Out | Promise<Out>) =>
     unary(
@@ -157,9 +160,9 @@ export function adminService(
 }
 
 /**
- * Answers a call, or fails it shortly before its deadline.
- * @param changes whether the request changes something: without an answer it is then unknown
- *   whether that happened
+ * Wraps a handler so that the call gets a response, or an error shortly before its deadline.
+ * @param changes whether the request mutates state, in which case a timeout leaves its outcome
+ *   unknown
  */
 function unary<In, Out>(
   { clock, scheduler }: AdminServiceOptions,
@@ -177,7 +180,8 @@ function unary<In, Out>(
     }
     const fail = (error: unknown): void => {
       const isBug = !(error instanceof RingKvError)
-      if (isBug) node.environment.log('error', 'a request failed by a bug', { error })
+      if (isBug)
+        node.environment.log('error', 'a request failed with an unexpected error', { error })
       const known = encodeError(isBug && changes ? failedChange() : asRingKvError(error))
       const status = { ...statusOfError(known), name: 'RingKvError', message: known.message ?? '' }
       once(() => callback(status))
@@ -203,11 +207,11 @@ function failedChange(): RingKvError {
 }
 
 function outOfTime(changes: boolean): RingKvError {
-  const why = 'the placement group did not answer in time; it may have no leader'
+  const why = 'the placement group did not respond in time; it may have no leader'
   return changes
     ? new RingKvError(
         'OUTCOME_UNKNOWN',
-        `${why}. The change may still happen: look before you repeat`,
+        `${why}. The change may still be applied: check before you retry`,
       )
     : new RingKvError('NO_QUORUM', why)
 }
@@ -261,9 +265,10 @@ async function clusterStatus(node: Node): Promise<wire.StatusResponse.$Propertie
 }
 
 /**
- * Whether a node lives, as placement judges it. If placement does not answer, its last judgement
- * may be old: then the answering node says which nodes it hears itself. Placement takes some
- * seconds to miss a node: until then this node calls none up that is silent.
+ * A node's liveness for listings, normally as recorded by placement. If placement is unavailable
+ * its record may be stale, so this node's own failure detector is used. Placement also takes a few
+ * seconds to notice a failure, so a node that is unresponsive from here is shown as suspect right
+ * away.
  */
 function livenessOf(
   node: Node,

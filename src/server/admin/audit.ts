@@ -1,6 +1,7 @@
 /**
- * The audit log, as the parts of a node write it: who did what to the cluster, and how it ended. An
- * action has a line when it begins and one when it ends, so that a crash between them shows.
+ * The audit log: one JSON line per event, recording who did what to the cluster and with what
+ * outcome. An action is logged both when it starts and when it ends, so that a crash in between is
+ * visible. Denials are rate-limited, so that unauthenticated callers cannot flood the log.
  */
 import type { Metadata } from '@grpc/grpc-js'
 import { isoTime, type Clock } from '../../base/clock.ts'
@@ -9,31 +10,31 @@ import { printableJson } from '../../base/printable.ts'
 import { redacted } from '../../base/redacted.ts'
 import { textPrefix } from '../../base/text.ts'
 
-/** One line, besides its time and node. */
+/** One audit record, without its time and node. The field names are those of the log. */
 export interface AuditEntry {
-  /** A user, `node`, or empty if the connection does not say. */
+  /** A user name, `node`, or empty if the caller is unauthenticated. */
   readonly subject: string
-  /** Of the other side; empty for what the node does by itself. */
+  /** The caller's address; empty for actions that the node initiates. */
   readonly address: string
   readonly action: string
-  /** What it was done to: the arguments, or a file. */
+  /** The object of the action: its arguments, or a file. */
   readonly target?: unknown
-  /** `begun`, `ok`, `denied`, or the code of an error. */
+  /** `begun`, `ok`, `denied`, or an error code. */
   readonly outcome: string
   readonly requestId?: string
-  /** Entries like this one that were left out before it. */
+  /** Number of similar entries that were suppressed before this one. */
   readonly leftOut?: number
 }
 
 export interface AuditOptions {
-  /** 0 while it has none. */
+  /** This node's id; 0 until it has one. */
   readonly node: () => number
   readonly clock: Clock
-  /** Appends a line durably enough for the operating system; throws when it cannot. */
+  /** Hands a line to the operating system, without fsync. Throws on failure. */
   readonly append: (line: string) => void
-  /** Whether no action may happen that is not on record. */
+  /** Whether to reject changes that cannot be logged (fail closed). */
   readonly required: boolean
-  /** The log cannot be written, or can again. */
+  /** Called when a write fails after the previous one succeeded, or on a failed first write. */
   readonly failing: (error: unknown) => void
 }
 
@@ -44,11 +45,14 @@ interface AdminCall {
   getPeer(): string
 }
 
-/** The header by which a caller names its request. */
+/** The header in which a caller supplies its request id. */
 const REQUEST_ID_HEADER = 'x-request-id'
 const REQUEST_ID_MAX = 64
 
-/** What an administrator asks for: the last part of the method's path, such as `DrainNode`. */
+/**
+ * The audit entry for an Admin call. Its action is the last part of the method path, such as
+ * `DrainNode`.
+ */
 export function actionOf(
   call: AdminCall,
   subject: string,
@@ -64,12 +68,15 @@ export function actionOf(
   }
 }
 
-/** Denied requests of one subject are written once in this time; the others are counted. */
+/** At most one denial per subject and address is logged in this interval. The rest are counted. */
 const DENIED_EVERY_MS = 10_000
-/** Guests can take any name: beyond so many all share one. */
+/**
+ * Maximum number of subjects tracked separately. Unauthenticated callers can claim any name, so
+ * further ones share a counter.
+ */
 const DENIED_SUBJECTS_MAX = 1_000
 
-/** Guests say who they are, at any length. */
+/** Subjects are truncated to this length, because unauthenticated callers choose them. */
 const SUBJECT_CHARS_MAX = 100
 
 type Denial = Omit<AuditEntry, 'outcome' | 'leftOut'>
@@ -81,9 +88,9 @@ interface Denials {
 }
 
 export class Audit {
-  /** Entries that could not be written, since the start. */
+  /** Number of entries that could not be written since the process started. */
   droppedLines = 0
-  /** Those of them that no later entry has reported yet. */
+  /** Number of dropped entries that no later entry has reported yet. */
   private unreported = 0
   private readonly options: AuditOptions
   private readonly denials = new Map<string, Denials>()
@@ -94,32 +101,32 @@ export class Audit {
     this.options = options
   }
 
-  /** Why the log cannot be written is in the node's log. */
+  /** Whether the last write failed. The cause is in the node's log. */
   get fails(): boolean {
     return this.isFailing
   }
 
-  /** A name for a request that has none. */
+  /** Generates an id for a request that has none. */
   newRequestId(): string {
     return `${this.options.node()}-${this.options.clock.wallMicros()}-${++this.lastRequest}`
   }
 
   /**
-   * An administrator's action begins. The result writes how it ended.
-   * @throws RingKvError `PERMISSION_DENIED` if actions must be on record and this one cannot be
+   * Logs the start of an administrator's action, and returns a function that logs its outcome.
+   * @throws RingKvError `PERMISSION_DENIED` if auditing is required and the entry cannot be written
    */
   begin(entry: Omit<AuditEntry, 'outcome'>): (outcome: string) => void {
     if (!this.write({ ...entry, outcome: 'begun' }) && this.options.required) {
       throw new RingKvError(
         'PERMISSION_DENIED',
-        "this node cannot write its audit log, and takes no changes without it; see the node's log",
+        "this node cannot write its audit log, and accepts no changes without it; see the node's log",
       )
     }
-    // The arguments stand in the first line.
+    // The first entry already has the arguments.
     return (outcome) => void this.write({ ...entry, target: undefined, outcome })
   }
 
-  /** Something was refused. A guest that asks all the time fills no disk. */
+  /** Logs a denied request, rate-limited so that a persistent caller cannot fill the disk. */
   denied(denial: Denial): void {
     const nowMs = this.options.clock.monotonicMs()
     const entry = { ...denial, subject: textPrefix(denial.subject, SUBJECT_CHARS_MAX) }
@@ -138,7 +145,7 @@ export class Audit {
     this.write({ ...entry, outcome: 'denied', ...(leftOut === 0 ? {} : { leftOut }) })
   }
 
-  /** Guests that have not come again: what was left out of them is said now. */
+  /** Drops expired rate-limit entries, and logs how many denials each had suppressed. */
   private forgetDenials(nowMs: number): void {
     for (const [name, { sinceMs, first, leftOut }] of this.denials) {
       if (nowMs - sinceMs < DENIED_EVERY_MS) continue
@@ -147,7 +154,7 @@ export class Audit {
     }
   }
 
-  /** Returns whether the entry is on record. */
+  /** Returns whether the entry was written. */
   write(entry: AuditEntry): boolean {
     const { node, clock, append, failing } = this.options
     const time = isoTime(clock.wallMicros())

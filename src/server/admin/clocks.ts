@@ -1,6 +1,7 @@
 /**
- * What the Admin service says of clocks: which are wrong, and which logs are ahead of the time.
- * `adoptClock` moves cluster time on to such logs (docs/decisions/0029).
+ * Clock diagnostics in the Admin service: which nodes have skewed clocks, and which shard logs
+ * contain future timestamps. `adoptClock` advances cluster time to such logs, because values with a
+ * TTL would otherwise not expire until real time caught up.
  */
 import { RingKvError } from '../../base/errors.ts'
 import type { NodeId } from '../../base/ids.ts'
@@ -24,7 +25,10 @@ export function clockOf(
   }
 }
 
-/** The log here that is most ahead of cluster time, if that is more than right clocks can cause. */
+/**
+ * The local shard whose log is furthest ahead of cluster time, if tolerated clock skew cannot
+ * explain it.
+ */
 export function aheadOf(node: Node): {
   readonly shardAhead: number
   readonly shardAheadMs: number
@@ -36,8 +40,8 @@ export function aheadOf(node: Node): {
 }
 
 /**
- * Moves cluster time on to where the logs are; from there it goes on at its own pace. It cannot go
- * back to true time, as stamps must rise.
+ * Advances cluster time to the furthest log; it then continues at the normal rate. The shift is
+ * permanent, because timestamps must never decrease.
  * @throws RingKvError NO_QUORUM, INVALID_ARGUMENT
  */
 export async function adoptClock(
@@ -45,7 +49,7 @@ export async function adoptClock(
   { apply }: wire.AdoptClockRequest,
 ): Promise<wire.AdoptClockResponse.$Properties> {
   if (!node.time.confirmed) {
-    const message = 'no majority of nodes agrees on the time: set their clocks right first'
+    const message = 'no majority of nodes agrees on the time: synchronize their clocks first'
     throw new RingKvError('NO_QUORUM', message)
   }
   const shiftMs = node.cluster.view.settings.clockShiftMs
@@ -60,7 +64,9 @@ export async function adoptClock(
   return { shard, aheadMs, shiftMs, newShiftMs, applied: apply }
 }
 
-/** How far a ceiling is ahead of its stamp. */
+/**
+ * How far a leader sets its read-timestamp bound ahead of its current timestamp, in microseconds.
+ */
 const CEILING_MICROS = 100_000
 
 function inMs(micros: number): number {

@@ -1,7 +1,7 @@
 /**
- * What is wrong with a cluster, for administrators. It comes from what the nodes reported to
- * placement, so it does not depend on the node that is asked. admin-service.ts counts dead nodes
- * and shards without leaders; admin/clocks.ts finds wrong clocks.
+ * The cluster problems that `kvctl status` lists. They are derived from the nodes' status reports
+ * to placement, so every node returns the same list, apart from its own registration problems.
+ * admin-service.ts counts dead nodes and leaderless shards, and clocks.ts finds clock skew.
  */
 import type { NodeId } from '../../base/ids.ts'
 import type { AlarmKind } from '../../net/peer/check-codec.ts'
@@ -21,15 +21,15 @@ type ProblemKind =
 
 export interface ClusterProblem {
   readonly kind: ProblemKind
-  /** The node that has the problem; 0 = no node in particular. */
+  /** The affected node; 0 = the cluster as a whole. */
   readonly node: NodeId | 0
-  /** A sentence for people. */
+  /** Human-readable description. */
   readonly text: string
 }
 
 export interface Answering {
   readonly self: NodeId
-  /** Why the cluster does not take the answering node; undefined = it does. */
+  /** Why the cluster rejects this node; undefined if it is accepted. */
   readonly refusal: string | undefined
   readonly knowsMap: boolean
   readonly reports: ClusterReports
@@ -40,22 +40,28 @@ export function clusterProblems({ self, refusal, knowsMap, reports }: Answering)
   const add = (kind: ProblemKind, node: NodeId | 0, text: string): void => {
     problems.push({ kind, node, text })
   }
-  // Only one of these is named: the others would follow from it.
-  if (refusal !== undefined) add('refused', self, `node ${self} is not taken: ${refusal}`)
-  else if (!knowsMap) add('no-map', self, `node ${self} does not know the cluster`)
+  // Report only the first of these, since the later ones follow from it.
+  if (refusal !== undefined)
+    add('refused', self, `node ${self} is rejected by the cluster: ${refusal}`)
+  else if (!knowsMap) add('no-map', self, `node ${self} has not received the shard map yet`)
   else if (reports.notLeader) {
-    add('no-reports', 0, 'placement does not answer: disks, clocks and memory are not known')
+    add(
+      'no-reports',
+      0,
+      'the placement group is not responding: disk, clock and memory status are unknown',
+    )
   }
   for (const report of reports.nodes) {
     const { node, standing } = report
     const mib = (bytes: number): string => `${Math.round(bytes / 2 ** 20)} MiB`
     if (standing.diskFull) {
-      const free = `${mib(report.diskFreeBytes)} free of a reserve of ${mib(report.diskReserveBytes)}`
+      const free = `${mib(report.diskFreeBytes)} free, the reserve is ${mib(report.diskReserveBytes)}`
       add('disk-full', node, `the disk of node ${node} is nearly full (${free})`)
     }
-    if (standing.diskStalled) add('disk-stalled', node, `the disk of node ${node} takes no writes`)
+    if (standing.diskStalled)
+      add('disk-stalled', node, `the disk of node ${node} is stalled: writes are not completing`)
     if (report.memoryLimitBytes > 0 && report.memoryBytes > report.memoryLimitBytes) {
-      const sizes = `${mib(report.memoryBytes)}, its limit is ${mib(report.memoryLimitBytes)}`
+      const sizes = `${mib(report.memoryBytes)} of memory, its limit is ${mib(report.memoryLimitBytes)}`
       add('memory', node, `node ${node} uses ${sizes}`)
     }
     for (const alarm of report.alarms) {
@@ -64,7 +70,7 @@ export function clusterProblems({ self, refusal, knowsMap, reports }: Answering)
     if (standing.stopping) add('stopping', node, `node ${node} is stopping`)
   }
   for (const { node, address, reason } of reports.refused) {
-    add('stranger', node, `node ${node} at ${address} is not taken: ${reason}`)
+    add('stranger', node, `node ${node} at ${address} is rejected by the cluster: ${reason}`)
   }
   return problems
 }

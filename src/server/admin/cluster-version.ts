@@ -1,4 +1,4 @@
-/** The version of the cluster in the Admin service. */
+/** The Admin RPCs that show the cluster version, raise it after a rolling upgrade, or pin it. */
 import { RingKvError } from '../../base/errors.ts'
 import { FIRST_VERSION } from '../../base/release.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
@@ -7,9 +7,11 @@ import { versionCommand, versionOutlook, type Holder } from '../../placement/clu
 import type { Node } from '../node/node.ts'
 import { proposeAgain } from './propose.ts'
 
-/** How long a change may take to come back to this node; the answer does not depend on it. */
+/**
+ * How long to wait for a committed change to reach this node's view. The RPC succeeds either way.
+ */
 const HEARD_WITHIN_MS = 1000
-/** A new placement leader hears every node that lives within this time. */
+/** Time within which a new placement leader receives a status report from every live node. */
 const REPORTED_WITHIN_MS = 3000
 const ASK_AGAIN_MS = 200
 
@@ -18,15 +20,16 @@ export async function showVersion(node: Node): Promise<wire.VersionInfo.$Propert
 }
 
 /**
- * Raises the version for good, or holds it; with `plan` only says what would be.
- * @throws RingKvError CONFLICT, naming the nodes without which it could rise; NO_QUORUM
+ * Irreversibly raises the cluster version or, with `hold`, pins it. `plan` makes it a dry run.
+ * @throws RingKvError CONFLICT, naming the nodes that block the upgrade; NO_QUORUM
  */
 export async function finalizeVersion(
   node: Node,
   { hold, plan }: Pick<wire.FinalizeVersionRequest, 'hold' | 'plan'>,
 ): Promise<wire.VersionInfo.$Properties> {
   const reports = await reportsOfAll(node)
-  if (reports.notLeader) throw new RingKvError('NO_QUORUM', 'placement has no reachable leader')
+  if (reports.notLeader)
+    throw new RingKvError('NO_QUORUM', 'the placement group has no reachable leader')
   const { view } = node.cluster
   const { release } = node.environment
   const { number, held } = view.clusterVersion
@@ -36,7 +39,8 @@ export async function finalizeVersion(
     throw new RingKvError('CONFLICT', `the cluster stays at version ${number}: ${who}`)
   }
   const to = hold ? number : reachable
-  // The first version cannot be set: software that knows no other would not take it in.
+  // The first version cannot be proposed: software that supports only that version does not know
+  // the command.
   if (to === FIRST_VERSION.number) return infoOf(node, reports)
   if (!plan && (to !== number || held !== hold)) {
     await proposeAgain(node, versionCommand(view, release, { to, held: hold }, reports.nodes))
@@ -49,7 +53,10 @@ export async function finalizeVersion(
   return { ...infoOf(node, reports), version: to, held: hold }
 }
 
-/** The last reports. It waits a while for a leader, and for nodes that were not heard yet. */
+/**
+ * The latest status reports, after waiting briefly for a placement leader and for nodes that have
+ * not reported yet.
+ */
 async function reportsOfAll(node: Node): Promise<ClusterReports> {
   for (let waitedMs = 0; ; waitedMs += ASK_AGAIN_MS) {
     const reports = await node.placement.reports()
@@ -79,8 +86,8 @@ function infoOf(node: Node, reports: ClusterReports): wire.VersionInfo.$Properti
 }
 
 function describe(node: Node, { node: id, speaks }: Holder): string {
-  if (speaks === undefined) return `node ${id} has not been heard: start it, or remove it`
-  return `node ${id} runs RingKV ${softwareOn(node, id)}, which speaks up to ${speaks.newest}`
+  if (speaks === undefined) return `node ${id} has not reported its version: start it, or remove it`
+  return `node ${id} runs RingKV ${softwareOn(node, id)}, which supports cluster versions up to ${speaks.newest}`
 }
 
 function softwareOn({ cluster }: Node, id: number): string {

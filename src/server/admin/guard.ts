@@ -1,6 +1,6 @@
 /**
- * Stands before the handlers of the Admin service: lets in who has the right, and has the audit log
- * say who changes what, and who was refused.
+ * The interceptor around the Admin service's handlers. It authenticates and authorizes each call,
+ * and records changes and denials in the audit log.
  */
 import type { sendUnaryData, ServerUnaryCall } from '@grpc/grpc-js'
 import { errorCodeOfWire, RingKvError, type ErrorCode } from '../../base/errors.ts'
@@ -28,19 +28,19 @@ type Failure = Parameters<Callback>[0]
 
 interface Caller {
   readonly identity: Identity
-  /** Address without its port. */
+  /** The caller's address, without its port. */
   readonly host: string
 }
 
-/** Who called, for handlers that want to know. */
+/** The caller of each request, for handlers that need it. */
 const CALLERS = new WeakMap<object, Caller>()
 
-/** Who sent this request; undefined in an insecure cluster. */
+/** The identity of the request's caller; undefined in an insecure cluster. */
 export function callerOf(request: object): Identity | undefined {
   return CALLERS.get(request)?.identity
 }
 
-/** From which address it came, without the port; undefined in an insecure cluster. */
+/** The request's source address, without the port; undefined in an insecure cluster. */
 export function hostOf(request: object): string | undefined {
   return CALLERS.get(request)?.host
 }
@@ -90,7 +90,7 @@ function guardedBy(node: Node, name: Name, handler: Handler, audit: Audit | unde
     })
   }
 
-  /** Calls that are open to everybody. */
+  /** Audits the RPCs that are open to unauthenticated callers. */
   function tellOfStranger(call: Call, code: 'ok' | ErrorCode): void {
     if (name === 'Login') loggedIn(call, code)
     if (name === 'TakeInvitation') invitationTaken(call, code)
@@ -101,10 +101,12 @@ function guardedBy(node: Node, name: Name, handler: Handler, audit: Audit | unde
     const { secretHash } = call.request as wire.TakeInvitationRequest
     const target = { invitation: idOfInvitation(secretHash) }
     if (code === 'ok') audit?.write({ ...entry, subject: '', target, outcome: code })
-    else access.refusals.tell({ ...entry, user: '', code, reason: 'the join token is not good' })
+    else access.refusals.tell({ ...entry, user: '', code, reason: 'the join token is invalid' })
   }
 
-  /** Failed logins count as refusals, of which a guest can cause many. */
+  /**
+   * Failed logins are logged as denials, which are rate-limited, because any caller can cause many.
+   */
   function loggedIn(call: Call, code: 'ok' | ErrorCode): void {
     const { user = '' } = call.request as wire.LoginRequest.$Properties
     const entry = { address: call.getPeer(), action: name }
@@ -123,14 +125,14 @@ function refusalOf(
   request: unknown,
 ): RingKvError | undefined {
   const { access, cluster } = node
-  // The handler says what is wrong with it.
+  // The handler reports the decoding error.
   if (request instanceof UndecodableRequest) return undefined
-  // The check of a call takes its request: see `ADMIN_RIGHTS`.
+  // `ADMIN_PERMISSIONS` pairs each RPC with a check of its request type.
   const check = ADMIN_RIGHTS[name].check as
     ((may: Demand, request: unknown, view: typeof cluster.view) => void) | undefined
   if (check === undefined) return undefined
   if (!access.isReady) {
-    return new RingKvError('NO_QUORUM', 'this node does not know the users yet: it is starting')
+    return new RingKvError('NO_QUORUM', 'this node is starting and has not loaded the users yet')
   }
   try {
     check(access.demandOf(identity), request, cluster.view)
@@ -141,7 +143,10 @@ function refusalOf(
   }
 }
 
-/** The history of the cluster names who has shown to be somebody, not who says to be. */
+/**
+ * Records the caller, and overwrites `by` so that the event history names the authenticated user
+ * instead of a claimed one.
+ */
 function introduce(call: Call, identity: Identity): void {
   const request = call.request as object
   CALLERS.set(request, { identity, host: call.getPeer().replace(/:\d+$/, '') })

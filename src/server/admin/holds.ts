@@ -1,6 +1,6 @@
 /**
- * Holds (placement/holds.ts) in the Admin service: changes are commands to placement, and the list
- * is what this node knows.
+ * The Admin RPCs for protected timestamps ("holds" in the API). Changes are proposed to placement,
+ * and the listing comes from this node's view.
  */
 import { RingKvError } from '../../base/errors.ts'
 import { timestamp } from '../../base/ids.ts'
@@ -43,7 +43,8 @@ export async function releaseHold(
   node: Node,
   { id }: wire.ReleaseHoldRequest,
 ): Promise<wire.ReleaseHoldResponse.$Properties> {
-  if (id === 0) throw new RingKvError('INVALID_ARGUMENT', 'give the id of the hold')
+  if (id === 0)
+    throw new RingKvError('INVALID_ARGUMENT', 'the id of the protected timestamp is required')
   const reply = await node.placement.propose({
     kind: 'release-hold',
     at: node.clock.now(),
@@ -53,7 +54,7 @@ export async function releaseHold(
   return {}
 }
 
-/** The holds that have not expired, as this node knows them. */
+/** The unexpired protected timestamps in this node's view. */
 export function listHolds(node: Node): wire.HoldInfo.$Properties[] {
   const now = node.clock.peek()
   const lasting = node.cluster.view.holds.filter(({ expiresAt }) => expiresAt > now)
@@ -67,7 +68,7 @@ async function changeHold(
   const reply = await node.placement.propose(command)
   if (reply.kind === 'hold') return holdInfo(node, reply.hold)
   if (reply.kind === 'error') throw new RingKvError(reply.error, reply.message)
-  throw new RingKvError('INTERNAL', `unexpected reply ${reply.kind}`)
+  throw new RingKvError('INTERNAL', `unexpected placement reply ${reply.kind}`)
 }
 
 function holdInfo(node: Node, hold: Hold): wire.HoldInfo.$Properties {

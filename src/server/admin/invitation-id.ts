@@ -1,4 +1,6 @@
-/** How people name an invitation: by the beginning of its hash, with which nobody can take it. */
+/**
+ * The public id of an invitation is a short prefix of its hash, which is not enough to redeem it.
+ */
 const ID_BYTES = 6
 
 export function idOfInvitation(secretHash: Uint8Array): string {

@@ -1,4 +1,7 @@
-/** Invitations of new machines in the Admin service. */
+/**
+ * The Admin RPCs for invitations, which let a new machine obtain its certificate with a single-use
+ * join token.
+ */
 import { RingKvError } from '../../base/errors.ts'
 import { timestamp } from '../../base/ids.ts'
 import { textPrefix } from '../../base/text.ts'
@@ -13,12 +16,15 @@ type InvitationInfo = wire.InvitationInfo.$Properties
 
 const RETRY_AFTER_MS = 500
 const SHOWN_CHARS = 40
-/** Guests may send more. */
+/** Length of a SHA-256 hash. Longer input from unauthenticated callers is truncated. */
 const HASH_BYTES = 32
 
 export class Invitations {
   private readonly node: Node
-  /** Hashes of those that are being taken: guests cause one command at a time for each. */
+  /**
+   * Hashes of the invitations being redeemed. Unauthenticated callers get one proposal in flight
+   * per invitation.
+   */
   private readonly taking = new Set<string>()
 
   constructor(node: Node) {
@@ -31,7 +37,10 @@ export class Invitations {
     const { hosts, lifeMs, sealed } = request
     rulesOf(node)
     if (lifeMs <= 0 || lifeMs > INVITATION_MS_MAX) {
-      throw new RingKvError('INVALID_ARGUMENT', 'an invitation is good for a day at most')
+      throw new RingKvError(
+        'INVALID_ARGUMENT',
+        'the lifetime of an invitation must be positive and at most one day',
+      )
     }
     const at = node.clock.peek()
     const secretHash = hex(request.secretHash)
@@ -59,7 +68,7 @@ export class Invitations {
     if (found.takenBy !== undefined) {
       throw new RingKvError(
         'CONFLICT',
-        'that join token has been used: if not by you, revoke the certificate (kvctl cert revoke)',
+        'this join token has already been used: if that was not you, revoke the certificate (kvctl cert revoke)',
       )
     }
     const change = { kind: 'withdraw-invitation', secretHash: found.secretHash } as const
@@ -68,10 +77,11 @@ export class Invitations {
   }
 
   /**
-   * For strangers. Only who knows the hash of an open invitation causes a command to placement.
-   * @throws RingKvError NOT_FOUND, also while this node has not heard of the invitation yet;
-   *   CONFLICT if it has expired or is another's; OVERLOADED; INVALID_ARGUMENT in an insecure
-   *   cluster
+   * Open to unauthenticated callers. Only the hash of a valid invitation causes a proposal to
+   * placement.
+   * @throws RingKvError NOT_FOUND, also if the invitation has not reached this node yet; CONFLICT
+   *   if it has expired or another data directory used it; OVERLOADED; INVALID_ARGUMENT in an
+   *   insecure cluster
    */
   async take(
     request: wire.TakeInvitationRequest,
@@ -79,7 +89,10 @@ export class Invitations {
     const { node, taking } = this
     const { access, clock } = node
     if (access.isSecure && !access.isReady) {
-      throw new RingKvError('NO_QUORUM', 'this node knows no join tokens yet: it is starting')
+      throw new RingKvError(
+        'NO_QUORUM',
+        'this node is starting and has not loaded the join tokens yet',
+      )
     }
     const { directory } = request
     const secretHash = hex(request.secretHash.subarray(0, HASH_BYTES))
@@ -88,7 +101,11 @@ export class Invitations {
     if (problem !== undefined) throw new RingKvError(problem.error, problem.message)
     if (taking.has(secretHash)) {
       const details = { retryAfterMs: RETRY_AFTER_MS }
-      throw new RingKvError('OVERLOADED', 'the join token is being used at this moment', details)
+      throw new RingKvError(
+        'OVERLOADED',
+        'another request with this join token is in progress',
+        details,
+      )
     }
     taking.add(secretHash)
     try {

@@ -1,7 +1,7 @@
 /**
- * Keyspaces in the Admin service. Every change is a command to placement, which checks it. The
- * answer waits a moment until this node knows the change too, so that the next request here finds
- * it.
+ * The Admin RPCs for keyspaces. Every change is proposed to placement, which validates it. The
+ * response waits briefly until the change has reached this node, so that the caller's next request
+ * here sees it.
  */
 import { RingKvError } from '../../base/errors.ts'
 import { keyspaceId, type KeyspaceId } from '../../base/ids.ts'
@@ -16,7 +16,9 @@ import type { KeyspaceUse } from '../../shard/state/usage.ts'
 import type { Node } from '../node/node.ts'
 import { encodePartition } from '../../net/wire/partition-codec.ts'
 
-/** How long an answer waits for this node to learn of the change, which is committed already. */
+/**
+ * How long to wait for a committed change to reach this node's view. The RPC succeeds either way.
+ */
 const HEARD_WITHIN_MS = 1000
 
 type Info = wire.KeyspaceInfo.$Properties
@@ -52,7 +54,7 @@ export async function showKeyspace(
   }
 }
 
-/** The sums of keys and bytes of each keyspace over all shards. */
+/** Each keyspace's key and byte counts, summed over all shards. */
 function totalsOf({ shards }: ClusterReports): Map<KeyspaceId, Omit<KeyspaceUse, 'keyspace'>> {
   const totals = new Map<KeyspaceId, { keys: number; bytes: number; historyBytes: number }>()
   for (const { keyspace, keys, bytes, historyBytes } of shards.flatMap(({ usage }) => usage)) {
@@ -67,8 +69,8 @@ function totalsOf({ shards }: ClusterReports): Map<KeyspaceId, Omit<KeyspaceUse,
 }
 
 /**
- * A split may give one half too much and the other too little, even less than nothing
- * (docs/decisions/0017).
+ * A split divides its counts by estimate instead of scanning, so one shard's count can be too high
+ * and the other's too low, even negative. Only the sum is exact.
  */
 function shownUse({ keys, bytes, historyBytes }: Omit<KeyspaceUse, 'keyspace'>) {
   return {
@@ -133,7 +135,7 @@ async function change(
   const reply = await node.placement.propose(command)
   if (reply.kind === 'keyspace') return reply
   if (reply.kind === 'error') throw new RingKvError(reply.error, reply.message)
-  throw new RingKvError('INTERNAL', `unexpected reply ${reply.kind}`)
+  throw new RingKvError('INTERNAL', `unexpected placement reply ${reply.kind}`)
 }
 
 function keyspaceInfo(keyspace: Keyspace): Info {
@@ -162,6 +164,6 @@ function decodePartition(rule: wire.PartitionRule.$Properties | null | undefined
     case KIND_ALL:
       return { kind: 'all' }
     default:
-      throw invalid(`partition rule ${kind as number} is not known`)
+      throw invalid(`unknown partition rule ${kind as number}`)
   }
 }

@@ -1,4 +1,7 @@
-/** Maintenance windows in the Admin service. */
+/**
+ * The Admin RPCs for maintenance windows, which suspend replica repair for labeled nodes during
+ * planned work.
+ */
 import { RingKvError } from '../../base/errors.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { hasLabels, sameLabels } from '../../placement/nodes.ts'
@@ -7,14 +10,17 @@ import { proposeAgain } from './propose.ts'
 
 type Labels = Readonly<Record<string, string>>
 
-/** @throws RingKvError NOT_FOUND where no node has these labels, INVALID_ARGUMENT, NO_QUORUM */
+/** @throws RingKvError NOT_FOUND if no node has these labels, INVALID_ARGUMENT, NO_QUORUM */
 export async function setMaintenance(
   node: Node,
   { labels: given, forMs, plan }: wire.SetMaintenanceRequest,
 ): Promise<wire.SetMaintenanceResponse.$Properties> {
   const labels = Object.fromEntries(given.map(({ name, value }) => [name ?? '', value ?? '']))
   if (given.length === 0 && forMs > 0) {
-    throw new RingKvError('INVALID_ARGUMENT', 'say which nodes are worked on, by their labels')
+    throw new RingKvError(
+      'INVALID_ARGUMENT',
+      'specify the labels of the nodes that are under maintenance',
+    )
   }
   const { maintenance } = await node.placement.work()
   const names = Object.keys(labels)

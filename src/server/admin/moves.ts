@@ -1,4 +1,4 @@
-/** Single shards that get another place or another leader, in the Admin service. */
+/** The Admin RPCs that move one replica of a shard or transfer its leadership. */
 import { RingKvError } from '../../base/errors.ts'
 import { nodeId, shardId, type NodeId, type ShardId } from '../../base/ids.ts'
 import { TRANSFER_BEGUN, type MembersAnswer } from '../../net/peer/transport.ts'
@@ -14,13 +14,15 @@ import { nodeNamed, planOf, removalInput, shardNamed } from './preflight.ts'
 import { proposeTask } from './propose.ts'
 import { taskInfo } from './tasks.ts'
 
-/** An election takes less, also where its first try fails. */
+/**
+ * Timeout of a leadership transfer. It is long enough for an election to fail once and be retried.
+ */
 const TRANSFER_WITHIN_MS = 5_000
 const ASK_EVERY_MS = 100
 
 /**
- * Begins a task, or finds the one that runs. With `plan` only says what would happen.
- * @throws RingKvError NOT_FOUND, CONFLICT where it cannot work, NO_QUORUM
+ * Starts a move task, or returns the identical one that is running. `plan` makes it a dry run.
+ * @throws RingKvError NOT_FOUND, CONFLICT if the move is impossible, NO_QUORUM
  */
 export async function moveReplica(
   node: Node,
@@ -29,7 +31,8 @@ export async function moveReplica(
   const move: TaskMove = { shard: shardId(shard), from: nodeId(from), to: nodeId(to) }
   const descriptor = shardNamed(node.cluster, move.shard)
   for (const id of [nodeId(from), move.to]) nodeNamed(node.cluster, id)
-  if (from === to) throw new RingKvError('INVALID_ARGUMENT', 'give two different nodes')
+  if (from === to)
+    throw new RingKvError('INVALID_ARGUMENT', 'the source and destination nodes must differ')
   if (moveState(move, node.cluster.view.shards) === 'done') {
     return { nothing: `shard ${shard} is on node ${to} already, and not on node ${from}` }
   }
@@ -48,7 +51,7 @@ export async function moveReplica(
   return { ...planned, task: taskInfo(task), existed: task.createdAt !== at }
 }
 
-/** Why the replica would wait for ever to lie there. */
+/** Why the destination cannot accept the replica, so that the task would never finish. */
 function obstacleOf(
   { shard, from, to }: TaskMove,
   { replicas: places }: Descriptor,
@@ -62,13 +65,13 @@ function obstacleOf(
   if (obstacle === undefined) return undefined
   return obstacle.code === 'NO_TARGET'
     ? `shard ${shard} has another replica in the same failure domain: choose a node in ${obstacle.detail}`
-    : `node ${to} takes no replicas now`
+    : `node ${to} is not accepting replicas`
 }
 
 /**
- * Answers when the shard is led by that node.
- * @throws RingKvError NOT_FOUND, CONFLICT if that node cannot lead it, NO_QUORUM if no transfer
- *   has begun, OUTCOME_UNKNOWN if one may have
+ * Resolves once the target node leads the shard.
+ * @throws RingKvError NOT_FOUND, CONFLICT if that node cannot lead it, NO_QUORUM if no transfer has
+ *   started, OUTCOME_UNKNOWN if one may have
  */
 export async function transferLeader(
   node: Node,
@@ -90,7 +93,7 @@ export async function transferLeader(
     if (response?.done === true) return { from }
     mayHaveBegun ||= answer === 'lost' || response?.note === TRANSFER_BEGUN
     if (node.time.monotonicMs() >= untilMs) {
-      const why = response?.note ?? 'it has no leader that answers'
+      const why = response?.note ?? 'the shard has no reachable leader'
       if (mayHaveBegun) {
         const message = `the transfer of shard ${shard} to node ${to} is not confirmed, and may still finish: ${why}`
         throw new RingKvError('OUTCOME_UNKNOWN', message)
@@ -101,7 +104,10 @@ export async function transferLeader(
   }
 }
 
-/** Undefined: no leader was found. `lost`: the request may have reached one, without a response. */
+/**
+ * Undefined if no leader was found; `lost` if the request may have reached one but no response
+ * arrived.
+ */
 async function askLeader(
   node: Node,
   shard: ShardId,

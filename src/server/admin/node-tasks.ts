@@ -1,4 +1,7 @@
-/** Nodes that become empty, or leave for good: what administrators ask of the Admin service. */
+/**
+ * The Admin RPCs for a node's lifecycle: drain, remove (decommission), undrain, and leader
+ * eviction.
+ */
 import { RingKvError } from '../../base/errors.ts'
 import { nodeId, type NodeId } from '../../base/ids.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
@@ -15,12 +18,15 @@ import { nodeNamed, planOf, problemsText, removalInput } from './preflight.ts'
 import { proposeAgain, proposeTask } from './propose.ts'
 import { taskInfo } from './tasks.ts'
 
-/** How long a change may take to come back to this node; the answer does not depend on it. */
+/**
+ * How long to wait for a committed change to reach this node's view. The RPC succeeds either way.
+ */
 const HEARD_WITHIN_MS = 1000
 
 /**
- * Begins a task, or finds the one that runs. With `plan` only says what would happen.
- * @throws RingKvError NOT_FOUND, CONFLICT where it cannot work, ALREADY_EXISTS, NO_QUORUM
+ * Starts a drain or removal task, or returns the identical one that is running. `plan` makes it a
+ * dry run.
+ * @throws RingKvError NOT_FOUND, CONFLICT if the node cannot be drained, ALREADY_EXISTS, NO_QUORUM
  */
 export async function drainNode(
   node: Node,
@@ -28,17 +34,18 @@ export async function drainNode(
 ): Promise<wire.PlannedTask.$Properties> {
   const target = nodeId(id)
   const { intent, liveness } = nodeNamed(node.cluster, target)
-  if (intent === 'removed') return { nothing: `node ${id} has been removed already` }
+  if (intent === 'removed') return { nothing: `node ${id} has already been removed` }
   const input = await removalInput(node)
   const held = [...input.view.shards.descriptors()].filter((descriptor) => {
     return replicaOn(descriptor, target) !== undefined
   })
   if (!remove && intent === 'draining' && held.length === 0) {
-    return { nothing: `node ${id} has been drained already, and holds nothing` }
+    return { nothing: `node ${id} is already drained` }
   }
-  // Placement takes some seconds to miss a node: lists call one that is silent suspect before.
+  // Placement takes a few seconds to notice a failure. Accept a node that the listings already show
+  // as suspect.
   if (lost && liveness === 'up' && !node.driver.misses(target)) {
-    throw new RingKvError('CONFLICT', `node ${id} is up: its data is not lost. Stop it first`)
+    throw new RingKvError('CONFLICT', `node ${id} is up, so its data is not lost: stop it first`)
   }
   refuseImpossible(target, held, input)
   const moves = held.map(({ shard }) => ({ shard, from: target, to: 0 as const }))
@@ -56,7 +63,8 @@ export async function drainNode(
 }
 
 /**
- * The node takes replicas again. What has left it stays where it is.
+ * Makes the node accept replicas and leaders again. Replicas that were already moved are not moved
+ * back.
  * @throws RingKvError NOT_FOUND, CONFLICT for a node that was removed, NO_QUORUM
  */
 export async function undrainNode(
@@ -71,20 +79,23 @@ export async function undrainNode(
   const running = tasks.find(({ task: { state, request } }) => {
     return state === 'running' && 'node' in request && request.node === target
   })
-  // This node's map may not show yet that the node rests.
+  // Always end leader eviction, because this node's view may not show it yet.
   if (!plan) {
     const at = node.clock.now()
     await proposeAgain(node, { kind: 'rest-node', at, node: target, forMs: 0 })
   }
   if (running === undefined && intent === 'member') return { wasMember: !rested }
   if (intent === 'removed') {
-    throw new RingKvError('CONFLICT', `node ${id} has been removed for good: it can join anew`)
+    throw new RingKvError(
+      'CONFLICT',
+      `node ${id} has been permanently removed: it can only join as a new node`,
+    )
   }
   const task = running?.task.id ?? 0
   if (plan) return { task }
-  const end = { at: node.clock.now(), state: 'cancelled', note: 'the node shall stay' } as const
+  const end = { at: node.clock.now(), state: 'cancelled', note: 'the node was undrained' } as const
   const ended = task !== 0 && (await proposeTask(node, { kind: 'task-end', task, ...end }))
-  // A drain that is done leaves the node draining, also one that was done just now.
+  // A completed drain leaves the node in the draining state, even if it completed just now.
   if (ended === false || ended.state === 'done') {
     await proposeAgain(node, { kind: 'set-node-intent', node: target, to: 'member' })
   }
@@ -93,7 +104,7 @@ export async function undrainNode(
 }
 
 /**
- * For a while the node leads nothing that another one can lead.
+ * Evicts leaders from the node for `forMs`, and returns how many shards it still leads.
  * @throws RingKvError NOT_FOUND, CONFLICT for a node that was removed, NO_QUORUM
  */
 export async function restNode(
@@ -118,20 +129,20 @@ export async function checkRemoval(
   node: Node,
   { nodes }: wire.CheckRemovalRequest,
 ): Promise<wire.CheckRemovalResponse.$Properties> {
-  if (nodes.length === 0) throw new RingKvError('INVALID_ARGUMENT', 'name a node at least')
+  if (nodes.length === 0) throw new RingKvError('INVALID_ARGUMENT', 'specify at least one node')
   const targets = nodes.map((id) => nodeNamed(node.cluster, nodeId(id)).id)
   return { problems: [...removalProblems(targets, await removalInput(node))] }
 }
 
-/** A task that cannot come to its end does not begin. */
+/** Rejects a drain that could never finish. */
 function refuseImpossible(target: NodeId, held: readonly Descriptor[], input: RemovalInput): void {
   const problems = [...withoutMajority(held, input), ...drainProblems([target], input)]
   if (problems.length === 0) return
-  const what = `node ${target} cannot become empty: ${problemsText(problems)}`
+  const what = `node ${target} cannot be drained: ${problemsText(problems)}`
   throw new RingKvError('CONFLICT', what)
 }
 
-/** Shards that cannot change their members at this moment. */
+/** The shards that currently lack the quorum for a membership change. */
 function withoutMajority(held: readonly Descriptor[], { view }: RemovalInput): RemovalProblem[] {
   return held
     .filter(({ replicas }) => {

@@ -1,9 +1,9 @@
 /**
- * What an administrator is told before anything begins: what would happen, and what cannot work.
- * This node judges by its copy of the map and by what the placement leader has been told.
+ * Preflight checks and cost estimates that administrators see before a task starts. They are based
+ * on this node's view and on the status reports that the placement leader has received.
  */
 import { RingKvError } from '../../base/errors.ts'
-import { PLACEMENT_SHARD, type NodeId, type ShardId } from '../../base/ids.ts'
+import type { NodeId, ShardId } from '../../base/ids.ts'
 import type { ClusterReports } from '../../net/peer/transport.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { moveSeconds } from '../../placement/decide/move-time.ts'
@@ -19,20 +19,24 @@ import type { TaskMove } from '../../placement/task.ts'
 import type { ClusterView } from '../../placement/view.ts'
 import type { Descriptor } from '../../shard/descriptor.ts'
 import type { Node } from '../node/node.ts'
+import { shardName } from '../../placement/state/shard-name.ts'
 
 export interface PlanningInput extends RemovalInput {
-  /** Bytes that a node sends in a second; nodes are configured alike. */
+  /** A node's snapshot rate limit in bytes per second, assumed to be the same on all nodes. */
   readonly snapshotRate: number
 }
 
-/** How many problems are named. */
+/** Maximum number of problems listed in a message. */
 const NAMED_MAX = 5
 
-/** @throws RingKvError NO_QUORUM where placement does not answer */
+/** @throws RingKvError NO_QUORUM if the placement group does not respond */
 export async function removalInput(node: Node): Promise<PlanningInput> {
   const reports = await node.placement.reports()
   if (reports.notLeader) {
-    throw new RingKvError('NO_QUORUM', 'placement does not answer; try again in a moment')
+    throw new RingKvError(
+      'NO_QUORUM',
+      'the placement group is not responding; try again in a moment',
+    )
   }
   const { view } = node.cluster
   const observations = observationsOf(reports, view)
@@ -54,7 +58,9 @@ export function shardNamed({ view }: Node['cluster'], id: ShardId): Descriptor {
   return descriptor
 }
 
-/** What these moves cost, and how safe the shards are meanwhile. */
+/**
+ * The estimated size and duration of these moves, and the shards' fault tolerance while they run.
+ */
 export function planOf(
   moves: readonly (Omit<TaskMove, 'to'> & { readonly to: NodeId | 0 })[],
   { view, observations, snapshotRate }: Omit<PlanningInput, 'replicas'>,
@@ -78,7 +84,7 @@ export function planOf(
   }
 }
 
-/** One line that names the first problems with shard and failure domain. */
+/** A one-line summary of the first problems, with their shards and failure domains. */
 export function problemsText(problems: readonly RemovalProblem[]): string {
   const named = problems.slice(0, NAMED_MAX).map(problemText).join('; ')
   const more = problems.length - NAMED_MAX
@@ -86,8 +92,8 @@ export function problemsText(problems: readonly RemovalProblem[]): string {
 }
 
 function problemText({ code, shard, domain }: RemovalProblem): string {
-  const what = shard === PLACEMENT_SHARD ? 'the placement group' : `shard ${shard}`
-  if (code === 'NO_QUORUM') return `${what} has no majority without it`
+  const what = shardName(shard)
+  if (code === 'NO_QUORUM') return `${what} does not have a quorum without it`
   const where = domain === '' ? '' : ` from ${domain}`
   return `no node is left to take the replica of ${what}${where}: add a node first`
 }

@@ -1,18 +1,19 @@
-/** Brings what an administrator asks for to placement. */
+/**
+ * Proposes administrators' commands to the placement group, with retries across leader elections.
+ */
 import { RingKvError } from '../../base/errors.ts'
 import type { PlacementCommand, PlacementRefusal, PlacementReply } from '../../placement/command.ts'
 import type { Task } from '../../placement/task.ts'
 import type { Node } from '../node/node.ts'
 
-/** Enough tries to outlast an election of the placement group. */
+/** Maximum attempts; enough to outlast an election in the placement group. */
 const TRIES_MAX = 15
 const RETRY_MS = 200
 
 /**
- * Repeats the command while placement elects a leader: only for a command that does no harm when it
- * comes twice.
- * @throws RingKvError with which placement refuses it, NO_QUORUM, or OUTCOME_UNKNOWN if any
- *   attempt may have been logged
+ * Proposes a command, retrying while placement has no leader. The command must be idempotent.
+ * @throws RingKvError placement's rejection, NO_QUORUM, or OUTCOME_UNKNOWN if any attempt may have
+ *   been logged
  */
 export async function proposeAgain(
   node: Node,
@@ -36,12 +37,13 @@ async function answered(node: Node, command: PlacementCommand): Promise<Placemen
   }
 }
 
-/** The same for commands that placement answers with a task. */
+/** Like `proposeWithRetry`, for commands whose reply is a task. */
 export async function proposeTask(
   node: Node,
   command: Extract<PlacementCommand, { kind: 'task-add' | 'task-end' }>,
 ): Promise<Task> {
   const reply = await proposeAgain(node, command)
-  if (reply.kind !== 'task') throw new RingKvError('INTERNAL', `placement said ${reply.kind}`)
+  if (reply.kind !== 'task')
+    throw new RingKvError('INTERNAL', `unexpected placement reply ${reply.kind}`)
   return reply.task
 }

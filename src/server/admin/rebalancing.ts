@@ -1,7 +1,7 @@
 /**
- * `kvctl rebalance`: a person sees a plan and then has exactly that carried out. The name of a plan
- * follows from its moves (plan-id.ts). So it is planned again before it is carried out, on whatever
- * node, and another name means that the cluster has changed.
+ * The RPC behind `kvctl rebalance`: an administrator reviews a plan, then applies exactly that
+ * plan. A plan's id is a hash of its moves (plan-id.ts), so any node can recompute the plan when it
+ * is applied. A different id means that the cluster has changed.
  */
 import type { wire } from '../../net/wire/protobuf.ts'
 import { balanceMoves } from '../../placement/decide/balancing.ts'
@@ -15,7 +15,7 @@ import { planOf, removalInput } from './preflight.ts'
 import { proposeTask } from './propose.ts'
 import { taskInfo } from './tasks.ts'
 
-/** Plans that are remembered, only to tell how a newer one differs. */
+/** Number of recent plans that are cached, only to show how a newer plan differs. */
 const SHOWN_MAX = 16
 
 export class Rebalancing {
@@ -42,11 +42,13 @@ export class Rebalancing {
     const planned = { ...planOf(moves, input), plan }
     if (apply === '') {
       this.remember(plan, moves)
-      return { planned: { ...planned, nothing: plan === '' ? 'replicas are spread evenly' : '' } }
+      return {
+        planned: { ...planned, nothing: plan === '' ? 'replicas are already balanced' : '' },
+      }
     }
     if (plan !== apply) {
       if (earlier?.state === 'done') {
-        return { planned: { nothing: `plan ${apply} has been carried out already` } }
+        return { planned: { nothing: `plan ${apply} has already been applied` } }
       }
       this.remember(plan, moves)
       const before = this.shown.get(apply)
@@ -60,7 +62,7 @@ export class Rebalancing {
     return { planned: { ...planned, task: taskInfo(task), existed: task.createdAt !== at } }
   }
 
-  /** Others have their turn between the slices: a large cluster takes seconds. */
+  /** Yields to the event loop between slices, because planning a large cluster takes seconds. */
   private async plan(
     { view, replicas, observations }: RemovalInput,
     { operators }: PlacementWork,

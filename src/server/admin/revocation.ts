@@ -1,4 +1,4 @@
-/** Revoked certificates in the Admin service. */
+/** The Admin RPCs for the cluster's certificate revocation list. */
 import { RingKvError } from '../../base/errors.ts'
 import { timestamp } from '../../base/ids.ts'
 import { shown } from '../../base/shown.ts'
@@ -9,12 +9,12 @@ import type { Node } from '../node/node.ts'
 import { changeRules, rulesOf } from './access-rules.ts'
 import { callerOf } from './guard.ts'
 
-/** The longest life of a certificate, for those of which only the number is known. */
+/** Validity assumed for a certificate whose expiry is unknown: 100 years, in microseconds. */
 const LIFE_MICROS_MAX = 36_500 * 24 * 3_600 * 1_000_000
 
 /**
- * @throws RingKvError INVALID_ARGUMENT, OVERLOADED, and CONFLICT without `force` where the caller
- *   would shut itself out, or this node and those that share its certificate
+ * @throws RingKvError INVALID_ARGUMENT, OVERLOADED, and CONFLICT without `force` if the revocation
+ *   would lock out the caller, or this node and those that share its certificate
  */
 export async function revokeCertificates(
   node: Node,
@@ -35,13 +35,13 @@ export async function revokeCertificates(
     if (revoked.covers(callerOf(request)?.certificateId)) {
       throw new RingKvError(
         'CONFLICT',
-        'you show this certificate yourself, and would be shut out: use another one, or say --force',
+        'you are using this certificate and would be locked out: connect with another one, or pass --force',
       )
     }
     if (revoked.covers(node.environment.certificates?.own)) {
       throw new RingKvError(
         'CONFLICT',
-        `node ${node.self} shows this certificate, and perhaps others do: give them new ones first (kvctl cert renew), or say --force`,
+        `node ${node.self} uses this certificate, and other nodes may too: renew their certificates first (kvctl cert renew), or pass --force`,
       )
     }
   }
@@ -61,6 +61,6 @@ function checkedSerial(text: string): string {
   if (serial !== undefined) return serial
   throw new RingKvError(
     'INVALID_ARGUMENT',
-    `${shown(text)} is no serial number of a certificate: expected a hexadecimal integer of up to 32 bytes`,
+    `invalid certificate serial number ${shown(text)}: expected a hexadecimal integer of up to 32 bytes`,
   )
 }

@@ -1,6 +1,6 @@
 /**
- * Settings of the whole cluster in the Admin service: a change is a command to placement, and the
- * list is what this node knows.
+ * The Admin RPCs for cluster-wide settings. Changes are proposed to placement, and the listing
+ * comes from this node's view.
  */
 import { RingKvError } from '../../base/errors.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
@@ -12,7 +12,9 @@ import {
 } from '../../placement/settings.ts'
 import type { Node } from '../node/node.ts'
 
-/** How long a change may take to come back to this node; the answer does not depend on it. */
+/**
+ * How long to wait for a committed change to reach this node's view. The RPC succeeds either way.
+ */
 const HEARD_WITHIN_MS = 1000
 
 export function listSettings(node: Node): wire.SettingInfo.$Properties[] {
@@ -23,7 +25,7 @@ export function listSettings(node: Node): wire.SettingInfo.$Properties[] {
 }
 
 /**
- * Changes all settings that are given, or none; with `plan` only says what would change.
+ * Changes the given settings atomically. `plan` makes it a dry run.
  * @throws RingKvError INVALID_ARGUMENT, naming the setting, the value and the bounds
  */
 export async function changeSettings(
@@ -40,7 +42,7 @@ export async function changeSettings(
     return from === to ? [] : [{ name, from, to }]
   })
   if (plan) return { changes }
-  // All that is wanted, as this node may not know the newest values.
+  // Propose every requested value, not only those that differ: this node's view may be stale.
   const reply = await node.placement.propose({ kind: 'set-settings', changes: values })
   if (reply.kind === 'error') throw new RingKvError(reply.error, reply.message)
   const isKnown = (): boolean =>
@@ -50,9 +52,9 @@ export async function changeSettings(
 }
 
 function problemOf(values: Readonly<Record<string, number>>): string | undefined {
-  if (Object.keys(values).length === 0) return 'there is nothing to change: give a setting'
+  if (Object.keys(values).length === 0) return 'specify at least one setting to change'
   if ('clockShiftMs' in values) {
-    return 'clockShiftMs follows from the stamps in the logs: see "kvctl clock adopt"'
+    return 'clockShiftMs is derived from the timestamps in the logs: see "kvctl clock adopt"'
   }
   return settingsProblem(values)
 }

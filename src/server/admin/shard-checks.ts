@@ -1,4 +1,7 @@
-/** Checks of replicas in the Admin service: the shard's leader does them, on whatever node. */
+/**
+ * The Admin RPC for replica consistency checks. It is forwarded to the shard's leader, which runs
+ * the check.
+ */
 import { RingKvError } from '../../base/errors.ts'
 import { shardId } from '../../base/ids.ts'
 import { encodeReport } from '../../net/peer/check-codec.ts'
@@ -21,6 +24,9 @@ export async function checkShard(
   try {
     return encodeReport(await node.transport.checkReplicas(leader, request))
   } catch {
-    throw new RingKvError('NO_QUORUM', `node ${leader}, which leads shard ${shard}, is silent`)
+    throw new RingKvError(
+      'NO_QUORUM',
+      `node ${leader}, the leader of shard ${shard}, is not responding`,
+    )
   }
 }

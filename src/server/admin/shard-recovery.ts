@@ -1,6 +1,7 @@
 /**
- * Shards without a majority in the Admin service (docs/design/06-placement.md "Lost majority"):
- * what is left of one, and its end. Placement and the surviving node do the rest by themselves.
+ * The Admin RPC for unsafe recovery of a shard that has permanently lost its quorum. It finds the
+ * surviving replicas and abandons the shard. Placement and the chosen survivor's node then create
+ * the replacement shard.
  */
 import { RingKvError } from '../../base/errors.ts'
 import { shardId, type NodeId, type ShardId } from '../../base/ids.ts'
@@ -10,7 +11,9 @@ import { isLost, majorityProblem, type LostShard } from '../../placement/lost-sh
 import type { Descriptor } from '../../shard/descriptor.ts'
 import type { Node } from '../node/node.ts'
 
-/** This node shall know what it says; if the map is late, that does no harm. */
+/**
+ * How long to wait for the committed change to reach this node's view. The RPC succeeds either way.
+ */
 const HEARD_MS = 2_000
 
 /** @throws RingKvError NOT_FOUND, CONFLICT, NO_QUORUM */
@@ -30,7 +33,7 @@ export async function recoverShard(
   const found = { shard, survivors: survivors.map(encodeSurvivor), lost: silent }
   if (request.plan) return { ...found, refusal: refusal ?? '', ...stateOf(known) }
   if (refusal !== undefined || best === undefined) throw new RingKvError('CONFLICT', refusal!)
-  // The replica that was chosen goes on as long as its node lives.
+  // Keep a previously chosen replica as long as its node is reachable.
   const chosen = survivors.find(({ replica }) => replica === known?.replica) ?? best
   const reply = await node.placement.propose({
     kind: 'give-up-shard',
@@ -39,32 +42,33 @@ export async function recoverShard(
     replica: chosen.replica,
   })
   if (reply.kind === 'error') throw new RingKvError(reply.error, reply.message)
-  if (reply.kind !== 'lost-shard') throw new RingKvError('INTERNAL', `placement said ${reply.kind}`)
+  if (reply.kind !== 'lost-shard')
+    throw new RingKvError('INTERNAL', `unexpected placement reply ${reply.kind}`)
   await node.placement.heard(() => view.lostShard(shard) !== undefined, HEARD_MS)
   return { ...found, ...stateOf(reply.lost) }
 }
 
-/** Why the shard cannot be given up now, as a phrase; undefined when it can. */
+/** Why the shard cannot be abandoned now; undefined if it can. */
 function refusalOf(
   { cluster, config }: Node,
   descriptor: Descriptor,
   survivors: readonly Survivor[],
   silent: readonly NodeId[],
 ): string | undefined {
-  // It may have more than the others.
+  // An unreachable node that is not down yet may have a longer log than the survivors.
   const unclear = silent.filter((id) => !isLost(cluster.view.node(id)))
   if (unclear.length > 0) {
     const seconds = Math.round(config.nodeDownAfter / 1000)
-    return `no answer from node ${unclear.join(', ')}, not down yet: that takes ${seconds} s of silence`
+    return `no response from node ${unclear.join(', ')}, which is not declared down until it has been unreachable for ${seconds} s`
   }
   const problem = majorityProblem(descriptor, (id) => cluster.view.node(id))
   if (problem !== undefined) return problem
   return survivors.length === 0
-    ? `nothing is left of shard ${descriptor.shard}: no node that answers has a replica`
+    ? `shard ${descriptor.shard} cannot be recovered: no reachable node has a replica`
     : undefined
 }
 
-/** What is left: the replica that has the most comes first. */
+/** Queries all replicas. The survivor with the most up-to-date log is first. */
 async function askReplicas(
   node: Node,
   { shard, replicas }: Descriptor,

@@ -1,6 +1,6 @@
 /**
- * Splits in the Admin service: finds the token at which a shard is to be divided, and has placement
- * record an operator.
+ * The Admin RPC for manual splits. It determines the split token and proposes a split operator to
+ * placement.
  */
 import { RingKvError } from '../../base/errors.ts'
 import { keyOfBytes, shardId } from '../../base/ids.ts'
@@ -12,7 +12,7 @@ import type { Descriptor } from '../../shard/descriptor.ts'
 import type { Node } from '../node/node.ts'
 import { proposeAgain } from './propose.ts'
 
-/** When placement gives up a split that does not come about. */
+/** Time after which an unfinished split operator times out. */
 const TIMEOUT_MS = 60_000
 
 /** @throws RingKvError NOT_FOUND, KEYSPACE_UNKNOWN, INVALID_ARGUMENT, CONFLICT, ALREADY_EXISTS */
@@ -39,7 +39,8 @@ export async function splitShard(
     reason: 'asked',
     timeoutMs: TIMEOUT_MS,
   })
-  if (reply.kind !== 'operator') throw new RingKvError('INTERNAL', `placement said ${reply.kind}`)
+  if (reply.kind !== 'operator')
+    throw new RingKvError('INTERNAL', `unexpected placement reply ${reply.kind}`)
   return { ...plan, operator: operatorInfo(reply.operator) }
 }
 

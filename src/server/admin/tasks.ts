@@ -1,6 +1,8 @@
-/** Tasks and events in the Admin service, as the placement leader tells them. */
+/** The Admin RPCs for tasks and the event history, based on the placement leader's work report. */
 import type { wire } from '../../net/wire/protobuf.ts'
 import type { Operator } from '../../placement/operator.ts'
+import { shardName } from '../../placement/state/shard-name.ts'
+import { displayNote } from '../../placement/state/stored-notes.ts'
 import type { Task, TaskRequest } from '../../placement/task.ts'
 import type { TaskReport } from '../../placement/work.ts'
 import type { Node } from '../node/node.ts'
@@ -25,26 +27,36 @@ export async function cancelTask(
 }
 
 /**
- * Tasks and operators that have ended, the oldest first.
+ * Finished tasks and operators, oldest first.
  * @throws RingKvError NO_QUORUM
  */
 export async function listEvents(node: Node): Promise<wire.EventInfo.$Properties[]> {
   const { tasks, operators } = await node.placement.work()
   const events = [
     ...tasks.map(({ task: { id, state, note, by, endedAt, request } }) => {
-      return { at: endedAt, kind: 'task', id, text: taskText(request), state, note, by }
+      const text = taskText(request)
+      return { at: endedAt, kind: 'task', id, text, state, note: displayNote(note), by }
     }),
     ...operators.map((operator) => {
       const { id, state, note, reason, changedAt } = operator
-      const text = operatorText(operator)
-      return { at: changedAt, kind: 'operator', id, text, state, note, by: reason }
+      const text = operatorText(operator, node.cluster)
+      return {
+        at: changedAt,
+        kind: 'operator',
+        id,
+        text,
+        state,
+        note: displayNote(note),
+        by: reason,
+      }
     }),
   ]
   return events.filter(({ state }) => state !== 'running').sort((a, b) => a.at - b.at)
 }
 
 export function taskInfo(task: Task): wire.TaskInfo.$Properties {
-  const { id, request, by, state, note, createdAt, endedAt } = task
+  const { id, request, by, state, createdAt, endedAt } = task
+  const note = displayNote(task.note)
   return { id, kind: request.kind, text: taskText(request), by, state, note, createdAt, endedAt }
 }
 
@@ -75,10 +87,14 @@ function taskText(request: TaskRequest): string {
   }
 }
 
-function operatorText({ shard, action }: Operator): string {
-  if (action.kind === 'split') return `split shard ${shard}; the upper half is ${action.child}`
+/** Describes an operator by nodes. The source node is omitted if this node no longer knows it. */
+function operatorText({ shard, action }: Operator, cluster: Node['cluster']): string {
+  if (action.kind === 'split') return `split shard ${shard}, creating shard ${action.child}`
   const { add, remove } = action
-  if (add === 0) return `replica ${remove} of shard ${shard} goes`
-  const place = remove === 0 ? '' : ` in place of replica ${remove}`
-  return `shard ${shard} gets a replica on node ${add}${place}`
+  const name = shardName(shard)
+  if (remove === 0) return `add a replica of ${name} on node ${add}`
+  const from = cluster.nodeOfReplica(shard, remove)
+  const replica =
+    from === undefined ? `a replica of ${name}` : `${name}'s replica from node ${from}`
+  return add === 0 ? `remove ${replica}` : `move ${replica} to node ${add}`
 }

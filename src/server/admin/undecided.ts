@@ -1,6 +1,7 @@
 /**
- * Transactions that a person has to decide (docs/design/06-placement.md "Lost majority"): they were
- * prepared in a shard that lost its majority, and nobody else remembers them.
+ * The Admin RPCs for in-doubt transactions, which an administrator must commit or abort manually.
+ * They were prepared in a shard that then lost its quorum, and no other participant knows their
+ * outcome.
  */
 import { RingKvError } from '../../base/errors.ts'
 import type { NodeId, ShardId } from '../../base/ids.ts'
@@ -22,16 +23,22 @@ export async function decideTransaction(
   { client, sequence, commit }: wire.DecideTransactionRequest,
 ): Promise<wire.DecideTransactionResponse.$Properties> {
   const { found, silent } = await findUndecided(node)
-  // It must end in the same way everywhere.
+  // The decision must reach every participant, so all of them must be reachable.
   if (silent.length > 0) {
-    throw new RingKvError('NO_QUORUM', `the leaders of shards ${silent.join(', ')} do not answer`)
+    throw new RingKvError(
+      'NO_QUORUM',
+      `the leaders of shards ${silent.join(', ')} are not responding`,
+    )
   }
   const parts = found.filter(({ id }) => id.client === client && id.sequence === sequence)
   if (parts.length === 0) {
-    throw new RingKvError('NOT_FOUND', `no transaction ${client}/${sequence} waits for a decision`)
+    throw new RingKvError(
+      'NOT_FOUND',
+      `transaction ${client}/${sequence} is not waiting for a decision`,
+    )
   }
   const at = parts.map(({ preparedAt }) => preparedAt).reduce((a, b) => (a > b ? a : b))
-  const refusal = { code: 'RETRY', message: 'a person has decided that it did not happen' } as const
+  const refusal = { code: 'RETRY', message: 'an administrator aborted the transaction' } as const
   for (const { id, token } of parts) {
     const abort: Command = { kind: 'abort', id, participants: [], refusal }
     await submit(node, token, commit ? { kind: 'commit', id, at } : abort)
@@ -39,7 +46,7 @@ export async function decideTransaction(
   return { shards: parts.map(({ shard }) => shard) }
 }
 
-/** Only shards that took the place of a lost one can have any, and those split off from them. */
+/** Only replacement shards, and shards split off from them, can have in-doubt transactions. */
 async function findUndecided(
   node: Node,
 ): Promise<{ readonly found: UndecidedTransaction[]; readonly silent: ShardId[] }> {

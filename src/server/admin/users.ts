@@ -1,6 +1,6 @@
 /**
- * Users and roles in the Admin service. Every change is a command to placement. The answer waits a
- * moment until this node goes by it; the others do within seconds.
+ * The Admin RPCs for login, users and roles. Every change is proposed to placement. The response
+ * waits briefly until this node enforces the change; other nodes follow within seconds.
  */
 import { closestMatch } from 'leven'
 import { keyBytes, keyOfBytes, type Key } from '../../base/ids.ts'
@@ -25,11 +25,11 @@ import { callerOf } from './guard.ts'
 type UserInfo = wire.UserInfo.$Properties
 type RoleInfo = wire.RoleInfo.$Properties
 
-/** Letters that a name may be off and still be taken for a known one. */
+/** Maximum edit distance for suggesting an existing keyspace name. */
 const TYPOS_MAX = 2
 
 /**
- * @param from address of who asks, without its port
+ * @param from the caller's address, without its port
  * @throws RingKvError UNAUTHENTICATED, OVERLOADED, INVALID_ARGUMENT in an insecure cluster
  */
 export function login(
@@ -69,7 +69,7 @@ export async function addUser(node: Node, request: wire.AddUserRequest): Promise
   return userNamed(node, name)
 }
 
-/** @throws RingKvError NOT_FOUND, CONFLICT for the last one with all rights */
+/** @throws RingKvError NOT_FOUND, CONFLICT for the last user with the root role */
 export async function dropUser(node: Node, request: wire.DropUserRequest): Promise<object> {
   const { name } = request
   await change(node, request, { kind: 'drop-user', name })
@@ -77,9 +77,9 @@ export async function dropUser(node: Node, request: wire.DropUserRequest): Promi
 }
 
 /**
- * @param from address of who asks, without its port
+ * @param from the caller's address, without its port
  * @throws RingKvError NOT_FOUND, INVALID_ARGUMENT. With an old password: PERMISSION_DENIED if it is
- *   wrong, CONFLICT if it has been changed meanwhile, OVERLOADED
+ *   incorrect, CONFLICT if it was changed concurrently, OVERLOADED
  */
 export async function setPassword(
   node: Node,
@@ -94,7 +94,7 @@ export async function setPassword(
   return userNamed(node, name)
 }
 
-/** @throws RingKvError NOT_FOUND, CONFLICT if nobody would have all rights any more */
+/** @throws RingKvError NOT_FOUND, CONFLICT if no user would have the root role */
 export async function changeUser(node: Node, request: wire.ChangeUserRequest): Promise<UserInfo> {
   const { name, grant, revoke } = request
   await change(node, request, { kind: 'change-user', name, grant, revoke })
@@ -129,7 +129,9 @@ export async function changeRole(node: Node, request: wire.ChangeRoleRequest): P
   return { ...roleNamed(node, name), warnings: warningsOf(node, granted) }
 }
 
-/** A keyspace may be made later, so rights on it are no error. */
+/**
+ * A permission on an unknown keyspace is only a warning, because the keyspace may be created later.
+ */
 function warningsOf({ cluster }: Node, granted: readonly Grant[]): string[] {
   const known = cluster.view.keyspaces().map(({ name }) => name)
   const named = new Set(granted.flatMap((grant) => ('keyspace' in grant ? grant.keyspace : [])))
@@ -171,7 +173,7 @@ function encodeRight(grant: Grant): wire.Right.$Properties {
   return { name: right, keyspace, prefix: keyBytes(prefix as Key) }
 }
 
-/** Placement checks what comes of it. */
+/** The result is validated with the command that contains it. */
 function decodeRight({ name, keyspace, prefix }: wire.Right.$Properties): Grant {
   if (!keyspace) return { right: (name ?? '') as ClusterRight }
   return { right: (name ?? '') as KeyRight, keyspace, prefix: keyOfBytes(bytesOf(prefix)) }

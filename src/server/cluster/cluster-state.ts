@@ -1,9 +1,9 @@
 /**
- * This node's copy of what placement knows: shard map, nodes, keyspaces, settings. It may be old,
- * so everything that acts on it is checked again by epochs. Besides the view it keeps what hot
- * paths need in the form in which they need it.
+ * This node's cached copy of the cluster metadata: shard map, nodes, keyspaces and settings. It may
+ * be stale, so every action based on it is validated again by descriptor epochs. In addition to the
+ * view, it holds derived structures for the hot paths.
  */
-import type { KeyspaceId, NodeId } from '../../base/ids.ts'
+import type { KeyspaceId, NodeId, ReplicaId, ShardId } from '../../base/ids.ts'
 import { stepAt, RELEASE, type Release } from '../../base/release.ts'
 import type { RequestContext, KeyspaceRef } from '../../net/wire/request-context.ts'
 import { eraOf } from '../../placement/era.ts'
@@ -12,21 +12,23 @@ import { ClusterView, type MapDelta } from '../../placement/view.ts'
 import type { KeyspaceRules, Limits } from '../../shard/messages/command.ts'
 import type { Descriptor } from '../../shard/descriptor.ts'
 import type { ShardSettings } from './shard-settings.ts'
+import { FormerReplicas } from './former-replicas.ts'
 
 export class ClusterState implements RequestContext {
   readonly view = new ClusterView()
   shardSettings: ShardSettings
   limits: Limits
   /**
-   * While listeners hear of a map with which placement has begun anew: what the last one had. See
-   * `eraOf`.
+   * The shards of the previous map. Set only while listeners are notified of a delta that starts a
+   * new recovery epoch (see `recoveryEpochOf`).
    */
   formerShards: readonly Descriptor[] = []
   private readonly release: Release
   private byName = new Map<string, KeyspaceRef>()
+  private readonly formerReplicas = new FormerReplicas()
   private readonly listeners = new Set<(delta: MapDelta) => void>()
 
-  /** @param release what this software speaks */
+  /** @param release the cluster versions that this software supports */
   constructor(release = RELEASE) {
     this.release = release
     this.limits = limitsOf(this.view.settings)
@@ -34,11 +36,12 @@ export class ClusterState implements RequestContext {
   }
 
   /**
-   * Takes in a delta. Returns false and changes nothing if earlier deltas are missing: then ask
-   * again from `view.version`.
+   * Applies a delta. If earlier deltas are missing it changes nothing and returns false; the caller
+   * should then request the changes since `view.version`.
    */
   apply(delta: MapDelta): boolean {
     const former = this.beginsEra(delta) ? [...this.view.shards.descriptors()] : []
+    this.formerReplicas.observe(this.view, delta)
     if (!this.view.apply(delta)) return false
     this.refresh()
     this.formerShards = former
@@ -48,11 +51,12 @@ export class ClusterState implements RequestContext {
   }
 
   /**
-   * Takes in descriptors that replicas here know before placement does. They must be all parts that
-   * a shard became, so that every token keeps an owner. Listeners get a delta of version 0.
+   * Applies descriptors that local replicas know before placement does. They must include all parts
+   * of a split shard, so that every token keeps an owner. Listeners receive a delta with version 0.
    */
   learn(descriptors: readonly Descriptor[]): void {
     if (!this.isCoveredBy(descriptors)) return
+    this.formerReplicas.observe(this.view, { ...NO_NEWS, descriptors })
     const news = descriptors.filter((descriptor) => this.view.shards.upsert(descriptor))
     if (news.length === 0) return
     for (const listener of this.listeners) listener({ ...NO_NEWS, descriptors: news })
@@ -80,7 +84,7 @@ export class ClusterState implements RequestContext {
     )
   }
 
-  /** Calls `listener` after every change; returns how to stop it. */
+  /** Calls `listener` after every change. Returns a function that unsubscribes. */
   onChange(listener: (delta: MapDelta) => void): () => void {
     this.listeners.add(listener)
     return () => this.listeners.delete(listener)
@@ -98,10 +102,16 @@ export class ClusterState implements RequestContext {
     return this.shardSettings.keyspaces.get(id)
   }
 
-  /** The name, for people; empty if the keyspace was dropped. */
+  /** The keyspace's name, for messages; empty if it was dropped. */
   keyspaceName(id: KeyspaceId): string {
     for (const keyspace of this.view.keyspaces()) if (keyspace.id === id) return keyspace.name
     return ''
+  }
+
+  /** The node of a current or recently removed replica; undefined if it is not known. */
+  nodeOfReplica(shard: ShardId, replica: ReplicaId): NodeId | undefined {
+    const place = this.view.descriptorOf(shard)?.replicas.find((each) => each.replica === replica)
+    return place?.node ?? this.formerReplicas.nodeOf(shard, replica)
   }
 
   addressOf(node: NodeId): string | undefined {

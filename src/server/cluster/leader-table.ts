@@ -1,17 +1,18 @@
 /**
- * Which node leads which shard, as far as this node has heard. **Terms order news**: a shard has at
- * most one leader a term. So late news, and news from a node that trails, are known by their term,
- * and no request is ever sent back to a leader that has a successor.
+ * The leader cache: which node leads each shard, according to the announcements that this node has
+ * received. Announcements are ordered by Raft term, since a shard has at most one leader per term.
+ * A delayed announcement, or one from a lagging node, is recognized by its term, so requests are
+ * never routed back to a leader with a known successor.
  */
 import type { NodeId, ShardId } from '../../base/ids.ts'
 
 export interface KnownLeader {
   readonly node: NodeId
-  /** The term in which it was elected; 0 = not known, older than any. */
+  /** The term in which it was elected; 0 = unknown, which is older than any term. */
   readonly term: number
 }
 
-/** A shard's leader, as placement knows it. */
+/** A shard's leader, as reported to placement. */
 export interface LeaderHint {
   readonly shard: ShardId
   readonly leader: NodeId
@@ -19,21 +20,21 @@ export interface LeaderHint {
 }
 
 interface Entry extends KnownLeader {
-  /** Whether the node has said that it does not lead any more. */
+  /** Whether the node has reported that it is no longer the leader. */
   readonly left: boolean
 }
 
 export class LeaderTable {
   private readonly entries = new Map<ShardId, Entry>()
 
-  /** Takes news in. Returns false if they were known, or are older than what is known. */
+  /** Records a leader announcement. Returns false if it is already known or outdated. */
   take(shard: ShardId, node: NodeId, term: number): boolean {
     const known = this.entries.get(shard)
     if (known !== undefined) {
       if (known.term > term) return false
       if (known.term === term && known.node === node && !known.left) return false
-      // A term has one leader, so news that name another are wrong. Without a term the last news
-      // count.
+      // A term has one leader, so an announcement of another is wrong. Without a term, the latest
+      // one wins.
       if (known.term === term && known.node !== node && term !== 0) return false
     }
     this.entries.set(shard, { node, term, left: false })
@@ -41,7 +42,8 @@ export class LeaderTable {
   }
 
   /**
-   * The node does not lead any more. Its term stays known, so that older news are still refused.
+   * Records that the node is no longer the leader. Its term is kept, so that older announcements
+   * are still ignored.
    */
   leave(shard: ShardId, node: NodeId): boolean {
     const known = this.entries.get(shard)

@@ -1,8 +1,7 @@
 /**
- * Keeps this node's cluster state fresh (docs/design/06-placement.md "The placement group"). A node
- * with an up-to-date placement replica has it from there. Every other one watches a member of the
- * group, and goes to the next one when that falls silent, has left the group, or does not have what
- * the leader has.
+ * Keeps this node's cluster state up to date. A node with an up-to-date placement replica is its
+ * own source. Every other node watches a member of the placement group, and fails over to the next
+ * member when its source becomes unreachable, leaves the group, or lags behind the leader.
  */
 import type { Clock, Scheduler, Timer } from '../../base/clock.ts'
 import type { NodeId } from '../../base/ids.ts'
@@ -13,7 +12,7 @@ import type { ClusterState } from './cluster-state.ts'
 import type { LeaderHint } from './leader-table.ts'
 
 const REDIAL_MS = 200
-/** A source that has not passed on within this time what the leader has is left. */
+/** A source is abandoned if it has not delivered the leader's version within this time. */
 const TRAILS_MS = 5_000
 
 export interface MapFeedOptions {
@@ -21,24 +20,24 @@ export interface MapFeedOptions {
   readonly transport: Pick<Transport, 'watchMap'>
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly scheduler: Scheduler
-  /** The next node to ask; undefined = none is known. */
+  /** The next node to watch; undefined if none is known. */
   readonly nextSource: () => NodeId | undefined
   /** Whether the node belongs to the placement group. */
   readonly isMember: (node: NodeId) => boolean
-  /** Whether the placement replica of this node has all that this node knows. */
+  /** Whether this node's placement replica is at least as up to date as its view. */
   readonly isOwnSource: () => boolean
   readonly hinted: (hints: readonly LeaderHint[]) => void
 }
 
 export class MapFeed {
   private readonly options: MapFeedOptions
-  /** Ends the present watch, and with it the search for the next source. */
+  /** Aborts the current watch, including its retries with other sources. */
   private following: AbortController | undefined
   private timer: Timer | undefined
   private closed = false
-  /** A version that the leader had `sinceMs`, and that is not here yet. */
+  /** A version that the leader has had since `sinceMs` and that has not arrived here yet. */
   private missing: { readonly version: number; readonly sinceMs: number } | undefined
-  /** The source, perhaps this node's own replica, does not have what the leader has. */
+  /** Whether the source, possibly this node's own replica, lags behind the leader. */
   private trails = false
 
   constructor(options: MapFeedOptions) {
@@ -50,7 +49,7 @@ export class MapFeed {
     this.stop()
   }
 
-  /** Call at the start, and once a second. */
+  /** Call at startup, and then once a second. */
   tick(): void {
     const { cluster, clock, isOwnSource } = this.options
     const { missing } = this
@@ -65,7 +64,7 @@ export class MapFeed {
     else this.follow()
   }
 
-  /** The placement leader has the map in this version. */
+  /** Records the placement leader's map version, to detect a lagging source. */
   leaderHas(version: number): void {
     const { cluster, clock } = this.options
     const own = cluster.view.version
@@ -94,7 +93,7 @@ export class MapFeed {
       const take = (update: MapUpdate): void => this.take(source, update, cancelled)
       await transport.watchMap(source, cluster.view.version, take, cancelled)
     } catch {
-      // The next source may answer.
+      // Retry with the next source.
     }
     if (!cancelled.aborted) this.watchSoon(cancelled)
   }
@@ -109,14 +108,17 @@ export class MapFeed {
     if (update.delta.length > 0) cluster.apply(decodeDelta(update.delta))
     if (update.leaders.length > 0) hinted(update.leaders)
     if (cluster.view.version === 0 || isMember(source)) return
-    // The map says who has newer ones.
+    // The source has left the placement group. Its map names the current members.
     this.stop()
     this.following = new AbortController()
     this.watchSoon(this.following.signal)
   }
 }
 
-/** The other end: pushes changes of this node's cluster state to nodes that watch it. */
+/**
+ * The server side of the feed: pushes changes of this node's cluster state to the nodes that watch
+ * it.
+ */
 export class MapPublisher {
   private readonly cluster: ClusterState
   private readonly leaderHints: () => readonly LeaderHint[]
@@ -137,7 +139,7 @@ export class MapPublisher {
     push: (update: MapUpdate) => void,
     cancelled: AbortSignal,
   ): void {
-    // The watcher may have given up while it waited for the cluster to begin.
+    // The watcher may have cancelled while it waited for bootstrap.
     if (cancelled.aborted) return
     const send = (delta: MapDelta | undefined, leaders: readonly LeaderHint[]): void => {
       push({

@@ -1,7 +1,7 @@
 /**
- * Whom to ask next for the placement group: the nodes that hold it, as far as this one knows, and
- * after each round of them another node. All that were known may be gone while this node was down,
- * and any node that is up says who leads placement.
+ * Chooses the next node to contact when looking for the placement leader: the known members in
+ * round-robin order, plus one other node after each round. All known members may have been replaced
+ * while this node was down, and any live node can name the current leader.
  */
 import type { NodeId } from '../../base/ids.ts'
 
@@ -17,7 +17,7 @@ export class PlacementSearch {
     this.others = others
   }
 
-  /** Undefined: no node is known. */
+  /** The next node to contact; undefined if none is known. */
   next(): NodeId | undefined {
     const members = this.members()
     const member = members[this.position++]

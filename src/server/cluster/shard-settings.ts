@@ -1,7 +1,7 @@
 /**
- * The cluster's settings as a leader writes them into entries: apply may read nothing but the entry
- * (docs/design/01-architecture.md). They come from placement's state and change at run time. A
- * leader uses what its node knows at the moment when it closes a batch.
+ * The cluster settings that a shard leader copies into its log entries, because deterministic apply
+ * may read nothing but the entry. They come from placement and can change at run time. A leader
+ * uses the values that its node has when it closes a batch.
  */
 import type { KeyspaceId } from '../../base/ids.ts'
 import type { KeyspaceRules, Limits } from '../../shard/messages/command.ts'
@@ -10,25 +10,28 @@ import { refused, type Refused } from '../calls/calls.ts'
 
 export interface ShardSettings {
   readonly limits: Limits
-  /** The newest rules of evaluation that every node knows. */
+  /** The newest version of the command evaluation rules that every node supports. */
   readonly evaluationVersion: number
-  /** Values of so many bytes get rows of their own; undefined = some node could not read those. */
+  /**
+   * Size in bytes from which a value is stored in a separate row; undefined while some node cannot
+   * read such rows.
+   */
   readonly largeBytes?: number | undefined
   /** Rules of every keyspace, by id. */
   readonly keyspaces: ReadonlyMap<KeyspaceId, KeyspaceRules>
   /**
-   * Whether the keyspace was dropped. If it has no rules and was not dropped, this node has not
-   * heard of it yet.
+   * Whether the keyspace was dropped. A keyspace that has no rules and was not dropped is not known
+   * to this node yet.
    */
   wasDropped(keyspace: KeyspaceId): boolean
 }
 
 /**
- * The answer to a request for a keyspace without rules here. The gateway may have heard of the
- * keyspace sooner than this node: then it sends the request again in a moment.
+ * The rejection for a request to a keyspace that has no rules here. The gateway may have learned of
+ * the keyspace before this node did, in which case it retries shortly.
  */
 export function withoutRules(settings: ShardSettings, keyspace: KeyspaceId): Refused {
   return settings.wasDropped(keyspace)
     ? refused('KEYSPACE_UNKNOWN', droppedMessage(keyspace))
-    : refused('STALE_EPOCH', `the shard's leader has not heard of keyspace ${keyspace} yet`)
+    : refused('STALE_EPOCH', `the shard's leader does not know keyspace ${keyspace} yet`)
 }

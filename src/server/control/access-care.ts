@@ -1,7 +1,7 @@
 /**
- * Gives a secure cluster its first user, and new keys for its tokens from time to time. The first
- * user shows a certificate with its name: there is never a default password. Invitations and
- * revoked certificates are dropped when they have expired.
+ * Reconciles a secure cluster's access rules on the placement leader. It creates the initial user,
+ * rotates the token signing key, and drops expired invitations and revocations. The initial user
+ * authenticates by certificate, so there is never a default password.
  */
 import type { HybridClock } from '../../base/hybrid-clock.ts'
 import { FIRST_USER, type AccessChange } from '../../placement/access.ts'
@@ -9,11 +9,15 @@ import { newTokenKey } from '../../placement/token-keys.ts'
 import type { Secrets } from '../../security/secrets.ts'
 import type { PlacementReplica } from './placement-replica.ts'
 
-/** Far longer than a token lives: one is signed by the newest key or the one before it. */
+/**
+ * Key rotation interval. It far exceeds a token's lifetime, so every valid token is signed by one
+ * of the two newest keys.
+ */
 const KEY_LIFE_MICROS = 24 * 3_600 * 1_000_000
 /**
- * After this time every node has heard whose certificate is revoked, and has hung up on who shows
- * it: he shall not hear the next key.
+ * Delay before a new key is created after all tokens were invalidated. By then every node has
+ * received the revocation and disconnected the certificate's holder, which therefore cannot learn
+ * the new key.
  */
 const HUNG_UP_MICROS = 10_000_000
 
@@ -21,7 +25,7 @@ export class AccessCare {
   private readonly clock: HybridClock
   private readonly secrets: Secrets | undefined
   private isAsking = false
-  /** Since when all tokens are void, as far as this leader has seen; undefined = they are not. */
+  /** When this leader first saw that all tokens were invalidated; undefined if a key exists. */
   private voidSince: number | undefined
 
   /** @param secrets undefined = the cluster is insecure */
@@ -30,7 +34,7 @@ export class AccessCare {
     this.secrets = secrets
   }
 
-  /** Call once a second where placement is led. */
+  /** Call once a second on the placement leader. */
   tick(replica: PlacementReplica): void {
     if (this.secrets === undefined || this.isAsking) return
     const change = this.dueChange(this.secrets, replica)

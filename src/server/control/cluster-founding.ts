@@ -1,7 +1,7 @@
 /**
- * The steps by which a cluster comes to its first shards: placement logs who founds it, the
- * founders register, and then the shards are made. Each step follows as soon as it can be taken:
- * people wait for it.
+ * Drives cluster bootstrap on the placement leader. It proposes the bootstrap command, waits until
+ * all initial members have registered, and then creates the initial shards. Each step is triggered
+ * by events instead of waiting for the next tick, to keep startup fast.
  */
 import type { HybridClock } from '../../base/hybrid-clock.ts'
 import { nodeId } from '../../base/ids.ts'
@@ -15,7 +15,7 @@ export interface ClusterFoundingOptions {
   readonly replicas: number
   readonly initialShards: number
   readonly version: string
-  /** Whether the cluster's version lets the first shards be made. */
+  /** Whether the cluster version has been determined, so that the initial shards may be created. */
   readonly mayMakeShards: (replica: PlacementReplica) => boolean
   readonly log: (message: string, fields: Record<string, unknown>) => void
 }
@@ -28,7 +28,10 @@ export class ClusterFounding {
     this.options = options
   }
 
-  /** Call where placement is led, when anything may have changed. */
+  /**
+   * Takes the next step if possible. Call on the placement leader whenever the state may have
+   * changed.
+   */
   goOn(replica: PlacementReplica): void {
     if (this.isProposing || !replica.serving) return
     const command = this.next(replica)
@@ -38,7 +41,7 @@ export class ClusterFounding {
     this.isProposing = true
     void replica.propose(command).then((reply) => {
       this.isProposing = false
-      if (reply?.kind === 'error') log(`${what} refused: ${reply.message}`, { what })
+      if (reply?.kind === 'error') log(`${what} rejected: ${reply.message}`, { what })
       else if (reply !== undefined) log(`${what} done`, { what })
     })
   }

@@ -1,8 +1,8 @@
 /**
- * What the leader of the placement group does besides keeping its log. It founds the cluster, takes
- * heartbeats, judges which nodes live, and passes on which node leads which shard. All decisions go
- * through the log. Only liveness and leader hints are soft state, which every new leader rebuilds
- * from heartbeats.
+ * The control loop of the placement leader. It bootstraps the cluster, receives the nodes' status
+ * reports, runs the failure detector, the scheduler and the reconcilers, and publishes leader
+ * hints. Every decision goes through the Raft log. What it learns from status reports (timers,
+ * sizes, loads, leader hints) is soft state, which each new leader rebuilds.
  */
 import type { Clock } from '../../base/clock.ts'
 import type { HybridClock } from '../../base/hybrid-clock.ts'
@@ -45,7 +45,7 @@ import { IdCutoff } from './id-cutoff.ts'
 import { VersionCare } from './version-care.ts'
 
 const TICK_MS = 1_000
-/** A tick that is later than this shows that the leader's own process was stalled. */
+/** A tick that is late by more than this indicates that the leader's own process was paused. */
 const STALL_MS_MIN = 500
 
 interface ShardUsage {
@@ -53,14 +53,14 @@ interface ShardUsage {
   readonly usage: readonly KeyspaceUse[]
 }
 
-/** What the placement leader answers to a heartbeat. */
+/** The placement leader's response to a status report. */
 export type PlacementVerdict = Pick<
   HeartbeatAnswer,
   'notLeader' | 'leader' | 'wantFull' | 'refusal'
 >
 
 export interface PlacementControllerOptions extends Omit<ReachabilityOptions, 'clock'> {
-  /** The present replica: a snapshot replaces it. */
+  /** The current replica. Installing a snapshot replaces the object. */
   readonly replica: () => PlacementReplica
   readonly clock: HybridClock
   readonly monotonic: Pick<Clock, 'monotonicMs'>
@@ -69,17 +69,17 @@ export interface PlacementControllerOptions extends Omit<ReachabilityOptions, 'c
   readonly members: readonly { readonly node: number; readonly address: string }[]
   readonly replicas: number
   readonly initialShards: number
-  /** Silence after which a node counts as lost. */
+  /** Milliseconds without a status report after which a node is declared down. */
   readonly nodeDownAfterMs: number
   readonly version: string
   readonly release: Release
   /** Undefined = the cluster is insecure. */
   readonly secrets: Secrets | undefined
-  /** Brings a split to the leader of its shard. */
+  /** Sends a split command to the shard's leader. */
   readonly askSplit: AskSplit
-  /** Asks a node, as the leader of a shard, for a step of a change of its members. */
+  /** Sends one step of a membership change to the shard's leader. */
   readonly askLeader: ReplaceOperatorsOptions['ask']
-  /** Tells new leaders to all that watch the map here. */
+  /** Publishes new leaders to the nodes that watch this node's map. */
   readonly hinted: (hints: readonly LeaderHint[]) => void
   readonly log: (message: string, fields: Record<string, unknown>) => void
 }
@@ -91,13 +91,13 @@ export class PlacementController {
   private lastTickMs = Infinity
   private addresses = new AddressClaims()
   private term = 0
-  /** Nodes whose full shard list this leader has. */
+  /** Nodes from which this leader has received a full shard list. */
   private readonly complete = new Set<NodeId>()
   private readonly reports = new Map<NodeId, NodeHeartbeat>()
   private reportsOfShards = 0
   private readonly shardBytes = new Map<ShardId, number>()
   private readonly shardLoads = new Map<ShardId, ShardLoadReport>()
-  /** What keyspaces have in each shard, as reported by the shard's leader of this term. */
+  /** Keyspace usage per shard, with the term of the shard leader that reported it. */
   private readonly usage = new Map<ShardId, ShardUsage>()
   private growth: GrowthMeter
   private readonly leaders = new Map<ShardId, LeaderHint>()
@@ -112,7 +112,10 @@ export class PlacementController {
   private readonly replacements: ReplaceOperators
   private decisions: Decisions
   private readonly refused = new RefusedNodes(({ node, address, reason }) => {
-    this.options.log(`node ${node} at ${address} is not taken: ${reason}`, { node, address })
+    this.options.log(`node ${node} at ${address} is rejected by the cluster: ${reason}`, {
+      node,
+      address,
+    })
   })
 
   constructor(options: PlacementControllerOptions) {
@@ -135,7 +138,7 @@ export class PlacementController {
     this.founding = this.newFounding()
   }
 
-  /** The last reports of nodes and shard leaders; empty where this replica does not lead. */
+  /** The latest reports of nodes and shard leaders; empty if this replica is not the leader. */
   clusterReports(): ClusterReports {
     const replica = this.options.replica()
     if (!replica.serving) {
@@ -167,7 +170,7 @@ export class PlacementController {
     return [...this.leaders.values()]
   }
 
-  /** What has to wait, as of the last tick: operators that run, and wishes that do not yet. */
+  /** The work that was blocked at the last tick, with the reasons. */
   get waiting(): readonly Waiting[] {
     const { waiting } = this.group
     return [...(waiting === undefined ? [] : [waiting]), ...this.decisions.waiting]
@@ -177,7 +180,8 @@ export class PlacementController {
     const { monotonic, suspends } = this.options
     const replica = this.options.replica()
     const noNode = nodeId(0)
-    // Nodes take what it has for the newest map.
+    // Nodes treat the responder's map as the newest, so a leader that may have been deposed must
+    // not respond.
     if (!replica.serving || !replica.node.ledLately(monotonic.monotonicMs(), suspends.lastStepMs)) {
       const leader = replica.leaderNode ?? noNode
       return { notLeader: true, leader, wantFull: false, refusal: undefined }
@@ -186,7 +190,7 @@ export class PlacementController {
     const { node, address } = heartbeat
     const refusal = this.refusalOf(heartbeat)
     if (refusal !== undefined) {
-      // The rest of its heartbeat does not concern this cluster.
+      // Ignore the rest of a rejected node's report.
       const isRemoved = replica.machine.view.node(node)?.intent === 'removed'
       const refused = { node, address, reason: refusal.message }
       this.refused.add(refused, monotonic.monotonicMs(), isRemoved)
@@ -204,13 +208,17 @@ export class PlacementController {
     this.takeHints(heartbeat)
     this.register(heartbeat)
     this.founding.goOn(replica)
-    // Nobody is let in before the first user is known.
+    // No caller can authenticate until the initial user exists, so create it without waiting for a
+    // tick.
     if (replica.machine.view.access === undefined) this.access.tick(replica)
     const wantFull = !this.complete.has(node)
     return { notLeader: false, leader: noNode, wantFull, refusal: undefined }
   }
 
-  /** Why the cluster refuses the node; undefined = it takes it, or cannot tell yet. */
+  /**
+   * Why the cluster rejects the node; undefined if it is accepted, or if that cannot be decided
+   * yet.
+   */
   private refusalOf(heartbeat: NodeHeartbeat): NodeRefusal | undefined {
     const { machine } = this.options.replica()
     if (machine.cluster === undefined) return undefined
@@ -231,11 +239,11 @@ export class PlacementController {
     this.addresses.heard(node, address, this.options.monotonic.monotonicMs())
     const holder = this.holderOfAddress(heartbeat)
     if (holder?.isThere !== true) return undefined
-    const message = `node ${holder.node} is at ${address}: give this node an address of its own`
+    const message = `node ${holder.node} already uses ${address}: give this node a different address`
     return { error: 'INVALID_ARGUMENT', message }
   }
 
-  /** If the node comes with a new address: another node that may still use that address. */
+  /** If the node reports a new address, returns another node that may still be using it. */
   private holderOfAddress({ node, address }: NodeHeartbeat) {
     const { view } = this.options.replica().machine
     if (view.node(node)?.addresses.rpc === address) return undefined
@@ -291,7 +299,7 @@ export class PlacementController {
         this.reachability.forget(id)
         this.reports.delete(id)
       } else this.liveness.track(id, liveness, nowMs)
-      // The leader is alive, whatever became of its own status reports.
+      // The leader knows that it is alive, even if its own status reports are lost.
       if (id === replica.leaderNode) this.liveness.heartbeat(id, nowMs)
     }
     for (const { node, from, to } of this.liveness.due(nowMs)) {
@@ -301,9 +309,9 @@ export class PlacementController {
   }
 
   /**
-   * Records which keyspace has reached its quota, and which is below it again, by the last reports
-   * of the shards' leaders. It waits until every shard has reported: a part of the sum would set a
-   * full keyspace free.
+   * Proposes a quota transition when the shard leaders' reports show that a keyspace has reached
+   * its quota or dropped below it. It waits until every shard has reported, because a partial sum
+   * would unblock a full keyspace.
    */
   private judgeQuotas(replica: PlacementReplica): void {
     const { view } = replica.machine
@@ -330,7 +338,7 @@ export class PlacementController {
     }
   }
 
-  /** A new term of ours begins with empty soft state. */
+  /** Discards the soft state when this replica leads in a new term. */
   private noteTerm(): void {
     const { term } = this.options.replica().node
     if (term === this.term) return
@@ -370,7 +378,7 @@ export class PlacementController {
       ...this.options,
       mayMakeShards: (replica) => {
         const reports = [...this.reports.values()]
-        // It proposes the newest version first, if it does.
+        // Let the version reconciler propose the newest version first.
         versions.tick(replica, reports)
         return versions.mayFound(replica, reports, this.options.clock.peek())
       },
@@ -389,7 +397,10 @@ export class PlacementController {
     void replica.propose(command).then((reply) => {
       this.registering.delete(node)
       if (reply?.kind === 'error') {
-        this.options.log(`node ${node} was refused: ${reply.message}`, { node, address })
+        this.options.log(`the registration of node ${node} was rejected: ${reply.message}`, {
+          node,
+          address,
+        })
       }
       this.founding.goOn(this.options.replica())
     })
@@ -400,10 +411,11 @@ export class PlacementController {
     for (const report of shards) {
       const { shard, leading, term, approximateBytes, usage } = report
       if (!leading) continue
-      // A deposed leader may still report.
+      // Ignore reports from a deposed leader.
       const known = this.usage.get(shard)
       if (term < (known?.term ?? 0)) continue
-      // Unless the shard is empty, 0 comes from a new leader that has not measured yet.
+      // Unless the shard is empty, a size of 0 comes from a new leader that has not measured it
+      // yet.
       if (approximateBytes > 0) this.shardBytes.set(shard, approximateBytes)
       else if (usesNothing(usage)) this.shardBytes.delete(shard)
       this.shardLoads.set(shard, report)

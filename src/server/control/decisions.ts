@@ -1,7 +1,7 @@
 /**
- * Lets placement decide, once a second, which replicas move and which shards split
- * (docs/design/06-placement.md "Who decides"). What nodes and shard leaders have reported is put
- * together for it here. What it decides is proposed, and checked once more when it is applied.
+ * Runs the placement scheduler once a second on the placement leader. It assembles the scheduler's
+ * observations from the status reports, and proposes the resulting commands, which the state
+ * machine validates again when it applies them.
  */
 import type { Clock } from '../../base/clock.ts'
 import type { HybridClock } from '../../base/hybrid-clock.ts'
@@ -21,26 +21,27 @@ import { isWell } from '../multiraft/peer-standings.ts'
 import { LeaderSpread, type AskLeader } from './leader-spread.ts'
 import type { PlacementReplica } from './placement-replica.ts'
 
-/** How long a plan may be worked on in one tick: other work of the node waits meanwhile. */
+/** Time budget for rebalance planning per tick. Planning blocks the event loop. */
 const PLANNING_MS = 10
 /**
- * How often it is decided while nothing is new and nothing is left to do. Most clusters rest most
- * of the time, and to look at many shards costs much. Only what waits for a time needs it.
+ * Scheduling interval while the inputs are unchanged and no work is pending. Most clusters are idle
+ * most of the time, and scanning many shards is expensive. Only time-based conditions need these
+ * rounds.
  */
 const CALM_MS = 10_000
 
-/** What the placement leader has been told. */
+/** The soft state that the placement leader has from status reports. */
 export interface Reports {
-  /** Rises when something about a shard is told. */
+  /** A counter that increases whenever a report about a shard arrives. */
   readonly version: () => number
   readonly nodes: ReadonlyMap<NodeId, NodeHeartbeat>
   readonly leaders: ReadonlyMap<ShardId, LeaderHint>
-  /** Size of one replica. */
+  /** Replica size of each shard, in bytes. */
   readonly bytes: ReadonlyMap<ShardId, number>
   readonly loads: ReadonlyMap<ShardId, ShardLoadReport>
 }
 
-/** What a shard's leader says of its load, and where the shard could be divided. */
+/** A shard leader's report of its load and its candidate split points. */
 export type ShardLoadReport = Pick<WireShardReport, 'byteMiddle' | 'load' | 'loadMiddle'>
 
 export interface DecisionsOptions {
@@ -55,13 +56,13 @@ export class Decisions {
   private readonly deciding = new Deciding()
   private readonly spread: LeaderSpread
   private last: Decision | undefined
-  /** What the last decision went by, and when it was made. */
+  /** Fingerprint of the last round's inputs, and its monotonic time. */
   private lastNews = ''
   private lastMs = -Infinity
-  /** Put together again only when something new was told: there may be many shards. */
+  /** Cached, and rebuilt only after a new shard report, because there may be many shards. */
   private shards: ReadonlyMap<ShardId, ShardReport> = new Map()
   private versionOfShards = -1
-  /** Proposals whose outcome is not known yet. */
+  /** Number of proposals whose outcome is not known yet. */
   private underWay = 0
 
   constructor(options: DecisionsOptions) {
@@ -69,16 +70,17 @@ export class Decisions {
     this.spread = new LeaderSpread(options.askLeader)
   }
 
-  /** What waits, and why, as of the last decision. */
+  /** The work that was blocked in the last round, with the reasons. */
   get waiting(): Decision['waiting'] {
     return this.last?.waiting ?? []
   }
 
-  /** Call once a second where placement is led. */
+  /** Call once a second on the placement leader. */
   tick(replica: PlacementReplica): void {
     const { machine } = replica
     const { cluster } = machine
-    // Decided again before the last decision is applied, everything would be wanted twice.
+    // Scheduling again before the last round's proposals are applied would propose everything
+    // twice.
     if (cluster === undefined || machine.view.shards.size === 0 || this.underWay > 0) return
     const { deciding } = this
     const { clock, monotonic } = this.options
@@ -107,7 +109,7 @@ export class Decisions {
     while (deciding.plan() && monotonic.monotonicMs() < untilMs);
   }
 
-  /** Another text when there may be something to decide. */
+  /** A string that changes whenever the scheduler's inputs may have changed. */
   private newsOf({ appliedIndex }: PlacementReplica, { nodes, broken }: Observations): string {
     const told = [...nodes].map(([node, report]) => `${node} ${Object.values(report).join(' ')}`)
     return [appliedIndex, this.versionOfShards, ...told, 'broken', ...broken].join()
@@ -170,7 +172,7 @@ export class Decisions {
   }
 }
 
-/** 0 = there is none. */
+/** Reports encode "no split point" as 0. */
 function middleOf(at: number | undefined): Token | undefined {
   return at === undefined || at === 0 ? undefined : token(at)
 }

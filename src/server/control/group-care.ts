@@ -1,6 +1,7 @@
 /**
- * Keeps the placement group complete: its leader begins an operator on shard 0 when a member is
- * lost or shall go (src/placement/decide/placement-group.ts says which).
+ * Reconciles the membership of the placement group itself. Its leader starts an operator on the
+ * group when a member is lost or leaving, or when the group should change size. `groupChange`
+ * selects the change.
  */
 import type { HybridClock } from '../../base/hybrid-clock.ts'
 import { PLACEMENT_SHARD } from '../../base/ids.ts'
@@ -11,7 +12,10 @@ import type { Waiting } from '../../placement/decide/waiting.ts'
 import { isMoreUrgent, mayCancel } from '../../placement/operator.ts'
 import type { PlacementReplica } from './placement-replica.ts'
 
-/** The state is small: what takes longer than this waits for a node that has gone. */
+/**
+ * Operator timeout. The placement state is small, so a slower operator is waiting for a failed
+ * node.
+ */
 const TIMEOUT_MS = 60_000
 
 export class GroupCare {
@@ -24,18 +28,18 @@ export class GroupCare {
     this.clock = clock
   }
 
-  /** What the next change waits for, as of the last tick; undefined = for nothing. */
+  /** Why the next change was blocked at the last tick; undefined if it was not. */
   get waiting(): Waiting | undefined {
     return this.waits
   }
 
-  /** Call once a second where placement is led. */
+  /** Call once a second on the placement leader. */
   tick(replica: PlacementReplica): void {
     const { machine } = replica
     const { placement, shards } = machine.view
     const operators = machine.operators()
     this.backoff.notice(operators)
-    // Before the first shards some founder may not have registered yet.
+    // Until the initial shards exist, an initial member may not have registered yet.
     if (placement === undefined || shards.size === 0 || this.isAsking) return
     const departing = emptiedNodes(machine.tasks(), shards)
     const change = groupChange(placement, machine.view.nodes(), departing)
@@ -53,7 +57,7 @@ export class GroupCare {
     })
     if (running !== undefined && !isMoreUrgent(change.reason, running.reason)) {
       if (holdsUp(running, change) && mayCancel(running, placement)) {
-        const reason = 'a lost member is replaced first'
+        const reason = 'a lost member must be replaced first'
         void replica.propose({ kind: 'operator-cancel', at: now, operator: running.id, reason })
       }
       return

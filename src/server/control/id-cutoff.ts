@@ -1,7 +1,8 @@
 /**
- * Chooses the cutoff of src/placement/id-binding.ts in an upgraded cluster, in two phases. The
- * cutoff is provisional until every node has reported a map that contains it. Without that phase a
- * gateway that is partitioned from placement would keep accepting unbound ids that others bind.
+ * Chooses the cutoff for binding operation ids to users (id-binding.ts) in an upgraded cluster, in
+ * two phases. The cutoff is provisional until every node has reported a map that contains it.
+ * Without that phase a gateway that is partitioned from placement would keep accepting unbound ids
+ * that others bind.
  */
 import type { HybridClock } from '../../base/hybrid-clock.ts'
 import { timestamp } from '../../base/ids.ts'

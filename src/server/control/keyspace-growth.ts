@@ -1,12 +1,11 @@
 /**
- * How much is written into each keyspace. Every version takes room until retention has passed, so
- * disks are planned by this figure (docs/OPERATIONS.md). It costs no counters. A shard, history
- * included, grows by the size of each new version, and shrinks only when versions are collected. So
- * the sum of its growth from report to report is what was written. What is written in the second of
- * a collection is missed.
+ * Estimates each keyspace's write rate. Every MVCC version occupies disk space until its retention
+ * ends, so this is the figure for capacity planning. It needs no counters on the write path: a
+ * shard, including its history, grows by the size of each new version and shrinks only by garbage
+ * collection, so the sum of its increases between reports is the amount written. Writes in the same
+ * report interval as a collection are missed.
  *
- * The rate is that of the last ten to twenty minutes, or of less after placement has got another
- * leader.
+ * The rate covers the last ten to twenty minutes, or less after a change of placement leader.
  */
 import type { KeyspaceId } from '../../base/ids.ts'
 import type { KeyspaceGrowth } from '../../net/peer/transport.ts'
@@ -27,7 +26,7 @@ export class GrowthMeter {
     this.current = { startMs: nowMs, bytes: new Map() }
   }
 
-  /** A shard reports `now`; its last report was `before`. */
+  /** Records a shard's usage report `now`, given its previous report `before`. */
   note(before: readonly KeyspaceUse[], now: readonly KeyspaceUse[], nowMs: number): void {
     this.turn(nowMs)
     const { bytes } = this.current
@@ -53,7 +52,7 @@ export class GrowthMeter {
   private turn(nowMs: number): void {
     const late = nowMs - this.current.startMs
     if (late < PERIOD_MS) return
-    // After a gap, the time before it does not count.
+    // After a gap of a whole period, the earlier data is discarded.
     const startMs = nowMs - (late % PERIOD_MS)
     const isNext = late < 2 * PERIOD_MS
     this.before = isNext ? this.current : { startMs: startMs - PERIOD_MS, bytes: new Map() }

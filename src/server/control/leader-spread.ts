@@ -1,7 +1,7 @@
 /**
- * Spreads the work of leaders over the nodes (docs/design/06-placement.md "Leaders are spread by
- * load"). Now and then the placement leader asks the leaders of a few shards to hand over. Who does
- * not answer, or cannot hand over now, is asked again later.
+ * Balances leaders across nodes by load. The placement leader periodically requests leadership
+ * transfers for a few shards. The requests are best-effort: a transfer that fails or gets no
+ * response is retried in a later round.
  */
 import type { NodeId, ShardId } from '../../base/ids.ts'
 import type { MembersAnswer, MembersRequest } from '../../net/peer/transport.ts'
@@ -11,20 +11,23 @@ import type { Observations } from '../../placement/decide/observations.ts'
 import { SharedMachines } from '../../placement/decide/shared-machines.ts'
 import type { PlacementMachine } from '../../placement/machine.ts'
 
-/** Load changes all the time, and callers notice each move for some milliseconds. */
+/**
+ * Interval between rounds. Load fluctuates constantly, and each transfer delays clients by a few
+ * milliseconds.
+ */
 const EVERY_MS = 5_000
-/** So long a shard lets others go first after its leader was asked. */
+/** How long other shards take precedence after a transfer was requested for a shard. */
 const ASKED_MS = 60_000
 
-/** Asks a node, as the leader of a shard. Rejects when it does not answer. */
+/** Sends a request to the node that leads a shard. Rejects if the node does not respond. */
 export type AskLeader = (node: NodeId, request: MembersRequest) => Promise<MembersAnswer>
 
 export class LeaderSpread {
   private readonly ask: AskLeader
-  /** Whether the last `tick` has looked, and found nothing to move. */
+  /** Whether the last `tick` ran a round and found nothing to move. */
   isEven = false
   private lastMs: number | undefined
-  /** When the leader of each shard was asked last. */
+  /** When a transfer was last requested for each shard, in monotonic milliseconds. */
   private readonly asked = new Map<ShardId, number>()
   private readonly machines = new SharedMachines()
   private wasCrowded = false
@@ -33,7 +36,7 @@ export class LeaderSpread {
     this.ask = ask
   }
 
-  /** Call once a second where placement is led, while there is news. */
+  /** Call once a second on the placement leader, unless scheduling is idle. */
   tick(machine: PlacementMachine, observations: Observations, nowMs: number): void {
     const { cluster, view } = machine
     this.isEven = false

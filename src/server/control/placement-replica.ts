@@ -1,7 +1,8 @@
 /**
- * A replica of the placement group, shard 0. Its state is small and changes rarely, so all of it
- * lives in memory. Only checkpoints write it to the engine, as one row, and a restart replays the
- * log from there.
+ * A replica of the placement group (shard 0): it connects the Raft core to the placement state
+ * machine. The state is small and changes rarely, so it is kept entirely in memory. Only
+ * checkpoints write it to the storage engine, as a single row, and a restart replays the log from
+ * there.
  */
 import { isDeepStrictEqual } from 'node:util'
 import { assert } from '../../base/assert.ts'
@@ -32,25 +33,25 @@ import { MemberChanges, type ChangingGroup } from '../replica/member-changes.ts'
 export interface PlacementReplicaOptions {
   readonly node: RawNode
   readonly machine: PlacementMachine
-  /** The position of the last entry that `machine` has applied. */
+  /** Index and term of the last entry that `machine` has applied. */
   readonly appliedIndex: number
   readonly appliedTerm: number
-  /** The group as this replica knows it as long as `machine` has no state. */
+  /** The group's descriptor to use while `machine` has none yet. */
   readonly begunWith: Descriptor
   readonly lives: (node: NodeId) => boolean
-  /** Whether the node lives and could lead. */
+  /** Whether the node is live and eligible to lead. */
   readonly mayLead: (node: NodeId) => boolean
-  /** Whether this node knows the time: commands carry stamps. */
+  /** Whether this node knows cluster time, which it needs to timestamp commands. */
   readonly timeKnown: () => boolean
   readonly wake: () => void
-  /** The newest cluster version that this software speaks. */
+  /** The highest cluster version that this software supports. */
   readonly newestSpoken: number
   readonly durablyApplied: (index: number) => void
-  /** A command changed the map: gateways must learn of it. */
+  /** Called when an entry changes the cluster view, to publish the delta. */
   readonly changed: (delta: MapDelta) => void
 }
 
-/** What became of a proposal. `undefined`: it is not in the log, and never will be. */
+/** The outcome of a proposal. `undefined` means that it is not in the log and never will be. */
 export type ProposalOutcome = PlacementReply | undefined
 
 interface Proposal {
@@ -64,18 +65,18 @@ export class PlacementReplica implements Replica, ReplicatedState {
   readonly node: RawNode
   readonly machine: PlacementMachine
   appliedIndex: number
-  /** The engine's row holds the state as of this index. */
+  /** The log index as of which the engine's row holds the state. */
   sealedIndex: number
-  /** False: the node acts on a new map at once. */
+  /** Apply is never deferred, because the node must act on a new map immediately. */
   readonly mayLag = false
-  /** All changes go into one row. */
+  /** The whole state is a single row. */
   readonly unsealedRows = 1
   readonly unsealedBytes = 0
   private appliedTerm: number
   private readonly options: PlacementReplicaOptions
   private readonly proposals = new Map<number, Proposal>()
   private readonly members: MemberChanges
-  /** Where replicas are that the descriptor does not name, or not yet. */
+  /** The nodes of replicas that sent messages but are not, or not yet, in the descriptor. */
   private readonly strangers = new Map<ReplicaId, NodeId>()
   private checkpointDue = false
 
@@ -97,7 +98,9 @@ export class PlacementReplica implements Replica, ReplicatedState {
     return this
   }
 
-  /** Whether it leads and has applied an entry of its term. */
+  /**
+   * Whether this replica is the leader, has applied an entry of its term, and knows cluster time.
+   */
   get serving(): boolean {
     const { node, appliedTerm, options } = this
     return node.isLeader && appliedTerm === node.term && options.timeKnown()
@@ -125,14 +128,15 @@ export class PlacementReplica implements Replica, ReplicatedState {
     return this.descriptor.replicas.find((place) => place.replica === replica)?.node
   }
 
-  /** One step of a change of the group's own members, for its leader. */
+  /** Executes one step of a membership change of the placement group. Only the leader does. */
   changeMembers(request: MembersRequest): MembersAnswer {
     return this.serving ? this.members.take(request) : NOT_LED
   }
 
   /**
-   * Logs a command. Resolves when the log shows what became of it. Losing the lead does not show
-   * it: the next leader may have the command, and a caller that repeats it then would do it twice.
+   * Proposes a command, and resolves once the log shows its outcome. Losing leadership does not
+   * resolve it: the next leader may still commit the command, and a retry would then apply it
+   * twice.
    */
   propose(command: PlacementCommand): Promise<ProposalOutcome> {
     if (!this.serving) return Promise.resolve(undefined)
@@ -144,7 +148,10 @@ export class PlacementReplica implements Replica, ReplicatedState {
     return new Promise((done) => this.proposals.set(result.index, { term: result.term, done }))
   }
 
-  /** Why the command may not be in the log yet: some member may not know it. */
+  /**
+   * Checks the feature gates: a command must not enter the log while some member may not support
+   * it.
+   */
   private refusalOf(command: PlacementCommand): PlacementRefusal | undefined {
     const { view } = this.machine
     const raises = command.kind === 'set-cluster-version'
@@ -153,14 +160,14 @@ export class PlacementReplica implements Replica, ReplicatedState {
     return raises ? versionRefusal(view, command) : undefined
   }
 
-  /** The whole state, for a follower that fell behind the log. */
+  /** A Raft snapshot for a follower that is behind the retained log. */
   snapshot(): Snapshot {
     const { appliedIndex: index, appliedTerm: term, node } = this
     return { index, term, confState: node.confState, data: this.row() }
   }
 
   closesUpTo(): number {
-    // Placement has no versions to read in the past.
+    // Placement has no MVCC history to read.
     return 0
   }
 
@@ -169,19 +176,19 @@ export class PlacementReplica implements Replica, ReplicatedState {
   }
 
   closeBatch(): void {
-    // Commands are proposed one by one.
+    // Commands are proposed individually.
   }
 
   roleChanged(): void {
-    // `apply` answers proposals.
+    // `apply` resolves proposals.
   }
 
   readsConfirmed(): void {
-    throw new RingKvError('INTERNAL', 'the placement group asks for no read rounds')
+    throw new RingKvError('INTERNAL', 'the placement group never requests a read index')
   }
 
   applied(): void {
-    // `apply` answers callers.
+    // `apply` resolves proposals.
   }
 
   tick(): void {
@@ -190,7 +197,8 @@ export class PlacementReplica implements Replica, ReplicatedState {
   }
 
   mayRest(): boolean {
-    // Its leader answers for the whole cluster and must notice by itself when it is deposed.
+    // Never hibernates: the leader acts for the whole cluster, and must detect by itself that it
+    // was deposed.
     return false
   }
 
@@ -228,7 +236,7 @@ export class PlacementReplica implements Replica, ReplicatedState {
     const confState = node.applyConfChange(change)
     assert(
       isDeepStrictEqual(confState, confStateOf(descriptor)),
-      'the members of the placement group are not those of its descriptor',
+      'the Raft configuration of the placement group does not match its descriptor',
     )
     options.changed(machine.changeMembers(entry.index, descriptor))
   }
@@ -236,8 +244,7 @@ export class PlacementReplica implements Replica, ReplicatedState {
   private reached(entry: Entry): void {
     this.appliedIndex = entry.index
     this.appliedTerm = entry.term
-    // Terms never fall in a log. So a proposal of an earlier term is not in the log from this entry
-    // on.
+    // Terms never decrease in a log, so a pending proposal of an earlier term can no longer appear.
     for (const [index, { term, done }] of this.proposals) {
       if (term >= entry.term) continue
       this.proposals.delete(index)
@@ -246,7 +253,7 @@ export class PlacementReplica implements Replica, ReplicatedState {
   }
 
   seal(_sequence: number, batch: WriteBatch): void {
-    // A replica that began empty has no state yet.
+    // A replica that started empty has no state to write yet.
     if (!this.checkpointDue || this.appliedIndex === 0) return
     this.checkpointDue = false
     this.sealedIndex = this.appliedIndex
@@ -254,7 +261,7 @@ export class PlacementReplica implements Replica, ReplicatedState {
   }
 
   written(): void {
-    // `seal` has put the whole state into the batch.
+    // The whole state was already added to the write batch.
   }
 
   beforeCheckpoint(): void {
@@ -288,9 +295,10 @@ export class PlacementReplica implements Replica, ReplicatedState {
   }
 }
 
-/** A snapshot took the place of the log, or the node stops. */
+/** The reply to pending proposals when a snapshot replaces the log or the node stops. */
 const UNKNOWN: PlacementReply = {
   kind: 'error',
   error: 'OUTCOME_UNKNOWN',
-  message: 'placement has another leader, and the change may have happened: look before you repeat',
+  message:
+    'the placement leader changed, and the change may have been applied: check before you retry',
 }

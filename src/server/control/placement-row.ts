@@ -1,4 +1,7 @@
-/** The one engine row that a placement replica keeps: its whole state as of one applied index. */
+/**
+ * The on-disk format of a placement replica's checkpoint: one engine row with its whole state as of
+ * an applied index.
+ */
 import { ByteReader, ByteWriter, MalformedBytes } from '../../base/bytes.ts'
 import { nodeId, PLACEMENT_SHARD } from '../../base/ids.ts'
 import { snapshotFromFormat1 } from '../../placement/machine.ts'
@@ -8,7 +11,7 @@ import { metaKey } from '../../shard/rows/keys.ts'
 export interface PlacementRow {
   readonly appliedIndex: number
   readonly appliedTerm: number
-  /** The bytes of `PlacementMachine.toSnapshot`: the group's own members are among them. */
+  /** The output of `PlacementMachine.toSnapshot`, which includes the group's own membership. */
   readonly snapshot: Uint8Array
 }
 
@@ -29,7 +32,7 @@ export function decodePlacementRow(bytes: Uint8Array): PlacementRow {
   const reader = new ByteReader(bytes)
   const format = reader.u8()
   if (format !== FORMAT && format !== FORMAT_WITH_VOTERS) {
-    throw new MalformedBytes(`placement row of format ${format}`)
+    throw new MalformedBytes(`unknown placement row format ${format}`)
   }
   const appliedIndex = reader.varint()
   const appliedTerm = reader.varint()

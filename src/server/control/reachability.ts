@@ -1,11 +1,10 @@
 /**
- * Checks at the placement leader that nodes can be dialed at the addresses they advertise
- * (docs/design/06-placement.md "Liveness and routing"). A status report proves only the outbound
- * direction. Raft messages travel on a stream that their receiver dials, so a node that cannot be
- * dialed can neither vote nor acknowledge an entry.
+ * Checks on the placement leader that nodes can be dialed at the addresses they advertise. A status
+ * report proves only the outbound direction. Raft messages travel on a stream that their receiver
+ * dials, so a node that cannot be dialed can neither vote nor acknowledge an entry.
  *
- * An address is probed once for each process of a node, and then repeatedly while the probe fails
- * or no peer heartbeats arrive from that node.
+ * An address is probed once per process run of a node, and then repeatedly while the probe fails or
+ * no peer heartbeats arrive from that node.
  */
 import type { Clock } from '../../base/clock.ts'
 import { PLACEMENT_SHARD, type NodeId } from '../../base/ids.ts'
@@ -22,7 +21,7 @@ export interface ReachabilityOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
   /** Whether peer heartbeats of the node arrive here. */
   readonly isConnected: (node: NodeId) => boolean
-  /** Rejects unless this very node responds at the address. */
+  /** Rejects unless the node with this id responds at the address. */
   readonly probe: (node: NodeId, address: string) => Promise<unknown>
 }
 
@@ -50,8 +49,8 @@ export class Reachability {
   }
 
   /**
-   * Takes a status report of another node, and calls `reachable` if that node can take part in
-   * replication: at once, or when a probe succeeds.
+   * Handles another node's status report, and calls `reachable` if that node can take part in
+   * replication: immediately, or when a probe succeeds.
    */
   reported({ node, address, bootId, standing }: Report, reachable: () => void): void {
     const { clock, isConnected } = this.options
@@ -71,7 +70,7 @@ export class Reachability {
     if (nowMs >= target.nextProbeMs) void this.probe(node, target, reachable)
   }
 
-  /** The node was removed. */
+  /** Stops tracking a removed node. */
   forget(node: NodeId): void {
     this.targets.delete(node)
   }

@@ -1,21 +1,21 @@
 /**
- * The nodes that report to placement and are refused, each with its reason. A refusal is logged
- * when it is new, and then rarely.
+ * Tracks the nodes whose status reports placement rejects, with the reasons, for `kvctl status`. A
+ * rejection is logged when it first occurs or its reason changes, and is rate-limited after that.
  */
 import type { NodeId } from '../../base/ids.ts'
 import type { RefusedNode } from '../../net/peer/transport.ts'
 
 const SAID_AGAIN_MS = 600_000
-/** A refused node that is silent for so long is forgotten. */
+/** A rejected node is dropped from the list after this long without a report. */
 const FORGOTTEN_MS = 10_000
-/** So long after its first refusal a node that was removed may still be ending. */
+/** Time that a removed node has to shut down after its first rejection, before it is listed. */
 const LEAVES_WITHIN_MS = 10_000
 const NODES_MAX = 100
 
 interface Known extends RefusedNode {
   readonly heardMs: number
   readonly saidMs: number
-  /** Heard later than this, it is listed. */
+  /** The node is listed only if it reports after this time. */
   readonly excusedMs: number
 }
 
@@ -28,8 +28,9 @@ export class RefusedNodes {
   }
 
   /**
-   * Placement has refused a heartbeat of this node.
-   * @param isRemoved that is how it learns that it was removed, and ends: nothing is wrong then
+   * Records that placement rejected a status report of this node.
+   * @param isRemoved whether the node was removed; the rejection is then the normal signal for it
+   *   to shut down
    */
   add(refused: RefusedNode, nowMs: number, isRemoved = false): void {
     const key = keyOf(refused)
@@ -45,7 +46,7 @@ export class RefusedNodes {
     if (isNews) this.said(refused)
   }
 
-  /** Placement takes this node now. */
+  /** Records that placement now accepts this node. */
   remove(node: NodeId, address: string): void {
     if (this.nodes.size > 0) this.nodes.delete(keyOf({ node, address }))
   }

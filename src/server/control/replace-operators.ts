@@ -1,8 +1,8 @@
 /**
- * Carries out the operators that exchange replicas (docs/design/06-placement.md "Replacing a
- * replica"). The map shows which step is done; the log of placement then says that the next one has
- * begun. Only after that is the shard's leader asked for it, once a second. So the next placement
- * leader knows how far things may have come.
+ * Executes replica replacement operators on the placement leader. When the shard map shows that a
+ * step is complete, the transition to the next step is first committed to the placement log. Only
+ * then is that step requested from the shard's leader, once a second until it completes. A new
+ * placement leader therefore knows how far an operator may have progressed.
  */
 import type { HybridClock } from '../../base/hybrid-clock.ts'
 import { PLACEMENT_SHARD, type NodeId, type ShardId } from '../../base/ids.ts'
@@ -20,7 +20,7 @@ import type { PlacementReplica } from './placement-replica.ts'
 
 type Replace = Extract<Operator['action'], { kind: 'replace' }>
 
-/** What is to be done about an operator now. */
+/** The next action for an operator. */
 type Next =
   | { readonly kind: 'done' }
   | { readonly kind: 'failed'; readonly note: string }
@@ -30,20 +30,20 @@ type Next =
 export interface ReplaceOperatorsOptions {
   readonly clock: HybridClock
   readonly leaderOf: (shard: ShardId) => NodeId | undefined
-  /** Rejects when the node does not answer. */
+  /** Sends a step to the shard's leader. Rejects if the node does not respond. */
   readonly ask: (node: NodeId, request: MembersRequest) => Promise<MembersAnswer>
 }
 
 export class ReplaceOperators {
   private readonly options: ReplaceOperatorsOptions
-  /** Shards whose leaders have not answered yet. */
+  /** Shards with a request in flight. */
   private readonly asking = new Set<ShardId>()
 
   constructor(options: ReplaceOperatorsOptions) {
     this.options = options
   }
 
-  /** Call once a second where placement is led. */
+  /** Call once a second on the placement leader. */
   tick(replica: PlacementReplica): void {
     const { view } = replica.machine
     const operators = replica.machine.operators()
@@ -84,10 +84,7 @@ export class ReplaceOperators {
     }
   }
 
-  /**
-   * A replica that no operator needs goes, if it never got a vote. Its operator has ended, or it
-   * came by a split of the shard that it was to join.
-   */
+  /** Removes an orphaned learner: its operator has ended, or the shard inherited it in a split. */
   private cleanUp(descriptor: Descriptor): void {
     const learner = descriptor.replicas.find(({ role }) => role === 'learner')
     if (learner === undefined) return
@@ -114,7 +111,7 @@ export class ReplaceOperators {
       const answer = await this.options.ask(leader, { shard, epoch, step })
       return answer.notLeader ? undefined : answer
     } catch {
-      // The next second tells whether the shard has another leader.
+      // The next tick retries, possibly with a new leader.
       return undefined
     } finally {
       this.asking.delete(shard)
@@ -148,7 +145,7 @@ function nextOf(
   const place = add === 0 ? undefined : replicaOn(descriptor, add)
   const step = presentStep(operator)
   if ((step === 'add-learner' || step === 'catch-up') && !mayTake(view, add)) {
-    return { kind: 'failed', note: `node ${add} takes no replicas any more` }
+    return { kind: 'failed', note: `node ${add} no longer accepts replicas` }
   }
   switch (step) {
     case 'add-learner':
@@ -177,7 +174,7 @@ function nextOf(
 }
 
 function isGone(node: NodeId | 0): Next {
-  return { kind: 'failed', note: `the replica on node ${node} is gone again` }
+  return { kind: 'failed', note: `the new replica on node ${node} no longer exists` }
 }
 
 function mayTake(view: ClusterView, node: NodeId | 0): boolean {

@@ -1,8 +1,8 @@
 /**
- * Carries out the split operators that placement has recorded (docs/design/06-placement.md
- * "Operators"). It asks the shard's leader, again and again, until the child is on the map. Every
- * placement leader does this, so a split survives the leader that took the request. Asking twice
- * has no effect, since the command names the epoch that it wants to end.
+ * Executes split operators on the placement leader. It resends the split command to the shard's
+ * leader until the right-hand shard appears in the map. Every placement leader does this, so a
+ * split survives a leader change. The command is idempotent, because it names the epoch that it
+ * applies to.
  */
 import type { HybridClock } from '../../base/hybrid-clock.ts'
 import type { Operator, OperatorReport } from '../../placement/operator.ts'
@@ -13,15 +13,15 @@ import type { PlacementReplica } from './placement-replica.ts'
 type SplitCommand = Extract<Command, { kind: 'split' }>
 
 /**
- * Brings the command to the leader of the shard that owns `token`. Resolves with the reason if it
- * was refused, and with an empty text if it was done.
+ * Sends the command to the leader of the shard that owns `token`. Resolves with the reason for a
+ * rejection, or with an empty string on success.
  */
 export type AskSplit = (command: SplitCommand, token: number) => Promise<string>
 
 export class SplitOperators {
   private readonly clock: HybridClock
   private readonly ask: AskSplit
-  /** Operators whose last command is not answered yet. */
+  /** Operators with a command in flight. */
   private readonly asking = new Set<number>()
 
   constructor(clock: HybridClock, ask: AskSplit) {
@@ -29,7 +29,7 @@ export class SplitOperators {
     this.ask = ask
   }
 
-  /** Call once a second where placement is led. */
+  /** Call once a second on the placement leader. */
   tick(replica: PlacementReplica): void {
     for (const operator of replica.machine.operators()) {
       if (operator.state === 'running' && operator.action.kind === 'split') {
@@ -53,7 +53,7 @@ export class SplitOperators {
     } else if (operator.deadline !== 0 && this.clock.peek() >= operator.deadline) {
       this.report(replica, operator, { result: 'timed-out', note: operator.note })
     } else if (parent === undefined || token <= parent.range.start || token >= parent.range.end) {
-      const note = `shard ${operator.shard} does not own token ${token} any more`
+      const note = `shard ${operator.shard} no longer owns token ${token}`
       this.report(replica, operator, { result: 'failed', note })
     } else if (!this.asking.has(operator.id)) {
       this.asking.add(operator.id)

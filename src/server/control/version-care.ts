@@ -1,12 +1,15 @@
 /**
- * Raises the cluster's version by itself once every node speaks a newer one, unless it is held
- * (src/placement/cluster-version.ts).
+ * Raises the cluster version automatically once every node supports a newer one, unless an
+ * administrator has pinned it (`held`).
  */
 import type { Release } from '../../base/release.ts'
 import { versionCommand, versionOutlook, type SpokenBy } from '../../placement/cluster-version.ts'
 import type { PlacementReplica } from './placement-replica.ts'
 
-/** So long the first shards wait for founders that placement has not heard. */
+/**
+ * How long the creation of the initial shards waits for initial members that have not reported
+ * their versions.
+ */
 const FOUNDING_MICROS = 10_000_000
 
 export class VersionCare {
@@ -17,13 +20,13 @@ export class VersionCare {
     this.release = release
   }
 
-  /** Call once a second where placement is led, with the last report of each node. */
+  /** Call once a second on the placement leader, with each node's latest report. */
   tick(replica: PlacementReplica, reports: readonly SpokenBy[]): void {
     const { view } = replica.machine
     const { number, held } = view.clusterVersion
-    // Nobody can want to go back from a cluster that has no shards yet.
+    // A pin is ignored until there are shards: an empty cluster has nothing to roll back.
     if (this.isAsking || (held && view.shards.size > 0)) return
-    // A person may have asked to hold the version in an entry that is not applied yet.
+    // An entry that is not applied yet may pin the version.
     if (!replica.isCurrent) return
     const { reachable: to } = versionOutlook(view, reports, this.release)
     if (to === number) return
@@ -35,7 +38,9 @@ export class VersionCare {
       })
   }
 
-  /** Whether the first shards may be made: a new cluster begins with the newest version. */
+  /**
+   * Whether the initial shards may be created. A new cluster must first reach the newest version.
+   */
   mayFound(replica: PlacementReplica, reports: readonly SpokenBy[], now: number): boolean {
     const { cluster, view } = replica.machine
     const { holders, reachable } = versionOutlook(view, reports, this.release)

@@ -1,4 +1,4 @@
-/** The rate limit on failed password checks (docs/SECURITY.md "Failed logins"). */
+/** The rate limit on failed password checks. */
 import assert from 'node:assert/strict'
 import { RingKvError } from '../../../src/base/errors.ts'
 import { retryAfterMsOf } from '../../../src/net/wire/error-codec.ts'
@@ -24,7 +24,7 @@ describe('failed logins', () => {
     passwords = new Passwords({ random: () => '', hash }, new LoginLimiter(() => nowMs))
   })
 
-  /** Whether the password is right, or the retry delay in milliseconds. */
+  /** Whether the password is correct, or the retry delay in milliseconds. */
   function attempt(user: string, from: string, password: string): Promise<boolean | number> {
     return passwords
       .isRight(password, { salt: '', hash: RIGHT.repeat(32) }, { user, from })

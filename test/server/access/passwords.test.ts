@@ -1,4 +1,4 @@
-/** Who logs in while others guess passwords all the time. */
+/** Fairness of the login queue during a brute-force attack. */
 import assert from 'node:assert/strict'
 import { LoginLimiter } from '../../../src/server/access/login-limiter.ts'
 import { Passwords } from '../../../src/server/access/passwords.ts'
@@ -7,9 +7,9 @@ import type { Secrets } from '../../../src/security/secrets.ts'
 
 const turn = () => new Promise((resolve) => setImmediate(resolve))
 
-describe('logging in', () => {
+describe('a login', () => {
   let passwords: Passwords
-  /** Hashes that are being made. */
+  /** Hash computations in progress. */
   let open: (() => void)[]
   let codes: Map<string, string[]>
 
@@ -38,7 +38,7 @@ describe('logging in', () => {
     await turn()
   }
 
-  it('comes next, however many guesses of another address wait', async () => {
+  it('is served next, however many attempts of another address are queued', async () => {
     for (let i = 0; i < 200; i++) guess('10.0.0.9')
     guess('10.0.0.1')
     await turn()
@@ -48,14 +48,14 @@ describe('logging in', () => {
     assert.deepEqual(codes.get('10.0.0.1'), ['true'])
   })
 
-  it('costs administrators nothing who set passwords', async () => {
+  it('does not delay administrators who set passwords', async () => {
     for (let i = 0; i < 200; i++) guess('10.0.0.9')
     const own = passwords.hashOf('another password')
     open.pop()!()
     assert.equal((await own).hash.length, 64)
   })
 
-  it('goes on when a hash fails', async () => {
+  it('is still served after another hash computation fails', async () => {
     let fails = true
     const secrets: Secrets = {
       random: (bytes) => 'ab'.repeat(bytes),

@@ -1,7 +1,7 @@
 /**
- * Rights × every request and call × shapes of keys (docs/design/15-security.md "Proof"). What each
- * needs is said here once more, so that a mistake in the tables of src/server/access shows. A new
- * call without an entry here fails.
+ * The permission matrix: every permission against every request, RPC and key shape. The
+ * requirements are restated here independently, so that a mistake in the tables of
+ * src/server/access fails a test. So does a new RPC without an entry here.
  */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
@@ -33,7 +33,7 @@ function userWith(grants: readonly Grant[], roles = ['some']): Demand {
   return new Demand(new Rights(user, { roles: [{ name: 'some', grants }] }))
 }
 
-/** The code of the refusal; undefined = it is allowed. */
+/** The error that the check throws; undefined if it passes. */
 function refusal(check: () => void): RingKvError | undefined {
   try {
     check()
@@ -57,7 +57,7 @@ const bytes = (text: string) => Buffer.from(text, 'latin1')
 const at = (key: string) => ({ keyspace: KEYSPACE, key: bytes(key) })
 const FREE = { keyspace: KEYSPACE, key: bytes('a:free') }
 
-/** Requests that touch this key, and what they need on it. */
+/** Requests that touch a given key, with the permissions that they need on it. */
 const OF_KEY: readonly (readonly [Needs, (key: string) => Body])[] = [
   [['read'], (key) => ({ get: at(key) })],
   [['read'], (key) => ({ batchGet: { keyspace: KEYSPACE, keys: [FREE.key, bytes(key)] } })],
@@ -100,7 +100,7 @@ const ALL_ROLES: readonly Needs[] = Array.from({ length: 2 ** KEY_RIGHTS.length 
   KEY_RIGHTS.filter((_right, bit) => (set & (1 << bit)) !== 0),
 )
 
-/** Where rights are granted, and whether that covers the keys that begin with a:1. */
+/** Scopes of a grant, and whether each covers the keys that start with a:1. */
 const PLACES = [
   { keyspace: KEYSPACE, prefix: '', covers: true },
   { keyspace: KEYSPACE, prefix: 'a:', covers: true },
@@ -110,7 +110,7 @@ const PLACES = [
   { keyspace: 'default', prefix: '', covers: false },
 ] as const
 
-/** All that is needed for the key `FREE`. */
+/** Grants of every permission on the key `FREE`. */
 const ON_FREE: readonly Grant[] = KEY_RIGHTS.map((right) => {
   return { right, keyspace: KEYSPACE, prefix: 'a:free' }
 })
@@ -120,8 +120,8 @@ function rpcsIn(file: string): string[] {
   return [...text.matchAll(/^ {2}rpc (\w+)\(/gm)].map(([, name]) => name!).sort()
 }
 
-describe('rights of requests', () => {
-  it('are said for every kind of request that there is', () => {
+describe('permissions of client requests', () => {
+  it('are defined for every kind of request', () => {
     const text = readFileSync(join(PROTO, 'kv.proto'), 'utf8')
     const [, oneof] = /message Request \{[^]*?oneof body \{([^]*?)\}/.exec(text)!
     const kinds = [...oneof!.matchAll(/\w+ (\w+) = \d+;/g)]
@@ -135,7 +135,7 @@ describe('rights of requests', () => {
     assert.deepEqual(Object.keys(KV_SERVICE).sort(), rpcsIn('kv.proto'))
   })
 
-  it('are those on the keys that it touches, no more and no fewer', () => {
+  it('are exactly those on the keys that the request touches', () => {
     for (const [needs, bodyOf] of OF_KEY) {
       for (const rights of ALL_ROLES) {
         for (const { covers, ...place } of PLACES) {
@@ -149,7 +149,7 @@ describe('rights of requests', () => {
     }
   })
 
-  it('of a range are those on all its keys: a narrower right is refused, not filtered', () => {
+  it('must cover a whole range: with a narrower grant the request is rejected, not filtered', () => {
     const ranges: readonly (readonly [Range, boolean])[] = [
       [{ prefix: bytes('a:1') }, true],
       [{ start: bytes('a:1'), end: bytes('a:2') }, true],
@@ -209,7 +209,7 @@ describe('rights of requests', () => {
     )
   })
 
-  it('to ask what became of an operation are any on its keys', () => {
+  it('to resolve an operation are read or write on its keys', () => {
     const resolve = { resolve: { keys: [at('a:1')] } }
     for (const right of ['read', 'write'] as const) {
       assert.equal(isAllowed(userWith([{ right, keyspace: KEYSPACE, prefix: 'a' }]), resolve), true)
@@ -218,22 +218,22 @@ describe('rights of requests', () => {
     assert.equal(isAllowed(userWith([]), { begin: {} }), true)
   })
 
-  it('are all there for root', () => {
+  it('are all granted to root', () => {
     const root = userWith([], [ROOT])
     for (const [, bodyOf] of OF_KEY) assert.equal(isAllowed(root, bodyOf('a:1')), true)
     for (const [, bodyOf] of OF_RANGE) assert.equal(isAllowed(root, bodyOf({})), true)
   })
 
-  it('that are missing are named, and nothing else', () => {
+  it('that are missing are named in the error, which reveals nothing else', () => {
     const error = refusal(() => REQUEST_RIGHTS.get(userWith([]), new wire.GetRequest(at('a:1'))))
     assert.equal(
       error?.message,
-      'user "ada" lacks the right "read" on key "a:1" of keyspace "users"',
+      'user "ada" lacks the permission "read" on key "a:1" of keyspace "users"',
     )
   })
 })
 
-/** What every call of administrators needs on the cluster, or `admin` on the keyspace. */
+/** The permission that each Admin RPC needs: a cluster permission, or `admin` on the keyspace. */
 const ADMIN: Readonly<Record<keyof typeof ADMIN_SERVICE, ClusterRight | 'admin' | 'nothing'>> = {
   ...{ Status: 'observe', ListNodes: 'observe', ListShards: 'observe', CheckRemoval: 'observe' },
   ...{ ListTasks: 'observe', ListEvents: 'observe', ListMaintenance: 'observe' },
@@ -253,7 +253,7 @@ const ADMIN: Readonly<Record<keyof typeof ADMIN_SERVICE, ClusterRight | 'admin' 
   ...{ ListRoles: 'security', AddRole: 'security', DropRole: 'security', ChangeRole: 'security' },
 }
 
-describe('rights of administrators', () => {
+describe('permissions of Admin RPCs', () => {
   type Check = (may: Demand, request: unknown, view: ClusterView) => void
   const HOLD = 7
   const withHold = {
@@ -266,7 +266,7 @@ describe('rights of administrators', () => {
   }
   const on = (keyspace: string, prefix: string): Grant => ({ right: 'admin', keyspace, prefix })
 
-  it("let a keyspace's admin see that keyspace, and learn that a hold is gone", () => {
+  it("let a keyspace's admin show it, and learn that a protected timestamp no longer exists", () => {
     const owner = userWith([on(KEYSPACE, '')])
     assert(allows(owner, 'ShowKeyspace', { name: KEYSPACE }))
     assert(!allows(owner, 'ShowKeyspace', { name: 'default' }))
@@ -274,12 +274,12 @@ describe('rights of administrators', () => {
     assert(!allows(userWith([]), 'RenewHold', { id: HOLD + 1 }))
   })
 
-  it('are said for every call that there is', () => {
+  it('are defined for every RPC', () => {
     assert.deepEqual(Object.keys(ADMIN).sort(), rpcsIn('admin.proto'))
     assert.deepEqual(Object.keys(ADMIN_RIGHTS).sort(), rpcsIn('admin.proto'))
   })
 
-  it('are not needed to change the own password by the old one', () => {
+  it("are not needed to change one's own password with the old one", () => {
     const ada = userWith([])
     const change = { name: 'ada', password: 'new', oldPassword: 'old' }
     assert(allows(ada, 'SetPassword', change))
@@ -287,7 +287,7 @@ describe('rights of administrators', () => {
     assert(!allows(ada, 'SetPassword', { ...change, name: 'bob' }))
   })
 
-  it('are the one that the call needs, no more and no fewer', () => {
+  it('are exactly the one that the RPC needs', () => {
     for (const [name, needed] of Object.entries(ADMIN) as [keyof typeof ADMIN, string][]) {
       const request = { name: KEYSPACE, keyspace: KEYSPACE, id: HOLD, oldPassword: '' }
       for (const right of CLUSTER_RIGHTS) {

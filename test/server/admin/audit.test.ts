@@ -54,7 +54,7 @@ describe('the audit log', () => {
     assert.match(text, /"e\\u009bv\\u202ee"/)
   })
 
-  it('says of a change who made it, from where, with which arguments, and how it ended', () => {
+  it("records a change's user, address, arguments and outcome", () => {
     const audit = auditOf()
     const metadata = new Metadata()
     metadata.set('x-request-id', 'r1')
@@ -84,23 +84,27 @@ describe('the audit log', () => {
     assert.equal(audit.droppedLines, 2)
   })
 
-  it('names every request that has no name', () => {
+  it('generates an id for every request that has none', () => {
     const audit = auditOf()
     assert.notEqual(audit.newRequestId(), audit.newRequestId())
   })
 
-  it('has changes refused while it cannot be written, if it is required', () => {
+  it('rejects changes while it cannot be written, if it is required', () => {
     full = true
     assert.throws(() => auditOf(true).begin(DRAIN), { code: 'PERMISSION_DENIED' })
     const lenient = auditOf()
     lenient.begin(DRAIN)('ok')
-    assert.deepEqual([lenient.fails, failures], [true, 2], 'said once each, not at every line')
+    assert.deepEqual(
+      [lenient.fails, failures],
+      [true, 2],
+      'reported once per outage, not for every entry',
+    )
     full = false
     lenient.begin(DRAIN)
     assert.equal(lenient.fails, false)
   })
 
-  it('writes one line in a while for a guest that is refused all the time', () => {
+  it('rate-limits the entries for a client that is denied repeatedly', () => {
     const audit = auditOf()
     for (let port = 0; port < 50; port++) audit.denied({ ...DENIED, address: `10.0.0.9:${port}` })
     audit.denied({ ...DENIED, subject: 'mallory' })
@@ -113,7 +117,7 @@ describe('the audit log', () => {
     assert.equal(lines[2]!['leftOut'], 49)
   })
 
-  it('does not grow with the names that guests take', () => {
+  it('uses bounded memory, whatever names clients claim', () => {
     const audit = auditOf()
     for (let i = 0; i < 5_000; i++) audit.denied({ ...DENIED, subject: `guest-${i}` })
     assert.equal(lines.length, 1_001)
@@ -122,7 +126,7 @@ describe('the audit log', () => {
     assert.equal((lines.at(-1)!['subject'] as string).length, 100)
   })
 
-  it('says what was left out of guests that do not come again, and has room for others', () => {
+  it('logs the suppressed count of clients that do not return, and frees their entries', () => {
     const audit = auditOf()
     for (let i = 0; i < 3_000; i++) audit.denied({ ...DENIED, subject: `guest-${i % 1_000}` })
     nowMs += 10_000
@@ -134,12 +138,12 @@ describe('the audit log', () => {
   })
 })
 
-describe('the file of the audit log', () => {
+describe('the audit log file', () => {
   let directory: string
   beforeEach(() => (directory = mkdtempSync(join(tmpdir(), 'ringkv-audit-'))))
   afterEach(() => rmSync(directory, { recursive: true }))
 
-  it('is for its owner only, and begins anew when it is large; the oldest go', () => {
+  it('is accessible only to its owner, rotates by size, and deletes the oldest files', () => {
     const path = join(directory, 'audit.log')
     const file = new AuditFile({ path, bytesMax: 4, kept: 2 })
     for (const line of ['one\n', 'two\n', 'three\n', 'four\n']) file.append(line)
@@ -150,7 +154,7 @@ describe('the file of the audit log', () => {
     assert.equal(statSync(path).mode & 0o777, 0o600)
   })
 
-  it('begins a new line after a write that failed part-way', () => {
+  it('starts a new line after a write that failed part-way', () => {
     const path = join(directory, 'pipe')
     execFileSync('mkfifo', [path])
     const reader = openSync(path, constants.O_RDWR | constants.O_NONBLOCK)
@@ -163,7 +167,7 @@ describe('the file of the audit log', () => {
     closeSync(reader)
   })
 
-  it('says so when it cannot be written', () => {
+  it('throws if it cannot be written', () => {
     const path = join(directory, 'taken')
     mkdirSync(path)
     const file = new AuditFile({ path, bytesMax: 1 << 20, kept: 1 })
@@ -172,7 +176,7 @@ describe('the file of the audit log', () => {
 })
 
 describe('redaction', () => {
-  it('hides what is secret by its name or by its look, wherever it is', () => {
+  it('redacts secrets by field name or by pattern, at any depth', () => {
     const key = '-----BEGIN PRIVATE KEY-----\nplanted\n-----END PRIVATE KEY-----'
     const shown = redacted({
       user: { name: 'ada', newPassword: Buffer.from('planted') },

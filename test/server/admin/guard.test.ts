@@ -1,4 +1,4 @@
-/** What strangers can make a node write down. */
+/** What callers, especially unauthenticated ones, can cause a node to write to its audit log. */
 import assert from 'node:assert/strict'
 import { Metadata } from '@grpc/grpc-js'
 import { RingKvError } from '../../../src/base/errors.ts'
@@ -27,7 +27,7 @@ const AS_ADMIN = {
 type Handler = (call: object, callback: (failure: object | null) => void) => void
 
 describe('the guard of the Admin service', () => {
-  /** One that keeps its lines here. */
+  /** An audit log that appends to `lines`. */
   function auditInto(lines: string[]): Audit {
     return new Audit({
       node: () => 1,
@@ -38,7 +38,7 @@ describe('the guard of the Admin service', () => {
     })
   }
 
-  it('writes down who changes a password, and no password', async () => {
+  it('logs who changes a password, but not the password', async () => {
     const cluster = await RigCluster.started({ nodes: 1, settings: SETTINGS })
     const { node } = cluster.node(1)
     await cluster.time.until(() => node.access.isReady, 'the first user')
@@ -64,7 +64,7 @@ describe('the guard of the Admin service', () => {
     assert.doesNotMatch(lines.join(''), /the (new|old) one/)
   })
 
-  it('survives bytes that are no message, at every call', async () => {
+  it('survives an undecodable request to every RPC', async () => {
     for (const settings of [SETTINGS, {}]) {
       const cluster = await RigCluster.started({ nodes: 1, settings })
       const { node } = cluster.node(1)
@@ -90,7 +90,7 @@ describe('the guard of the Admin service', () => {
     }
   })
 
-  it('writes no line for every login that fails, which would push the others out', async () => {
+  it('rate-limits the entries for failed logins, so that they cannot displace others', async () => {
     const cluster = await RigCluster.started({ nodes: 1, settings: SETTINGS })
     const { node } = cluster.node(1)
     const lines: string[] = []
@@ -133,7 +133,7 @@ describe('the guard of the Admin service', () => {
     assert.match(lines[0]!, /rate-limited/)
   })
 
-  it('has placement judge who changes users, not only the node that is asked', async () => {
+  it('passes the caller to placement, which rechecks the permission for changes to users', async () => {
     const cluster = await RigCluster.started({ nodes: 1, settings: SETTINGS })
     const { node } = cluster.node(1)
     await cluster.time.until(() => node.access.isReady, 'the first user')

@@ -7,8 +7,8 @@ import { started } from '../../placement/commands.ts'
 
 const HOUR_MICROS = 3_600 * 1_000_000
 
-describe('the keys of tokens', () => {
-  it('are renewed once a day, and the one before proves on', async () => {
+describe('token signing keys', () => {
+  it('are rotated once a day, and the previous key is kept for verification', async () => {
     const machine = started()
     let hours = 1
     let made = 0

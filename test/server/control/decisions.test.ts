@@ -8,8 +8,8 @@ import type { PlacementReplica } from '../../../src/server/control/placement-rep
 import { WELL } from '../../../src/server/multiraft/peer-standings.ts'
 import { started } from '../../placement/commands.ts'
 
-describe('decisions of placement', () => {
-  it('rest while nothing is new, and come at once when something is', () => {
+describe('the scheduling loop', () => {
+  it('skips rounds while its inputs are unchanged, and runs at once when they change', () => {
     const machine = started()
     const looks = sinon.spy(machine, 'operators')
     const replica = { machine, appliedIndex: 1 }
@@ -28,9 +28,9 @@ describe('decisions of placement', () => {
         ...{ version: () => version, nodes },
         ...{ leaders: new Map(), bytes: new Map(), loads: new Map() },
       },
-      askLeader: () => Promise.reject(new Error('nobody is asked')),
+      askLeader: () => Promise.reject(new Error('no request is expected')),
     })
-    /** In how many of the next seconds it decides. */
+    /** Counts the rounds that run in the next `seconds`. */
     const decidedIn = (seconds: number): number => {
       let decided = 0
       for (let second = 0; second < seconds; second++) {
@@ -47,7 +47,7 @@ describe('decisions of placement', () => {
     assert.equal(decidedIn(60), 6)
     const news: Record<string, () => void> = {
       'an entry': () => replica.appliedIndex++,
-      'word of a shard': () => version++,
+      'a shard report': () => version++,
       'a node that should not lead': () => report(2, false),
     }
     for (const [what, happens] of Object.entries(news)) {

@@ -9,14 +9,14 @@ function use(bytes: number, historyBytes: number): KeyspaceUse[] {
   return [{ keyspace: KEYSPACE, keys: 1, bytes, historyBytes }]
 }
 
-describe('the growth of a keyspace', () => {
+describe("a keyspace's write rate", () => {
   let meter: GrowthMeter
 
   beforeEach(() => {
     meter = new GrowthMeter(0)
   })
 
-  it('is what was written, new keys and overwritten ones, whatever is collected meanwhile', () => {
+  it('counts new and overwritten keys, regardless of garbage collection in between', () => {
     meter.note([], use(100, 0), 1_000)
     meter.note(use(100, 0), use(100, 50), 2_000)
     meter.note(use(100, 50), use(100, 0), 3_000)
@@ -24,7 +24,7 @@ describe('the growth of a keyspace', () => {
     assert.deepEqual(meter.growth(MINUTE_MS), [{ keyspace: KEYSPACE, bytes: 180, seconds: 60 }])
   })
 
-  it('is that of the last ten to twenty minutes', () => {
+  it('covers the last ten to twenty minutes', () => {
     meter.note([], use(1_000, 0), MINUTE_MS)
     meter.note(use(1_000, 0), use(1_010, 0), 11 * MINUTE_MS)
     const at = (minute: number) => meter.growth(minute * MINUTE_MS)[0]

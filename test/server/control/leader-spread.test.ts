@@ -12,7 +12,7 @@ import { started } from '../../placement/commands.ts'
 
 const NODES = [1, 2, 3].map(nodeId)
 
-/** Who leads each shard after some minutes, if leaders hand over unless `refuses` says no. */
+/** Each shard's leader after a few minutes. A transfer succeeds unless `rejects` returns true. */
 async function leadersAfter(
   seconds: number,
   loads: readonly ((second: number) => number)[],
@@ -44,8 +44,8 @@ async function leadersAfter(
   return { leaders, moves }
 }
 
-describe('the spread of leaders', () => {
-  it('goes on when the leader of the busiest shard stays where it is', async () => {
+describe('leader balancing', () => {
+  it('continues with other shards if the busiest shard rejects its transfer', async () => {
     const pinned = shardId(1)
     const loads = [1000, 100, 100, 100, 100, 100, 100, 100].map((load) => () => load)
     const { leaders } = await leadersAfter(300, loads, (shard) => shard === pinned)
@@ -53,7 +53,7 @@ describe('the spread of leaders', () => {
     assert.deepEqual(others, [])
   })
 
-  it('comes to rest where few shards are busy, though loads are rough figures', async () => {
+  it('converges with few busy shards, despite noisy load figures', async () => {
     const random = new SeededRandom(1)
     const loads = Array.from({ length: 8 }, () => () => (random.float() < 0.5 ? 1000 : 1250))
     const { moves } = await leadersAfter(600, loads, () => false)
@@ -66,7 +66,7 @@ describe('leaders of three nodes on one machine', () => {
     return { disk: 'good', reluctant, processors }
   }
 
-  /** The nodes that lead some shard, where each of eight has `load`. */
+  /** The nodes that lead at least one of eight shards, each with `load`. */
   async function leadingAfter(
     seconds: number,
     load: (second: number) => number,
@@ -77,7 +77,7 @@ describe('leaders of three nodes on one machine', () => {
     return [...new Set(leaders.values())].sort()
   }
 
-  it('gather at once when it gets busy, stay in a pause, and spread when it is over', async () => {
+  it('are concentrated at once under load, stay so in a lull, and spread out afterwards', async () => {
     const burst = (second: number): number => (second >= 21 && second < 30 ? 1000 : 0)
     const counts = []
     for (const seconds of [21, 22, 100, 200])
@@ -85,7 +85,7 @@ describe('leaders of three nodes on one machine', () => {
     assert.deepEqual(counts, [3, 1, 1, 3])
   })
 
-  it('stay spread under a light load, with a processor each, or if that is not known', async () => {
+  it('stay spread under light load, with a CPU per node, or if the CPU count is unknown', async () => {
     assert.deepEqual(await leadingAfter(60, () => 100), NODES)
     for (const processors of [0, 3, 64]) {
       assert.deepEqual(
@@ -99,13 +99,13 @@ describe('leaders of three nodes on one machine', () => {
     }
   })
 
-  it('all go to one other node when theirs should not lead, and do not come back', async () => {
+  it('all move to one other node when theirs should not lead, and do not move back', async () => {
     const report = (node: NodeId, second: number): NodeReport =>
       reportOf(2, node === 1 && second >= 10 && second < 20)
     assert.deepEqual(await leadingAfter(200, () => 1000, report), [2])
   })
 
-  it('leave idle shards where they are', async () => {
+  it('of idle shards do not move', async () => {
     const late = (second: number): number => (second < 20 ? 0 : 5000)
     const loads = [late, ...Array.from({ length: 7 }, () => () => 0)]
     const after = (seconds: number) =>
@@ -118,7 +118,7 @@ describe('leaders of three nodes on one machine', () => {
     assert.deepEqual(await after(100), await after(20))
   })
 
-  it('are not confused with those of three machines', () => {
+  it('are distinguished from those on three machines', () => {
     const middles = { byteMiddle: undefined, loadMiddle: undefined }
     const observed = {
       ...NOTHING_OBSERVED,
