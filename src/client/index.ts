@@ -11,11 +11,23 @@
 import type { Admin } from './api/admin-api.ts'
 import type { connect, connectAdmin } from './api/connect.ts'
 
-/** The entry point: `RingKv.connect(addresses, options)`. */
+/** The entry point of the SDK. gRPC is slow to load, so it is imported at the first connect. */
 export const RingKv = {
-  // Programs import the library long before they connect, if they do: gRPC takes a while to load.
+  /**
+   * Connects to a cluster, given the addresses (`host:port`) of some of its nodes. The other nodes
+   * are discovered. Resolves to a `RingKvClient` when the first node has responded.
+   * @throws `NO_QUORUM` if no node responds within `connectTimeoutMs`.
+   * @throws `WRONG_CLUSTER` if only nodes of another cluster respond, or the addresses belong to
+   *   different clusters.
+   * @throws `UNAUTHENTICATED` if the password or certificate is rejected.
+   * @throws `INVALID_ARGUMENT` for a malformed address or option.
+   */
   connect: async (...args) => (await import('./api/connect.ts')).connect(...args),
-  /** A client for keyspaces, holds and the cluster's status. */
+  /**
+   * Creates an admin client for keyspaces, protected timestamps and cluster status, given the
+   * addresses (`host:port`) of some nodes. It connects at its first call.
+   * @throws `INVALID_ARGUMENT` for a malformed address or option.
+   */
   connectAdmin: async (...args: Parameters<typeof connectAdmin>): Promise<Admin> =>
     (await import('./api/connect.ts')).connectAdmin(...args),
 } as const satisfies { readonly connect: typeof connect; readonly connectAdmin: unknown }

@@ -1,6 +1,6 @@
 /**
- * One listener per AbortSignal, however many calls share the signal. Node warns of a leak beyond
- * ten listeners, and adding one takes time in proportion to their number.
+ * Shares one listener per AbortSignal among all calls that use the signal. Node.js warns of a leak
+ * beyond ten listeners, and adding a listener takes time proportional to their number.
  */
 
 interface Subscription {
@@ -11,7 +11,7 @@ interface Subscription {
 const subscriptions = new WeakMap<AbortSignal, Subscription>()
 
 /**
- * Runs `callback` when `signal` is aborted; not if it has been already. Returns the function that
+ * Runs `callback` when `signal` is aborted, unless it is aborted already. Returns a function that
  * unsubscribes. The listener is removed with the last callback.
  */
 export function onAbort(signal: AbortSignal, callback: () => void): () => void {

@@ -1,4 +1,4 @@
-/** The SDK's admin client: keyspaces, holds and cluster status, in plain types. */
+/** The SDK's admin client: keyspaces, protected timestamps and cluster status, in plain types. */
 import type { PartitionRule } from '../../base/token.ts'
 import { encodePartition } from '../../net/wire/partition-codec.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
@@ -8,73 +8,96 @@ import type { AdminClient } from './admin.ts'
 import { KnownKeys } from './known-keys.ts'
 import { counted, encodePolicy, invalid, readTime } from './options.ts'
 
+/** The rules of a keyspace that can be changed after its creation. */
 export interface KeyspaceRules {
-  /** How conflicts are resolved. Default `auto`. */
+  /** The conflict policy for writes that do not set `onConflict`. Default: `auto`. */
   readonly policy?: Policy
-  /** How long history is kept. Default one hour. */
+  /** How long superseded versions stay readable, in milliseconds; above 0. Default: one hour. */
   readonly retentionMs?: number
-  /** Limit for the bytes of live keys and values; 0 = none, the default. */
+  /** Quota for the bytes of live keys and values. Default: 0, which means no quota. */
   readonly quotaBytes?: number
 }
 
+/** The rules of a new keyspace. */
 export interface NewKeyspace extends KeyspaceRules {
-  /** Which keys share a shard. It cannot be changed later. Default `{ kind: 'key' }`. */
+  /**
+   * Determines which keys share a partition, and therefore a shard. It cannot be changed later.
+   * Default: `{ kind: 'key' }`, where each key is its own partition.
+   */
   readonly partition?: PartitionRule
 }
 
+/** A keyspace and its rules. */
 export interface Keyspace extends Required<NewKeyspace> {
-  /** A later keyspace of the same name has another id. */
+  /** Unique id. A keyspace that is recreated under the same name gets a new id. */
   readonly id: number
+  /** The keyspace's name. */
   readonly name: string
-  /** Microseconds since 1970. */
+  /** Creation time, in microseconds since 1970. */
   readonly createdAt: number
 }
 
-/** The counts are what shard leaders last reported, about a second ago. */
+/** A keyspace with its usage, as last reported by the shard leaders about a second ago. */
 export interface KeyspaceUsage extends Keyspace {
+  /** Number of keys that have a value. */
   readonly keys: number
+  /** Bytes of those keys and their values. */
   readonly bytes: number
+  /** Bytes of superseded versions that are still readable, with their keys. */
   readonly historyBytes: number
-  /** Whether it has reached its quota. */
+  /**
+   * Whether the keyspace has reached its quota, so that writes that would enlarge it are rejected.
+   */
   readonly full: boolean
 }
 
+/** Options of `takeHold`. */
 export interface HoldOptions {
-  /** Default: all keyspaces. */
+  /** The keyspace to protect. Default: all keyspaces. */
   readonly keyspace?: string
-  /** The time that must stay readable, as a date or in microseconds. Default now. */
+  /** The time that must stay readable: a date, or a timestamp in microseconds. Default: now. */
   readonly at?: number | Date
-  /** Shown to operators; 1 to 128 characters. */
+  /** A description that is shown to administrators; 1 to 128 characters. */
   readonly purpose: string
-  /** The hold expires after this time unless it is renewed; at most one hour. */
+  /** Time to live in milliseconds, at most one hour. The hold expires unless it is renewed. */
   readonly lifeMs: number
 }
 
 /** A protected timestamp: garbage collection keeps every version that is visible at `at`. */
 export interface Hold {
+  /** The id to pass to `renewHold` and `releaseHold`. */
   readonly id: number
-  /** Undefined = all keyspaces. */
+  /** The protected keyspace; `undefined` means all keyspaces. */
   readonly keyspace: string | undefined
+  /** The description from `takeHold`. */
   readonly purpose: string
-  /** Microseconds since 1970, like `expiresAt`. Pass it as `at` to reads. */
+  /** The protected timestamp, in microseconds since 1970. Pass it as `at` to reads. */
   readonly at: number
+  /** When the hold expires unless it is renewed, in microseconds since 1970. */
   readonly expiresAt: number
 }
 
 /** The cluster as the responding node sees it. */
 export interface ClusterStatus {
+  /** The cluster's id. */
   readonly clusterId: string
-  /** The responding node, and its software version. */
+  /** Id of the responding node. */
   readonly nodeId: number
+  /** The RingKV release of the responding node. */
   readonly version: string
+  /** Number of nodes in the cluster. */
   readonly nodes: number
+  /** Number of nodes that are up. */
   readonly nodesUp: number
+  /** Number of shards. */
   readonly shards: number
+  /** Number of shards with a known leader. */
   readonly shardsWithLeader: number
+  /** Number of shards with fewer live replicas than the replication factor. */
   readonly underReplicated: number
-  /** Undefined = not known. */
+  /** Id of the node that leads the placement group; `undefined` if unknown. */
   readonly placementLeader: number | undefined
-  /** Alarms beyond these counts, such as a full disk. */
+  /** Other problems, such as a full disk: a stable `kind` and a human-readable `text`. */
   readonly problems: readonly { readonly kind: string; readonly text: string }[]
 }
 
@@ -89,7 +112,11 @@ const HOLD_KEYS = new KnownKeys<HoldOptions>('a hold', {
 })
 const PARTITION_KINDS: readonly string[] = ['key', 'first', 'all']
 
-/** Made by `RingKv.connectAdmin`. In a secure cluster each call needs its permission. */
+/**
+ * The admin client, created by `RingKv.connectAdmin`. In a secure cluster each call needs the
+ * corresponding permission, and otherwise throws `PERMISSION_DENIED`. Any call throws `NO_QUORUM`
+ * if no node responds in time; a change that was sent without a response throws `OUTCOME_UNKNOWN`.
+ */
 export class Admin implements AsyncDisposable {
   private readonly client: AdminClient
 
@@ -98,6 +125,7 @@ export class Admin implements AsyncDisposable {
     this.client = client
   }
 
+  /** Returns the status of the cluster as seen by the node that responds. */
   async status(): Promise<ClusterStatus> {
     const status = await this.client.status()
     const { clusterId, nodeId, version, nodes, nodesUp, shards, shardsWithLeader } = status
@@ -109,16 +137,24 @@ export class Admin implements AsyncDisposable {
     }
   }
 
+  /** Lists all keyspaces with their usage. */
   async listKeyspaces(): Promise<KeyspaceUsage[]> {
     return (await this.client.listKeyspaces()).map(usageOf)
   }
 
-  /** Throws `KEYSPACE_UNKNOWN`. */
+  /**
+   * Returns a keyspace with its usage.
+   * @throws `KEYSPACE_UNKNOWN` if it does not exist.
+   */
   async getKeyspace(name: string): Promise<KeyspaceUsage> {
     return usageOf((await this.client.showKeyspace(name)).keyspace!)
   }
 
-  /** May be repeated with the same rules. Throws `ALREADY_EXISTS` if the keyspace has others. */
+  /**
+   * Creates a keyspace. Idempotent if repeated with the same rules.
+   * @throws `ALREADY_EXISTS` if the keyspace exists with other rules.
+   * @throws `INVALID_ARGUMENT` for an invalid name or rule.
+   */
   async createKeyspace(name: string, rules: NewKeyspace = {}): Promise<Keyspace> {
     NEW_KEYS.require(rules)
     const { partition = { kind: 'key' } } = rules
@@ -129,18 +165,29 @@ export class Admin implements AsyncDisposable {
     return keyspaceOf(await this.client.createKeyspace(request))
   }
 
-  /** Changes the rules that are given. Throws `KEYSPACE_UNKNOWN`. */
+  /**
+   * Changes the given rules of a keyspace, and leaves the others unchanged.
+   * @throws `KEYSPACE_UNKNOWN` if it does not exist.
+   */
   async alterKeyspace(name: string, rules: KeyspaceRules): Promise<Keyspace> {
     RULE_KEYS.require(rules)
     return keyspaceOf(await this.client.alterKeyspace({ name, ...encodeRules(rules) }))
   }
 
-  /** Deletes the keyspace with all its data, for good. Throws `KEYSPACE_UNKNOWN`. */
+  /**
+   * Permanently deletes a keyspace and all its data.
+   * @throws `KEYSPACE_UNKNOWN` if it does not exist.
+   * @throws `INVALID_ARGUMENT` for the keyspace `default`.
+   */
   async dropKeyspace(name: string): Promise<void> {
     await this.client.dropKeyspace(name)
   }
 
-  /** Throws `SNAPSHOT_TOO_OLD` if the time is outside the retention already. */
+  /**
+   * Creates a protected timestamp (a hold), which keeps the history at that time readable
+   * regardless of the keyspace's retention, until it is released or expires.
+   * @throws `SNAPSHOT_TOO_OLD` if the time is already outside the retention.
+   */
   async takeHold(options: HoldOptions): Promise<Hold> {
     HOLD_KEYS.require(options)
     const { keyspace = '', at, purpose, lifeMs } = options
@@ -148,24 +195,32 @@ export class Admin implements AsyncDisposable {
     return holdOf(await this.client.takeHold(request))
   }
 
-  /** Throws `NOT_FOUND` if the hold has expired: its history may be gone. */
+  /**
+   * Extends a protected timestamp to `lifeMs` milliseconds from now, at most one hour. It expires
+   * at the latest one day after its creation.
+   * @throws `NOT_FOUND` if it has expired; the history that it protected may be gone.
+   */
   async renewHold(id: number, lifeMs: number): Promise<Hold> {
     return holdOf(await this.client.renewHold(counted('id', id), counted('lifeMs', lifeMs)))
   }
 
+  /** Releases a protected timestamp. Succeeds if it no longer exists. */
   async releaseHold(id: number): Promise<void> {
     await this.client.releaseHold(counted('id', id))
   }
 
+  /** Lists the active protected timestamps. */
   async listHolds(): Promise<Hold[]> {
     return (await this.client.listHolds()).map(holdOf)
   }
 
+  /** Closes all connections, which ends the calls in flight. A later call reconnects. */
   close(): Promise<void> {
     this.client.close()
     return Promise.resolve()
   }
 
+  /** Calls `close`, for `await using`. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.close()
   }
@@ -176,7 +231,7 @@ function encodeRules({
   retentionMs,
   quotaBytes,
 }: KeyspaceRules): wire.AlterKeyspaceRequest.$Properties {
-  // On the wire 0 would mean the default.
+  // On the wire, 0 would select the default.
   if (retentionMs === 0) throw invalid('retentionMs must be above 0')
   return {
     ...(policy !== undefined && { policy: encodePolicy(policy) }),

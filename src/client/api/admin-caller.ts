@@ -1,9 +1,9 @@
 /**
- * Brings an admin call to a node of the cluster. Nodes are tried in order until one responds. A
+ * Sends an admin call to the cluster with failover: nodes are tried in order until one responds. A
  * change that was sent without a response ends with `OUTCOME_UNKNOWN` unless another node completes
  * it.
  *
- * gRPC is loaded at the first call: it takes longer than everything else that kvctl does.
+ * gRPC is loaded lazily at the first call, because loading it dominates kvctl's startup time.
  */
 import { systemClock } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
@@ -12,28 +12,28 @@ import type { LoginOptions } from './login-options.ts'
 import type { ClientFiles } from './tls.ts'
 
 export interface AdminOptions extends LoginOptions {
-  /** For the whole call, over all nodes that it tries. */
+  /** Timeout of the whole call, across all nodes that it tries. */
   readonly timeoutMs: number
   /** As in `ConnectOptions`. */
   readonly tls?: ClientFiles | undefined
   /** As in `ConnectOptions`. */
   readonly clusterId?: string | undefined
   /**
-   * Learn the addresses of the other nodes, and use them when the given ones fail. Default false,
-   * for callers that ask about one particular node.
+   * Discover the addresses of the other nodes, and use them when the seeds fail. Default false, for
+   * callers that query one particular node.
    */
   readonly discover?: boolean
 }
 
-/** Methods that change nothing. */
+/** Matches the read-only methods. */
 const READS = /^(List|Show|Status$|WhoAmI$|CheckRemoval$)/
 /** The role that has every permission without listing any. */
 const ROOT = 'root'
-/** A call's time is divided among at most this many nodes, so that each has enough. */
+/** A call's timeout is divided among at most this many nodes, so that each gets enough time. */
 const SHARES_MAX = 3
-/** A client younger than this does not list the nodes: most make one call. Milliseconds. */
+/** Minimum client age for node discovery, in milliseconds. Most clients make only one call. */
 const DISCOVER_AFTER_MS = 200
-/** Interval at which a client in use lists the nodes again, milliseconds. */
+/** Interval between node discoveries while the client is in use, in milliseconds. */
 const DISCOVER_EVERY_MS = 30_000
 
 export class AdminCaller {
@@ -83,8 +83,8 @@ export class AdminCaller {
     for (const [index, address] of addresses.entries()) {
       const leftMs = deadlineMs - systemClock.monotonicMs()
       if (leftMs <= 0 || connections.isClosed) break
-      // A node that hangs must leave time for the others. Once it has a change, it gets all the
-      // time.
+      // A hung node must leave time for the others. Once a change is sent, the node gets all the
+      // remaining time.
       const shareMs = leftMs / Math.min(addresses.length - index, SHARES_MAX)
       try {
         const timeoutMs = isRead ? shareMs : leftMs
@@ -92,17 +92,18 @@ export class AdminCaller {
         this.discoverIfDue(connections, address)
         return answer
       } catch (error) {
-        // A node that has answered nobody may have done it: then the old password is wrong now.
+        // An earlier node may have applied the change without responding, which would make the old
+        // password wrong now.
         if (mayHaveHappened && isOnlyOnce(name, request) && !(error instanceof Unreachable)) {
           throw new RingKvError(
             'OUTCOME_UNKNOWN',
-            `${(error as Error).message}. An earlier try may have changed it: try the new password`,
+            `${(error as Error).message}. An earlier attempt may have changed it: try the new password`,
           )
         }
-        // In the middle of an upgrade another node may know what this one does not.
+        // During a rolling upgrade, another node may implement the method.
         if (error instanceof RingKvError && error.code === 'UNIMPLEMENTED') refusal = error
         else if (error instanceof Unreachable) refusal = error.preferredTo(refusal)
-        // Such an error says that nothing happened, which holds only for this node.
+        // A transient error means that nothing happened, but only on this node.
         else if (!mayHaveHappened || !isTransient(error)) throw error
         mayHaveHappened ||= !isRead && error instanceof Unanswered
         failures.push(`${address}: ${error.message}`)
@@ -112,20 +113,20 @@ export class AdminCaller {
     if (mayHaveHappened) {
       throw new RingKvError(
         'OUTCOME_UNKNOWN',
-        `no node answered (${reasons}). The change may still happen: check before you repeat it`,
+        `no node responded (${reasons}). The change may still take effect: check before retrying`,
       )
     }
     if (connections.isClosed) throw closedError()
     if (refusal !== undefined) throw refusal
     const silence = new RingKvError(
       'NO_QUORUM',
-      `no node answered (${reasons}). Is the cluster running, and are these its addresses?`,
+      `no node responded (${reasons}). Check that the cluster is running at these addresses`,
     )
     const { explained } = await import('./tls-diagnosis.ts')
     throw await explained(silence, this.seeds, options.tls)
   }
 
-  /** Lists the nodes in the background. A user without that permission stays with the seeds. */
+  /** Discovers nodes in the background. A user without the permission keeps using the seeds. */
   private discoverIfDue(connections: AdminConnections, address: string): void {
     const { discover, timeoutMs } = this.options
     const nowMs = systemClock.monotonicMs()
@@ -142,7 +143,9 @@ export class AdminCaller {
   }
 }
 
-/** None for a user without the permission: a denied call would appear in the audit log. */
+/**
+ * Returns no nodes if the user lacks the permission: a denied call would appear in the audit log.
+ */
 async function listNodes(
   connections: AdminConnections,
   address: string,
@@ -165,7 +168,7 @@ function isTransient(error: unknown): error is RingKvError {
   return error instanceof RingKvError && (error.retry === 'same-id' || error.retry === 'route')
 }
 
-/** Whether the second try would be refused for what the first one has done. */
+/** Whether a retry would be rejected because the first attempt succeeded. */
 function isOnlyOnce(name: AdminMethod, request: object): boolean {
   return name === 'SetPassword' && 'oldPassword' in request && request.oldPassword !== ''
 }

@@ -1,4 +1,7 @@
-/** The gRPC side of AdminClient: a connection for each node that is asked, and calls on it. */
+/**
+ * The gRPC layer of AdminClient: one connection per contacted node, cluster id verification, and
+ * password login.
+ */
 import { Metadata, status, type ChannelCredentials, type ServiceError } from '@grpc/grpc-js'
 import { systemClock, systemScheduler } from '../../base/clock.ts'
 import { VERSION } from '../../base/version.ts'
@@ -17,7 +20,7 @@ import { checkLogin, type LoginOptions } from './login-options.ts'
 import { diallingWith, type ClientFiles, type Dialling } from './tls.ts'
 
 const WINDOW_BYTES = 1 << 20
-const NO_RESPONSE = 'no answer in time'
+const NO_RESPONSE = 'no response before the deadline'
 
 type AdminService = typeof ADMIN_SERVICE
 export type AdminMethod = keyof AdminService
@@ -26,12 +29,13 @@ export type AdminAnswer<Name extends AdminMethod> = ReturnType<
 >
 
 /**
- * The call did not reach a node that could answer. `cause` is the error of a node that had no time
- * to log the caller in, or that belongs to another cluster.
+ * The call did not reach a usable node. `cause` is set if the node was too overloaded to log the
+ * caller in, or belongs to another cluster.
  */
 export class Unreachable extends Error {
   /**
-   * The error to report if no node succeeds: one of the right cluster says more than a mismatch.
+   * The error to report if no node succeeds. An error from the expected cluster is more informative
+   * than a cluster mismatch.
    */
   preferredTo(earlier: RingKvError | undefined): RingKvError | undefined {
     const cause = this.cause as RingKvError | undefined
@@ -39,15 +43,15 @@ export class Unreachable extends Error {
   }
 }
 
-/** The request was sent and no response came: the node may have executed it. */
+/** The request was sent but no response arrived, so the node may have executed it. */
 export class Unanswered extends Unreachable {}
 
 interface Link {
   readonly connection: Connection
   readonly credentials: ChannelCredentials
-  /** Resolves when the node is known to be of the right cluster. */
+  /** Resolves when the node is known to belong to the expected cluster. */
   readonly verified: Promise<void>
-  /** Calls that use the link. A replaced link is closed after the last one. */
+  /** Number of calls in flight on the link. A replaced link is closed after the last one. */
   calls: number
 }
 
@@ -60,11 +64,11 @@ export class AdminConnections {
   private readonly dialling: Dialling
   private readonly login: LoginOptions
   private token: string
-  /** When to log in again, by the monotonic clock. */
+  /** Monotonic time at which to log in again. */
   private goodUntilMs = Infinity
   private closed = false
 
-  /** Throws what `diallingWith` and `ClusterPin` do. */
+  /** Throws the errors of `credentialsProvider` and `ClusterPin`. */
   constructor(
     tls: ClientFiles | undefined,
     login: LoginOptions,
@@ -83,7 +87,7 @@ export class AdminConnections {
     return this.closed
   }
 
-  /** At first contact, dials several seeds together so that they vote on the cluster id. */
+  /** At first contact, dials several seeds in parallel so that they vote on the cluster id. */
   contact(seeds: readonly string[]): void {
     if (this.closed || this.cluster.id !== undefined || this.links.size > 0) return
     const distinct = [...new Set(seeds)]
@@ -92,7 +96,7 @@ export class AdminConnections {
   }
 
   /**
-   * Gets a token for the password.
+   * Exchanges the password for a token.
    * @throws Unreachable, and RingKvError UNAUTHENTICATED
    */
   async logIn(address: string, timeoutMs: number, reachMs: number): Promise<AdminAnswer<'Login'>> {
@@ -111,8 +115,9 @@ export class AdminConnections {
   }
 
   /**
-   * @param reachMs the part of `timeoutMs` within which the node must accept a new connection
-   * @throws Unreachable, and RingKvError as the node says
+   * @param connectTimeoutMs the part of `timeoutMs` within which the node must accept a new
+   *   connection
+   * @throws Unreachable, or the RingKvError that the node returns
    */
   async call<Name extends AdminMethod>(
     address: string,
@@ -144,7 +149,7 @@ export class AdminConnections {
     this.links.clear()
   }
 
-  /** Calls in flight fail at once, and so do later ones. */
+  /** Calls in flight fail immediately, and so do later ones. */
   close(): void {
     this.closed = true
     this.disconnect()
@@ -165,7 +170,7 @@ export class AdminConnections {
     return link
   }
 
-  /** gRPC remembers a failure and would fail later calls too, so the next call dials again. */
+  /** gRPC caches a connection failure and would fail later calls too, so the next call redials. */
   private drop(address: string, link: Link): void {
     if (this.links.get(address) === link) this.links.delete(address)
     this.closeIfUnused(address, link)
@@ -233,8 +238,8 @@ export class AdminConnections {
 }
 
 /**
- * The response headers of an empty session, which name the node's cluster. A node sends them at
- * once and needs no permission for it.
+ * Returns the response headers of an empty session, which name the node's cluster. A node sends
+ * them immediately and requires no permission.
  * @throws Unreachable
  */
 function sessionHeaders(connection: Connection): Promise<Metadata> {
@@ -272,7 +277,7 @@ function asClientError(error: ServiceError): Error {
   if (error.code === status.UNIMPLEMENTED) {
     return new RingKvError(
       'UNIMPLEMENTED',
-      `this server does not know the request: it needs RingKV ${VERSION} or newer there`,
+      `this server does not support the request: upgrade it to RingKV ${VERSION} or newer`,
     )
   }
   return new RingKvError('INTERNAL', `the call failed: ${error.details}`)

@@ -1,9 +1,12 @@
-/** Calls of the Admin service. They are rare, so they are plain unary calls (admin-caller.ts). */
+/**
+ * Typed wrappers for the Admin service. Admin calls are rare, so they are plain unary calls
+ * (admin-caller.ts).
+ */
 import type { wire } from '../../net/wire/protobuf.ts'
 import { AdminCaller, type AdminOptions } from './admin-caller.ts'
 import type { AdminAnswer, AdminMethod } from './admin-connections.ts'
 
-/** Admin calls to a cluster. Connections are opened as needed; `close` ends them. */
+/** Makes admin calls to a cluster. Connections are opened on demand; `close` closes them. */
 export class AdminClient {
   private readonly caller: AdminCaller
 
@@ -29,17 +32,18 @@ export class AdminClient {
   }
 
   /**
-   * Has placement split a shard, and returns the operator that does it; with `plan` only says what
-   * would happen. Throws `NOT_FOUND`, `CONFLICT` where the token does not divide the shard, and
-   * `ALREADY_EXISTS` while something else is done to it.
+   * Starts a shard split and returns its operator; `plan` makes it a dry run. Throws `NOT_FOUND`,
+   * `CONFLICT` if the token does not divide the shard, and `ALREADY_EXISTS` while another operator
+   * runs on the shard.
    */
   splitShard(request: wire.SplitShardRequest.$Properties): Promise<wire.SplitShardResponse> {
     return this.call('SplitShard', request)
   }
 
   /**
-   * Has a node become empty, and with `remove` leave for good. Returns the task that does it, or
-   * says that nothing is left to do. Throws `NOT_FOUND`, and `CONFLICT` where it cannot work.
+   * Moves all replicas off a node; with `remove`, then removes the node permanently. Returns the
+   * task, or the reason why there is nothing to do. Throws `NOT_FOUND`, and `CONFLICT` if the drain
+   * cannot complete.
    */
   drainNode(request: wire.DrainNodeRequest.$Properties): Promise<wire.PlannedTask> {
     return this.call('DrainNode', request)
@@ -51,34 +55,34 @@ export class AdminClient {
   }
 
   /**
-   * For `forMs` the node leads nothing that another one can lead; 0 = it may lead again. Throws
-   * `NOT_FOUND`, and `CONFLICT` for a node that was removed.
+   * Evicts leaders from the node for `forMs`; 0 ends the eviction. Throws `NOT_FOUND`, and
+   * `CONFLICT` for a node that has been removed.
    */
   restNode(request: wire.RestNodeRequest.$Properties): Promise<wire.RestNodeResponse> {
     return this.call('RestNode', request)
   }
 
-  /** Why these nodes could not go now, all at once and for good; empty = they can. */
+  /** Returns the reasons why these nodes cannot all be removed now; empty = they can. */
   async checkRemoval(nodes: number[]): Promise<wire.RemovalProblem.$Properties[]> {
     return (await this.call('CheckRemoval', { nodes })).problems
   }
 
-  /** As `drainNode`, for one replica. */
+  /** Like `drainNode`, for one replica. */
   moveReplica(request: wire.MoveReplicaRequest.$Properties): Promise<wire.PlannedTask> {
     return this.call('MoveReplica', request)
   }
 
   /**
-   * Plans how replicas are spread evenly. With `apply` it carries out the plan of that name; where
-   * another one has become due it does nothing, and says so by `changed`.
+   * Plans the moves that spread replicas evenly. With `apply`, executes the plan with that id; if
+   * the plan is out of date, does nothing and sets `changed`.
    */
   rebalance(request: wire.RebalanceRequest.$Properties): Promise<wire.RebalanceResponse> {
     return this.call('Rebalance', request)
   }
 
   /**
-   * Has another replica lead the shard, and answers when it does. Throws `NOT_FOUND`, `CONFLICT`
-   * where that node cannot lead it, `NO_QUORUM`.
+   * Transfers the shard's leadership and resolves when the target leads. Throws `NOT_FOUND`,
+   * `NO_QUORUM`, and `CONFLICT` if the target node cannot lead the shard.
    */
   transferLeader(
     request: wire.TransferLeaderRequest.$Properties,
@@ -86,20 +90,20 @@ export class AdminClient {
     return this.call('TransferLeader', request)
   }
 
-  /** The version of the cluster, and who keeps it from rising. */
+  /** Returns the cluster version, and the nodes that block an upgrade of it. */
   showVersion(): Promise<wire.VersionInfo> {
     return this.call('ShowVersion', {})
   }
 
   /**
-   * Raises the cluster's version to the newest that every node speaks, or holds it where it is.
-   * Throws `CONFLICT` where a node speaks no newer one, and names it.
+   * Raises the cluster version to the newest one that every node supports, or pins it. Throws
+   * `CONFLICT`, naming the node, if a node supports no newer version.
    */
   finalizeVersion(request: wire.FinalizeVersionRequest.$Properties): Promise<wire.VersionInfo> {
     return this.call('FinalizeVersion', request)
   }
 
-  /** Throws `NOT_FOUND` where no node has these labels. */
+  /** Throws `NOT_FOUND` if no node has these labels. */
   setMaintenance(
     request: wire.SetMaintenanceRequest.$Properties,
   ): Promise<wire.SetMaintenanceResponse> {
@@ -110,47 +114,47 @@ export class AdminClient {
     return (await this.call('ListMaintenance', {})).windows
   }
 
-  /** In order of id. */
+  /** Returns the tasks ordered by id. */
   async listTasks(): Promise<wire.TaskInfo.$Properties[]> {
     return (await this.call('ListTasks', {})).tasks
   }
 
-  /** One that has ended already stays as it is. Throws `NOT_FOUND`. */
+  /** A finished task is not changed. Throws `NOT_FOUND`. */
   cancelTask(request: wire.CancelTaskRequest.$Properties): Promise<wire.TaskInfo.$Properties> {
     return this.call('CancelTask', request)
   }
 
-  /** What has been done to nodes and shards lately, the oldest first. */
+  /** Returns recently finished tasks and operators, oldest first. */
   async listEvents(): Promise<wire.EventInfo.$Properties[]> {
     return (await this.call('ListEvents', {})).events
   }
 
   /**
-   * Has the leader of a shard compare its replicas, and answers at once. Ask again with the `check`
-   * of the answer until its state is not `running`. Throws `NOT_FOUND`, `NO_QUORUM`.
+   * Starts a consistency check of a shard's replicas and returns immediately. Poll with the
+   * returned `check` until its state is not `running`. Throws `NOT_FOUND`, `NO_QUORUM`.
    */
   checkShard(request: wire.CheckShardRequest.$Properties): Promise<wire.CheckShardResponse> {
     return this.call('CheckShard', request)
   }
 
   /**
-   * Puts a new shard in the place of one that has lost its majority for good, with what one
-   * surviving replica has; with `plan` only says what is left. Ask again until the answer says
-   * `replaced`. Throws `NOT_FOUND`, and `CONFLICT` where the shard may have a majority.
+   * Replaces a shard that has permanently lost its quorum with a new shard built from one surviving
+   * replica; with `plan`, only reports the survivors. Poll until the response has `replaced`.
+   * Throws `NOT_FOUND`, and `CONFLICT` if the shard may still have a quorum.
    */
   recoverShard(request: wire.RecoverShardRequest.$Properties): Promise<wire.RecoverShardResponse> {
     return this.call('RecoverShard', request)
   }
 
   /**
-   * Transactions that only a person can decide: they were prepared in a shard that lost its
-   * majority. `silent` names shards that may have more.
+   * Lists in-doubt transactions, which an administrator must decide because they were prepared in a
+   * shard that lost its quorum. `silent` lists unresponsive shards that may have more.
    */
   listUndecided(): Promise<wire.ListUndecidedResponse> {
     return this.call('ListUndecided', {})
   }
 
-  /** Commits or aborts such a transaction. Throws `NOT_FOUND`, `NO_QUORUM`. */
+  /** Commits or aborts an in-doubt transaction. Throws `NOT_FOUND`, `NO_QUORUM`. */
   decideTransaction(
     request: wire.DecideTransactionRequest.$Properties,
   ): Promise<wire.DecideTransactionResponse> {
@@ -158,9 +162,8 @@ export class AdminClient {
   }
 
   /**
-   * Moves cluster time on to the furthest stamp in any log that the answering node has, where that
-   * is ahead (docs/decisions/0029). Without `apply` only says what would be done. It cannot be
-   * undone.
+   * Advances cluster time to the newest timestamp in any of the responding node's logs, if that is
+   * in the future. Irreversible. Without `apply` it is a dry run.
    */
   adoptClock(apply: boolean): Promise<wire.AdoptClockResponse> {
     return this.call('AdoptClock', { apply })
@@ -171,8 +174,8 @@ export class AdminClient {
   }
 
   /**
-   * Creates a keyspace, or finds (`existed`) the one that has this name and exactly these rules.
-   * Throws `ALREADY_EXISTS`, naming the differences, if it has others.
+   * Creates a keyspace, or returns the existing one (`existed`) if it has exactly these rules.
+   * Otherwise throws `ALREADY_EXISTS`, naming the differences.
    */
   createKeyspace(
     request: wire.CreateKeyspaceRequest.$Properties,
@@ -180,7 +183,7 @@ export class AdminClient {
     return this.call('CreateKeyspace', request)
   }
 
-  /** Changes what the request gives. Throws `KEYSPACE_UNKNOWN`, `INVALID_ARGUMENT`. */
+  /** Changes the rules that the request sets. Throws `KEYSPACE_UNKNOWN`, `INVALID_ARGUMENT`. */
   alterKeyspace(
     request: wire.AlterKeyspaceRequest.$Properties,
   ): Promise<wire.KeyspaceInfo.$Properties> {
@@ -193,24 +196,23 @@ export class AdminClient {
   }
 
   /**
-   * Drops a keyspace with everything in it; there is no way back. With an `id`, only if the name
-   * still means the keyspace with this id. Throws `KEYSPACE_UNKNOWN`, and `INVALID_ARGUMENT` for
-   * `default`.
+   * Irreversibly drops a keyspace and its data. With an `id`, only if the keyspace still has this
+   * id. Throws `KEYSPACE_UNKNOWN`, and `INVALID_ARGUMENT` for `default`.
    */
   dropKeyspace(name: string, id = 0): Promise<wire.KeyspaceInfo.$Properties> {
     return this.call('DropKeyspace', { name, id })
   }
 
   /**
-   * Keeps history readable from `readAt` (default now) on, in a keyspace or all of them, until the
-   * hold is released or expires. Throws `SNAPSHOT_TOO_OLD` if that time is out of the retention
-   * already.
+   * Creates a protected timestamp: history from `readAt` (default now) on stays readable, in one
+   * keyspace or all, until it is released or expires. Throws `SNAPSHOT_TOO_OLD` if that time is
+   * already outside the retention.
    */
   takeHold(request: wire.TakeHoldRequest.$Properties): Promise<wire.HoldInfo.$Properties> {
     return this.call('TakeHold', request)
   }
 
-  /** Throws `NOT_FOUND` if the hold has expired: the history that it kept may be gone. */
+  /** Throws `NOT_FOUND` if the protected timestamp has expired; its history may be gone. */
   renewHold(id: number, lifeMs: number): Promise<wire.HoldInfo.$Properties> {
     return this.call('RenewHold', { id, lifeMs })
   }
@@ -228,8 +230,8 @@ export class AdminClient {
   }
 
   /**
-   * Changes all these settings of the cluster or none; with `plan` only says what would change.
-   * Throws `INVALID_ARGUMENT`, naming setting, value and bounds.
+   * Changes cluster settings atomically; `plan` makes it a dry run. Throws `INVALID_ARGUMENT`,
+   * naming the setting, the value and the bounds.
    */
   async changeSettings(
     request: wire.ChangeSettingsRequest.$Properties,
@@ -237,12 +239,12 @@ export class AdminClient {
     return (await this.call('ChangeSettings', request)).changes
   }
 
-  /** Who this client is to the cluster, and what it may do. Throws `UNAUTHENTICATED`. */
+  /** Returns the caller's identity and permissions. Throws `UNAUTHENTICATED`. */
   whoAmI(): Promise<wire.WhoAmIResponse> {
     return this.call('WhoAmI', {})
   }
 
-  /** Keeps a sealed packet for a new machine. Throws `OVERLOADED`. */
+  /** Stores encrypted credentials for a new machine. Throws `OVERLOADED`. */
   inviteNode(request: wire.InviteNodeRequest.$Properties): Promise<wire.InvitationInfo> {
     return this.call('InviteNode', request)
   }
@@ -257,8 +259,7 @@ export class AdminClient {
   }
 
   /**
-   * Without `force` throws `CONFLICT` for the certificates of the caller and of the node that
-   * answers.
+   * Without `force`, throws `CONFLICT` for the certificates of the caller and the responding node.
    */
   async revokeCertificates(request: wire.RevokeCertificatesRequest.$Properties): Promise<void> {
     await this.call('RevokeCertificates', request)
@@ -272,25 +273,27 @@ export class AdminClient {
     return (await this.call('ListUsers', {})).users
   }
 
-  /** Without a password the user shows a certificate. Throws `ALREADY_EXISTS`, `NOT_FOUND`. */
+  /**
+   * A user without a password authenticates by certificate. Throws `ALREADY_EXISTS`, `NOT_FOUND`.
+   */
   addUser(request: wire.AddUserRequest.$Properties): Promise<wire.UserInfo> {
     return this.call('AddUser', request)
   }
 
-  /** Throws `NOT_FOUND`, and `CONFLICT` for the last user with all rights. */
+  /** Throws `NOT_FOUND`, and `CONFLICT` for the last user with all permissions. */
   async dropUser(name: string): Promise<void> {
     await this.call('DropUser', { name })
   }
 
   /**
-   * An empty password = none from now on. Users give the old one to change their own. Throws
-   * `NOT_FOUND`, and `PERMISSION_DENIED` if the old one is wrong.
+   * An empty password removes it. Users supply the old password to change their own. Throws
+   * `NOT_FOUND`, and `PERMISSION_DENIED` if the old password is wrong.
    */
   setPassword(name: string, password: string, oldPassword = ''): Promise<wire.UserInfo> {
     return this.call('SetPassword', { name, password, oldPassword })
   }
 
-  /** Gives roles to a user, and takes some. Throws `NOT_FOUND`, `CONFLICT`. */
+  /** Grants and revokes roles of a user. Throws `NOT_FOUND`, `CONFLICT`. */
   changeUser(request: wire.ChangeUserRequest.$Properties): Promise<wire.UserInfo> {
     return this.call('ChangeUser', request)
   }
@@ -304,12 +307,12 @@ export class AdminClient {
     return this.call('AddRole', request)
   }
 
-  /** Whoever has the role loses it. Throws `NOT_FOUND`. */
+  /** Drops the role and revokes it from all users. Throws `NOT_FOUND`. */
   async dropRole(name: string): Promise<void> {
     await this.call('DropRole', { name })
   }
 
-  /** Gives rights to a role, and takes some. Throws `NOT_FOUND`. */
+  /** Grants and revokes permissions of a role. Throws `NOT_FOUND`. */
   changeRole(request: wire.ChangeRoleRequest.$Properties): Promise<wire.RoleInfo> {
     return this.call('ChangeRole', request)
   }

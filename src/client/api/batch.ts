@@ -1,6 +1,6 @@
 /**
- * Many keys in one call. Reads are grouped by the node that leads the keys' shards. Each write is a
- * request of its own, and all are under way at once.
+ * Multi-key reads and writes. Reads are grouped by the node that leads the keys' shards. Each write
+ * is a separate request, and all are in flight concurrently.
  */
 import { RingKvError } from '../../base/errors.ts'
 import { keyBytes, type Key } from '../../base/ids.ts'
@@ -19,12 +19,14 @@ import {
 } from './options.ts'
 import type { ValueInput } from '../wire/values.ts'
 
-/** Keys in one request; more are split, which keeps frames and a node's turns short. */
+/** Maximum keys per request, which bounds frame size and a node's event loop latency. */
 export const KEYS_PER_REQUEST = 256
 
-/** One put of a batch. */
+/** One put of `batchPut`: a key, a value and the put's own options. */
 export interface BatchEntry extends Omit<PutOptions, 'timeoutMs' | 'signal' | 'keyspace'> {
+  /** The key to write. */
   readonly key: KeyInput
+  /** The value to write. */
   readonly value: ValueInput
 }
 
@@ -36,11 +38,11 @@ const ENTRY_KEYS = new KnownKeys<BatchEntry>('an entry of batchPut', {
 
 interface Wanted {
   readonly key: Key
-  /** Index of its result in the answer. */
+  /** Index of the key's result in the array returned to the caller. */
   readonly position: number
 }
 
-/** See `RingKv.getMany`. */
+/** See `RingKvClient.getMany`. */
 export async function getMany(
   core: ClientCore,
   keys: readonly KeyInput[],
@@ -78,8 +80,8 @@ export async function getMany(
   }
   const groups = groupByLeader(core, keyspace, toKeys(keys))
   let time = options
-  // All groups must be one cut, so the first answer fixes the time: else each group has its own
-  // "now".
+  // All groups must read one snapshot, so the first response fixes the timestamp. Otherwise each
+  // group would pick its own.
   if (isOneCut && groups.length > 1) {
     time = { at: await readInParts(groups.shift()!, options), consistency: 'snapshot' }
   }
@@ -88,8 +90,8 @@ export async function getMany(
 }
 
 /**
- * Asks for all that is `wanted`. The size of the values is not known before, so if an answer would
- * be too large, the request is repeated in halves, one after the other.
+ * Fetches all `wanted` items. Value sizes are not known in advance, so if the response would be too
+ * large, the request is split in halves, which are fetched sequentially.
  */
 export async function inParts<Item>(
   wanted: readonly Item[],
@@ -127,8 +129,8 @@ function groupByLeader(core: ClientCore, keyspace: string, keys: readonly Key[])
 }
 
 /**
- * See `RingKv.batchPut`. Every put is a request of its own with its own id, so each is retried
- * alone; the session carries them in common frames.
+ * See `RingKvClient.batchPut`. Every put is a separate request with its own id, so each is retried
+ * independently; the session batches them into frames.
  */
 export async function batchPut(
   core: ClientCore,
@@ -138,7 +140,7 @@ export async function batchPut(
   const keyspace = core.keyspaceOf(options)
   const deadlineMs = core.deadline(options)
   const { clusterClock } = core.dispatcher
-  // All are built before any is sent: a mistake in one argument must not leave half a batch
+  // Build all requests before sending any, so that one bad argument cannot leave half a batch
   // written.
   const puts = entries.map((entry) => {
     ENTRY_KEYS.warn(entry)
@@ -162,7 +164,8 @@ export async function batchPut(
     return write
   })
   const settled = await Promise.allSettled(writes)
-  // The signal's reason says that nothing has changed, so it is thrown only if that is true.
+  // Throwing the signal's reason implies that nothing was written, so throw it only if that is
+  // true.
   const mayHaveWritten = settled.some(
     (result) => result.status === 'fulfilled' || isOutcomeUnknown(result.reason),
   )
@@ -170,14 +173,17 @@ export async function batchPut(
     if (result.status === 'fulfilled') return result.value
     if (result.reason instanceof RingKvError) return result.reason
     if (!mayHaveWritten || options.signal?.aborted !== true) throw result.reason
-    const notWritten = new RingKvError('DEADLINE', 'the caller gave up; this put did not happen')
+    const notWritten = new RingKvError(
+      'DEADLINE',
+      'the call was aborted; this put did not take effect',
+    )
     return Object.assign(notWritten, { cause: result.reason as unknown })
   })
 }
 
 /**
- * Puts of one key go one by one, so that the last of them wins even if an earlier one is sent
- * again.
+ * Puts of the same key are sent sequentially, so that the last one wins even if an earlier one is
+ * retried.
  */
 async function behind(
   earlier: Promise<WriteResult>,
@@ -198,4 +204,5 @@ class NotSent extends RingKvError {
 }
 
 const NOT_SENT =
-  'this put was not sent: an earlier one of the same key in the batch may still happen, and must not come after it'
+  'this put was not sent: an earlier put of the same key in the batch has an unknown outcome ' +
+  'and could overwrite it'

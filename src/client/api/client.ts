@@ -1,7 +1,8 @@
 /**
- * The client of a RingKV cluster. Keys are text or bytes, values text, bytes, integers or lists of
- * those. Every call ends at its deadline; what can be repeated safely is repeated until then, on
- * other nodes if need be, under the same operation id, so nothing happens twice.
+ * The RingKV client. Keys are text or bytes; values are text, bytes, integers or lists of those.
+ * Every call has a deadline. Requests that are safe to retry are retried until then, on other nodes
+ * if necessary. A retried write keeps its operation id, which shards deduplicate, so it takes
+ * effect at most once.
  */
 import { RingKvError } from '../../base/errors.ts'
 import { keyBytes, keyText, type Key } from '../../base/ids.ts'
@@ -44,19 +45,27 @@ import type { Transaction } from './transaction.ts'
 import type { Scalar, ScalarInput, ValueInput } from '../wire/values.ts'
 import { watch, type WatchEvent, type WatchOptions } from './watch.ts'
 
-/** A write's result whose value is an int. */
+/** The result of `increment`. */
 export interface IncrementResult extends WriteResult {
-  /** The sum. Absent on a repeated answer whose value is no longer kept. */
+  /** The new value. `undefined` if the request was retried and the value is no longer stored. */
   readonly value: bigint | undefined
 }
 
-/** A write's result whose value is a list. */
+/** The result of `listAppend`, `listPrepend` and `listRemove`. */
 export interface ListResult extends WriteResult {
-  /** The list afterwards. Absent on a repeated answer whose value is no longer kept. */
+  /** The new list. `undefined` if the request was retried and the value is no longer stored. */
   readonly value: readonly Scalar[] | undefined
 }
 
-/** Made by `RingKv.connect` (connect.ts); see there. */
+/**
+ * A connection to a cluster, created by `RingKv.connect`. It is safe for concurrent use; one client
+ * per process is enough.
+ *
+ * Methods reject with a `RingKvError`. Besides the errors listed for each method, any call can fail
+ * with `INVALID_ARGUMENT`, `KEYSPACE_UNKNOWN`, `UNAUTHENTICATED` or `PERMISSION_DENIED`, and at its
+ * deadline with `NO_QUORUM`, `OVERLOADED` or `DEADLINE`. A write that was sent and got no
+ * conclusive response fails with `OUTCOME_UNKNOWN`; pass its `details` to `resolve`.
+ */
 export class Client implements AsyncDisposable {
   /** @internal For offline sessions. */
   readonly core: ClientCore
@@ -67,14 +76,14 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * The id of the cluster that this client is bound to. Undefined only with nodes of an earlier
-   * release that do not report it.
+   * The id of the cluster that this client is bound to. `undefined` only if the nodes run an older
+   * release that does not report it.
    */
   get clusterId(): string | undefined {
     return this.core.dispatcher.clusterId
   }
 
-  /** Addresses of the nodes to which it has a session now. */
+  /** The addresses of the nodes to which the client currently has a session. */
   get connectedTo(): readonly string[] {
     return this.core.dispatcher.openAddresses()
   }
@@ -82,8 +91,10 @@ export class Client implements AsyncDisposable {
   // ---- reads ------------------------------------------------------------------------------------
 
   /**
-   * The key's value, linearizable (or as of `at`, or as `consistency` says); `undefined` if it has
-   * none.
+   * Reads a key. The read is linearizable unless `at` or `consistency` is set. Returns `undefined`
+   * if the key has no value.
+   * @throws `SNAPSHOT_TOO_OLD` if `at` is outside the keyspace's retention.
+   * @throws `CLOCK_AHEAD` if `at` is in the future.
    */
   get(key: KeyInput, options: ReadOptions = {}): Promise<Entry | undefined> {
     return guard(() => {
@@ -101,27 +112,37 @@ export class Client implements AsyncDisposable {
     })
   }
 
-  /** As `get`, for an int; `undefined` if there is none, `TYPE_MISMATCH` for another type. */
+  /**
+   * Like `get`, but returns only the value, which must be an integer.
+   * @throws `TYPE_MISMATCH` if the value has another type.
+   */
   async getInt(key: KeyInput, options: ReadOptions = {}): Promise<bigint | undefined> {
     const entry = await this.get(key, options)
     return entry && expectInt(keyText(toKey(key)), entry.value)
   }
 
-  /** As `get`, for text; `undefined` if there is none, `TYPE_MISMATCH` for another type. */
+  /**
+   * Like `get`, but returns only the value, which must be a string.
+   * @throws `TYPE_MISMATCH` if the value has another type.
+   */
   async getString(key: KeyInput, options: ReadOptions = {}): Promise<string | undefined> {
     const entry = await this.get(key, options)
     return entry && expectString(keyText(toKey(key)), entry.value)
   }
 
-  /** As `get`, for a list; `undefined` if there is none, `TYPE_MISMATCH` for another type. */
+  /**
+   * Like `get`, but returns only the value, which must be a list.
+   * @throws `TYPE_MISMATCH` if the value has another type.
+   */
   async getList(key: KeyInput, options: ReadOptions = {}): Promise<readonly Scalar[] | undefined> {
     const entry = await this.get(key, options)
     return entry && expectList(keyText(toKey(key)), entry.value)
   }
 
   /**
-   * Many keys at once, one result per key in the order given. Each read is linearizable by itself;
-   * give `at`, or use `transact`, to read them as of one moment.
+   * Reads many keys, and returns one result per key in the given order. By default each key is read
+   * linearizably on its own. To read all keys from one snapshot, set `at` or a `consistency` other
+   * than `strict`, or use `transact`.
    */
   getMany(keys: readonly KeyInput[], options: ReadOptions = {}): Promise<(Entry | undefined)[]> {
     OPTIONS.read.warn(options)
@@ -129,8 +150,10 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * All rows that match, as one consistent cut, in (ring position, key) order; inside one partition
-   * in key order. Rows are fetched in pages as the loop goes on. `timeoutMs` is per page.
+   * Iterates over all matching rows of one consistent snapshot. Rows are ordered by ring position
+   * and then by key, so they are in key order only within a partition. Pages are fetched as the
+   * iteration proceeds, and `timeoutMs` applies to each page.
+   * @throws `SNAPSHOT_TOO_OLD` if the snapshot falls out of the keyspace's retention.
    */
   scan(options: ScanOptions = {}): AsyncGenerator<KeyedEntry, void, undefined> {
     OPTIONS.scan.warn(options)
@@ -138,28 +161,31 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * The recent conflicts of a key, resolved or refused, newest first, each with both sides, the
-   * reason and the outcome. They come from the conflict log of the key's shard, which is replicated
-   * and bounded in bytes.
+   * Returns the recent conflicts of a key, resolved or rejected, newest first. Each has both sides,
+   * the reason and the outcome. They are read from the shard's conflict log, which is replicated
+   * and limited in size.
    */
   conflicts(key: KeyInput, options: ConflictsOptions = {}): Promise<ConflictHistory> {
     OPTIONS.past.warn(options)
     return readConflicts(this.core, key, options)
   }
 
-  /** The versions of a key that its keyspace's history still has, newest first. */
+  /** Returns the versions of a key that are within the keyspace's retention, newest first. */
   history(key: KeyInput, options: HistoryOptions = {}): Promise<KeyHistory> {
     OPTIONS.past.warn(options)
     return readHistory(this.core, key, options)
   }
 
   /**
-   * The changes of one key, of all keys with a prefix, of a range, or of all keys, from now on or
-   * from a token or time. The watch ends only when the loop is left, when its signal is aborted, or
-   * with an error that a retry cannot mend (`SNAPSHOT_TOO_OLD`: history does not go back far enough
-   * any more; `OVERLOADED`: the nodes are at their limit of watches). `return()` ends it at once.
-   * Versions of one key come in the order in which they were written. After a lost
-   * connection or another leader some may come again; none is left out.
+   * Iterates over the changes of one key, a prefix, a range or a whole keyspace, starting now or at
+   * a resume token or timestamp.
+   *
+   * Delivery is at least once: after a reconnect or a leader change, events may be repeated, but
+   * none is skipped. Versions of one key arrive in write order. The watch reconnects automatically,
+   * and ends only when the loop exits (`return()` ends it immediately), when its signal is aborted,
+   * or with an error that a retry cannot fix.
+   * @throws `SNAPSHOT_TOO_OLD` if the position to resume from is outside the keyspace's retention.
+   * @throws `OVERLOADED` if the nodes stay at their limit of watches.
    */
   watch(options: WatchOptions = {}): AsyncGenerator<WatchEvent, void, undefined> {
     OPTIONS.watch.warn(options)
@@ -169,10 +195,14 @@ export class Client implements AsyncDisposable {
   // ---- writes -----------------------------------------------------------------------------------
 
   /**
-   * Sets the key's value. Of two puts of one key that are under way at once either may be the last:
-   * await the first, or use `batchPut`. Without a context it overwrites whatever is there; with the
-   * context of an earlier read it is compared with what came in between and merged or refused
-   * (`CONFLICT`, with the full explanation in `details`).
+   * Sets the value of a key. Without `context` the put overwrites unconditionally. With the
+   * `context` of an earlier read, a version written since that read is a conflict, which the
+   * conflict policy resolves or rejects.
+   *
+   * Concurrent puts of the same key may be applied in either order: await the first, or use
+   * `batchPut`.
+   * @throws `CONFLICT` if the conflict is not resolved, or if `ifAbsent` is set and the key has a
+   *   value. `details` has the full explanation.
    */
   put(key: KeyInput, value: ValueInput, options: PutOptions = {}): Promise<WriteResult> {
     return guard(() => {
@@ -184,7 +214,11 @@ export class Client implements AsyncDisposable {
     })
   }
 
-  /** Removes the key's value, by the same rules as `put`. It is no error if the key has none. */
+  /**
+   * Deletes the value of a key, with the same conflict handling as `put`. Succeeds if the key has
+   * no value.
+   * @throws `CONFLICT` as for `put`.
+   */
   delete(key: KeyInput, options: OverwriteOptions = {}): Promise<WriteResult> {
     return guard(() => {
       OPTIONS.delete.warn(options)
@@ -195,12 +229,13 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Deletes all keys of one partition, or those of a range in it. Up to 1 000 keys are deleted
-   * atomically and exactly once; more are deleted in pieces of this size. `timeoutMs` is per piece.
+   * Deletes all keys of one partition, or a range of them. Up to 1,000 keys are deleted atomically
+   * and exactly once. A larger range is deleted in batches of that size, so readers can see it
+   * partly deleted, and `timeoutMs` applies to each batch.
    */
   deleteRange(options: DeleteRangeOptions): Promise<DeleteRangeResult> {
     return guard(() => {
-      // With a misspelled bound the whole partition would be deleted.
+      // A misspelled bound would delete the whole partition, so an unknown option is an error here.
       const isUnbounded = (options.prefix ?? options.start ?? options.end) === undefined
       if (isUnbounded) OPTIONS.deleteRange.require(options)
       else OPTIONS.deleteRange.warn(options)
@@ -208,7 +243,11 @@ export class Client implements AsyncDisposable {
     })
   }
 
-  /** Adds to the key's int (from 0 if there is none), exactly once. Never conflicts. */
+  /**
+   * Atomically adds `by` (default 1, may be negative) to the integer value of a key, exactly once.
+   * A missing key counts as 0. Never conflicts.
+   * @throws `TYPE_MISMATCH` if the value is not an integer.
+   */
   increment(
     key: KeyInput,
     by: bigint | number = 1n,
@@ -223,7 +262,11 @@ export class Client implements AsyncDisposable {
     })
   }
 
-  /** Adds elements at the end of the key's list (an empty one if there is none), exactly once. */
+  /**
+   * Atomically appends elements to the list value of a key, exactly once. A missing key counts as
+   * an empty list.
+   * @throws `TYPE_MISMATCH` if the value is not a list.
+   */
   listAppend(
     key: KeyInput,
     elements: readonly ScalarInput[],
@@ -232,7 +275,11 @@ export class Client implements AsyncDisposable {
     return this.editList('listAppend', key, elements, options)
   }
 
-  /** Adds elements at the front of the key's list, in the order given, exactly once. */
+  /**
+   * Atomically inserts elements, in the given order, at the front of the list value of a key,
+   * exactly once. A missing key counts as an empty list.
+   * @throws `TYPE_MISMATCH` if the value is not a list.
+   */
   listPrepend(
     key: KeyInput,
     elements: readonly ScalarInput[],
@@ -241,7 +288,10 @@ export class Client implements AsyncDisposable {
     return this.editList('listPrepend', key, elements, options)
   }
 
-  /** Removes every element equal to one of those given. */
+  /**
+   * Atomically removes every element that equals one of `elements` from the list value of a key.
+   * @throws `TYPE_MISMATCH` if the value is not a list.
+   */
   listRemove(
     key: KeyInput,
     elements: readonly ScalarInput[],
@@ -251,10 +301,12 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Many independent puts, all under way at once: each happens or fails by itself. One result per
-   * put in the order given, an error where it failed. Of several puts of one key the last wins:
-   * they go one by one. For all or nothing use `transactOnce`. An abort throws the signal's reason
-   * only if no put can have happened.
+   * Executes independent puts concurrently. Returns one result per put in the given order: a
+   * `WriteResult`, or the `RingKvError` with which that put failed. The batch is not atomic; use
+   * `transactOnce` for that.
+   *
+   * Puts of the same key are sent sequentially, so the last one wins. An abort throws the signal's
+   * reason only if no put can have taken effect.
    */
   batchPut(
     entries: readonly BatchEntry[],
@@ -267,11 +319,15 @@ export class Client implements AsyncDisposable {
   // ---- transactions -----------------------------------------------------------------------------
 
   /**
-   * Runs `body` as a strictly serializable transaction over any number of shards and returns what
-   * it returned. All its writes happen at once, and only if nothing that it read has changed; else
-   * it runs again, until the deadline (error `RETRY`). So `body` may run several times: it must
-   * have no effects but through the transaction. If it throws, nothing is written and its error is
-   * thrown on.
+   * Runs `body` as a strictly serializable transaction across any number of shards, and returns its
+   * result. Concurrency control is optimistic: the writes commit atomically, and only if nothing
+   * that `body` read has changed. Otherwise `body` runs again until the deadline, so it must have
+   * no side effects outside the transaction. If `body` throws, nothing is written and the error is
+   * rethrown.
+   * @throws `RETRY` if no attempt committed before the deadline. Nothing was written.
+   * @throws `OUTCOME_UNKNOWN` if the outcome of the commit could not be determined before the
+   *   deadline.
+   * @throws `TXN_TOO_LARGE` if the transaction exceeds a size limit.
    */
   transact<Result>(
     body: (transaction: Transaction) => Promise<Result> | Result,
@@ -282,8 +338,10 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * A transaction in one message: if every compare holds `then` is done, else `else`, atomically
-   * over any shards.
+   * Runs a one-shot transaction in a single request: if every compare is true it executes `then`,
+   * and otherwise `else`, atomically across any number of shards. An attempt that loses to a
+   * concurrent transaction is retried until the deadline.
+   * @throws `RETRY`, `OUTCOME_UNKNOWN` and `TXN_TOO_LARGE` as for `transact`.
    */
   transactOnce(oneShot: OneShot, options: CallOptions = {}): Promise<OneShotResult> {
     OPTIONS.call.warn(options)
@@ -291,9 +349,11 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * What became of an operation whose outcome stayed unknown: give it the `details` of the
-   * `OUTCOME_UNKNOWN` error, in this client or another. An operation reported as aborted never
-   * happens any more. Throws `OUTCOME_EXPIRED` when too late.
+   * Determines the outcome of an operation that failed with `OUTCOME_UNKNOWN`. Pass the `details`
+   * of that error, to this client or another. An operation that is reported as aborted can never
+   * take effect.
+   * @throws `OUTCOME_EXPIRED` if the shards no longer have a record of the operation.
+   * @throws `WRONG_CLUSTER` if the operation was sent to another cluster.
    */
   async resolve(operation: UnresolvedOperation, options: CallOptions = {}): Promise<Resolution> {
     OPTIONS.call.warn(options)
@@ -303,22 +363,25 @@ export class Client implements AsyncDisposable {
     return resolution
   }
 
-  // ---- life -------------------------------------------------------------------------------------
+  // ---- lifecycle
+  // -----------------------------------------------------------------------------------
 
   /**
-   * Closes all connections. Calls in flight end at once: with `OUTCOME_UNKNOWN` if a write was
-   * sent, else with `SHUTTING_DOWN`. Nothing is left that keeps the process alive.
+   * Closes all connections, after which the client no longer keeps the process alive. Calls in
+   * flight fail immediately: with `OUTCOME_UNKNOWN` if a write was sent, and otherwise with
+   * `SHUTTING_DOWN`.
    */
   close(): Promise<void> {
     this.core.dispatcher.close()
     return Promise.resolve()
   }
 
+  /** Calls `close`, for `await using`. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.close()
   }
 
-  /** @internal For the load generator: requests without a promise each. */
+  /** @internal For the load generator, which avoids allocating a promise per request. */
   get dispatcher(): Dispatcher {
     return this.core.dispatcher
   }
@@ -343,7 +406,7 @@ export class Client implements AsyncDisposable {
     })
   }
 
-  /** `body` is the operation inside `request` that the header goes into. */
+  /** `body` is the operation inside `request` that receives the header. */
   private write(
     target: { keyspace: string; key: Key },
     options: CallOptions,
@@ -367,7 +430,7 @@ function decodeWrittenResponse({ written }: WireResponse): WriteResult {
   return decodeWritten(written!)
 }
 
-/** Mistakes in arguments reject the promise, like every other error. */
+/** Turns a synchronous argument error into a rejected promise, like every other error. */
 async function guard<Result>(run: () => Promise<Result>): Promise<Result> {
   return run()
 }

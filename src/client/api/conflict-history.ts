@@ -1,34 +1,35 @@
-/** Asks a key's shard for the conflicts that it remembers. */
+/** Reads a key's entries from the conflict log of its shard. */
 import { keyBytes } from '../../base/ids.ts'
 import { decodeLogged, type LoggedConflict } from '../wire/conflicts.ts'
 import type { ClientCore } from './core.ts'
 import { toKey, type KeyInput } from '../wire/keys.ts'
 import { counted, invalid, type KeyspaceOptions } from './options.ts'
 
-/** A key's recent conflicts. */
+/** The result of `conflicts`. */
 export interface ConflictHistory {
-  /** Newest first. */
+  /** The key's recent conflicts, newest first. */
   readonly conflicts: readonly LoggedConflict[]
   /**
-   * When the oldest conflict in the shard's log was logged, of whichever key; 0 = the log is empty.
-   * The log is bounded in bytes: older conflicts are gone.
+   * Timestamp, in microseconds, of the oldest conflict of any key in the shard's conflict log; 0 if
+   * the log is empty. The log is limited in size, so older conflicts have been discarded.
    */
   readonly since: number
 }
 
+/** Options of `conflicts`. */
 export interface ConflictsOptions extends KeyspaceOptions {
-  /** How many conflicts to return, the newest ones. Default 20, at most 1000. */
+  /** Maximum number of conflicts to return, newest first; at most 1,000. Default: 20. */
   readonly limit?: number
   /**
-   * Only the conflict that was logged at this time (`LoggedConflict.at`), its values whole as far
-   * as history has them.
+   * Return only the conflict logged at this timestamp (`LoggedConflict.at`), with untruncated
+   * values if history still has them. Default: all conflicts.
    */
   readonly at?: number
 }
 
 const LIMIT_MAX = 1000
 
-/** See `RingKv.conflicts`. */
+/** See `RingKvClient.conflicts`. */
 export async function readConflicts(
   core: ClientCore,
   keyInput: KeyInput,
@@ -38,7 +39,7 @@ export async function readConflicts(
   const keyspace = core.keyspaceOf(options)
   const { limit = 0, at = 0 } = options
   if (!Number.isSafeInteger(limit) || limit < 0 || limit > LIMIT_MAX) {
-    throw invalid(`limit must be a count up to ${LIMIT_MAX}, not ${limit}`)
+    throw invalid(`limit must be an integer from 0 to ${LIMIT_MAX}, not ${limit}`)
   }
   const conflicts = { keyspace, key: keyBytes(key), limit, at: counted('at', at) }
   return core.invoke(

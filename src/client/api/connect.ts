@@ -1,4 +1,4 @@
-/** Connecting: the composition root of the client. */
+/** `connect` and `connectAdmin`: the composition root of the client. */
 import { uptime } from 'node:os'
 import { addressProblem } from '../../base/address.ts'
 import { systemClock, systemScheduler } from '../../base/clock.ts'
@@ -24,14 +24,18 @@ import {
 } from './options.ts'
 import { randomClientId, randomJitter } from '../dispatch/random.ts'
 
-/** How long one node may take to accept a session. */
+/** Time that one node gets to accept a session, in milliseconds. */
 const SESSION_TIMEOUT_MS = 3000
 
 /**
- * Connects to a cluster by the addresses (`host:port`) of some of its nodes; the others are learnt.
- * Resolves when the first node has answered. Throws `NO_QUORUM` if none answers in time,
- * `WRONG_CLUSTER` if only nodes of another cluster do or the addresses disagree, `INVALID_ARGUMENT`
- * for a malformed address, and names the file of `tls` that is missing or wrong.
+ * Connects to a cluster, given the addresses (`host:port`) of some of its nodes. The other nodes
+ * are discovered. Resolves when the first node has responded.
+ * @throws `NO_QUORUM` if no node responds within `connectTimeoutMs`.
+ * @throws `WRONG_CLUSTER` if only nodes of another cluster respond, or the addresses belong to
+ *   different clusters.
+ * @throws `UNAUTHENTICATED` if the password or certificate is rejected.
+ * @throws `INVALID_ARGUMENT` for a malformed address or option. An error about a `tls` file names
+ *   the file.
  */
 export async function connect(
   addresses: readonly string[],
@@ -85,7 +89,7 @@ export async function connect(
   return new Client(dispatcher, defaults)
 }
 
-/** Returns an admin client. It connects at its first call. */
+/** Creates an admin client, which connects at its first call. */
 export function connectAdmin(
   addresses: readonly string[],
   options: AdminConnectOptions = {},
@@ -97,15 +101,15 @@ export function connectAdmin(
   return new Admin(new AdminClient(addresses, { ...options, timeoutMs, discover: true }))
 }
 
-/** Throws `INVALID_ARGUMENT` unless these are addresses. */
+/** Throws `INVALID_ARGUMENT` unless `addresses` is a non-empty array of valid addresses. */
 function checkAddresses(addresses: unknown): void {
   if (!Array.isArray(addresses) || addresses.length === 0) {
-    throw invalid('give an array of addresses (host:port) to connect to, at least one')
+    throw invalid('addresses must be an array of at least one host:port')
   }
   for (const address of addresses) {
     const problem = addressProblem(String(address))
     if (problem !== undefined) {
-      throw invalid(`"${String(address)}" is not an address to connect to: ${problem}`)
+      throw invalid(`"${String(address)}" is not a valid address: ${problem}`)
     }
   }
 }
@@ -152,6 +156,6 @@ function unreachable(
     'NO_QUORUM',
     `could not reach any of ${addresses.join(', ')} within ${timeoutMs} ms` +
       (reasons.length > 0 ? ` (${reasons.join('; ')})` : '') +
-      '. Is the cluster running, and are these its addresses?',
+      '. Check that the cluster is running at these addresses',
   )
 }

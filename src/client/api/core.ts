@@ -1,6 +1,6 @@
 /**
- * What every part of the SDK works on: the dispatcher, the connection's defaults, and the one place
- * where a callback becomes a promise. Below it there are no promises at all.
+ * The state shared by all SDK methods: the dispatcher and the connection's defaults. This is the
+ * only place where callbacks become promises; the layers below use none.
  */
 import { RingKvError } from '../../base/errors.ts'
 import type { Key } from '../../base/ids.ts'
@@ -18,24 +18,24 @@ import {
 } from './options.ts'
 import type { WireRequest, WireResponse } from '../dispatch/session.ts'
 
-/** One request to make. */
+/** One request to send. */
 export interface Invocation {
   readonly kind: CallKind
   readonly request: WireRequest
   /** Only for a write or transaction. */
   readonly header?: Header
   readonly keyspace?: string
-  /** The key whose leader the request goes to; absent = any node. */
+  /** The request is routed to the leader of this key's shard; absent = any node. */
   readonly key?: Key
-  /** Address of the node that it goes to, if that can be reached. */
+  /** Address of the preferred node, used if it is reachable. */
   readonly node?: string | undefined
-  /** True for a read that any replica of the key's shard may answer. */
+  /** True for a read that any replica of the key's shard may serve. */
   readonly anyReplica?: boolean
   /** All keys of a transaction. */
   readonly keys?: readonly OperationKey[]
   /** The header's id was sent in an earlier call. */
   readonly sentBefore?: boolean
-  /** It completes work that nodes have begun, and so is not held back from a busy one. */
+  /** The request completes work that nodes have started, so it bypasses the request window. */
   readonly completes?: boolean
 }
 
@@ -50,7 +50,7 @@ export class ClientCore {
     this.defaults = defaults
   }
 
-  /** Monotonic time at which a call that starts now ends. */
+  /** The monotonic deadline of a call that starts now. */
   deadline(options: CallOptions): number {
     return this.dispatcher.nowMs() + this.timeoutMs(options)
   }
@@ -61,7 +61,7 @@ export class ClientCore {
       : checkTimeout(options.timeoutMs)
   }
 
-  /** The keyspace that a call means, in its one spelling. */
+  /** The canonical name of the keyspace that a call addresses. */
   keyspaceOf(options: { readonly keyspace?: string }): string {
     return keyspaceOr(options, this.defaults.keyspace)
   }
@@ -81,20 +81,20 @@ export class ClientCore {
     )
   }
 
-  /** What a read's request says of its consistency: this client's own writes are always seen. */
+  /** The consistency fields of a read request. They guarantee read-your-writes for this client. */
   consistency(options: ReadOptions): ReturnType<typeof encodeConsistency> {
     return encodeConsistency(options, this.dispatcher.newestWriteTimestamp)
   }
 
-  /** Makes the request; `decode` runs while the response is valid. */
+  /** Sends the request. `decode` runs synchronously, while the response is still valid. */
   invoke<Result>(
     invocation: Invocation,
     deadlineMs: number,
     signal: AbortSignal | undefined,
     decode: (response: WireResponse) => Result,
   ): Promise<Result> {
-    // An operation that was sent before is not undone by the abort: it goes through the dispatcher,
-    // which reports its outcome as unknown.
+    // An abort does not undo an operation that was sent before. That operation goes through the
+    // dispatcher, which reports its outcome as unknown.
     if (signal?.aborted === true && invocation.sentBefore !== true) {
       if (invocation.header !== undefined) {
         this.dispatcher.ids.settle(invocation.header.id)
@@ -120,13 +120,16 @@ export class ClientCore {
           else resolveDecoded(response!, decode, resolve, reject)
         },
       })
-      const abort = (): void => this.dispatcher.cancel(call, 'the caller gave up')
+      const abort = (): void => this.dispatcher.cancel(call, 'the call was aborted')
       const unsubscribe = signal && onAbort(signal, abort)
       if (signal?.aborted === true) abort()
     })
   }
 
-  /** Waits; ends early with the signal's reason, or with `SHUTTING_DOWN` when the client closes. */
+  /**
+   * Waits for `delayMs`. Rejects early with the signal's reason, or with `SHUTTING_DOWN` when the
+   * client closes.
+   */
   pause(delayMs: number, signal: AbortSignal | undefined): Promise<void> {
     const { dispatcher } = this
     if (signal?.aborted === true) return Promise.reject(reasonOf(signal))
@@ -160,7 +163,7 @@ function resolveDecoded<Result>(
 }
 
 /**
- * The error of an aborted call is the reason of its signal. Only a write that may have happened
+ * An aborted call fails with its signal's reason, except that a write that may have taken effect
  * keeps its `OUTCOME_UNKNOWN`.
  */
 function aborted(error: RingKvError, signal: AbortSignal): Error {

@@ -1,7 +1,6 @@
 /**
- * Deletes of a range. One call to the server is atomic and deletes a limited number of keys. A
- * longer range goes piece by piece, so a reader may see the first pieces gone and the last ones not
- * yet.
+ * Range deletes. One request is atomic and deletes a limited number of keys. A longer range is
+ * deleted in batches, so a reader may see it partly deleted.
  */
 import { RingKvError } from '../../base/errors.ts'
 import { keyBytes, keyOfBytes, type Key } from '../../base/ids.ts'
@@ -11,23 +10,26 @@ import { boundsOf, toKey, type KeyInput, type KeyRange } from '../wire/keys.ts'
 import type { KeyspaceOptions } from './options.ts'
 import { scan } from './scan.ts'
 
-/** Keys of one piece, at first. */
+/** Initial number of keys per batch. */
 const PIECE_KEYS = 1000
 
-/** Which keys of one partition to delete. Without prefix and bounds: all of it. */
+/**
+ * Options of `deleteRange`. Without `prefix`, `start` and `end`, the whole partition is deleted.
+ */
 export interface DeleteRangeOptions extends KeyspaceOptions, KeyRange {
-  /** Any key of the partition. */
+  /** Any key of the partition to delete from. The key need not exist. */
   readonly partitionOf: KeyInput
 }
 
+/** The result of `deleteRange`. */
 export interface DeleteRangeResult {
-  /** Number of keys that had a value; undefined if an answer was lost, and its count with it. */
+  /** Number of deleted keys that had a value; `undefined` if a response with a count was lost. */
   readonly deleted: number | undefined
-  /** When the last piece was deleted: hybrid timestamp in microseconds. */
+  /** Timestamp at which the last batch was deleted, in microseconds. */
   readonly timestamp: number
 }
 
-/** See `RingKv.deleteRange`. `timeoutMs` is per piece. */
+/** See `RingKvClient.deleteRange`. `timeoutMs` applies to each batch. */
 export async function deleteRange(
   core: ClientCore,
   options: DeleteRangeOptions,
@@ -52,7 +54,7 @@ export async function deleteRange(
   }
 }
 
-/** The bound behind the first `count` keys; undefined if there are fewer. */
+/** The exclusive bound after the first `count` keys; undefined if there are fewer. */
 async function boundAfter(
   core: ClientCore,
   options: DeleteRangeOptions,

@@ -1,4 +1,4 @@
-/** The versions of a key that history still has. */
+/** Reads the retained MVCC versions of a key, page by page. */
 import { RingKvError } from '../../base/errors.ts'
 import { keyBytes } from '../../base/ids.ts'
 import type { ClientCore } from './core.ts'
@@ -9,34 +9,43 @@ import { decodeValue, type Value } from '../wire/values.ts'
 
 const VERSIONS_MAX = 100
 
+/** Options of `history`. */
 export interface HistoryOptions extends KeyspaceOptions {
-  /** How many versions to return, the newest ones. Default 20, at most 100. */
+  /** Maximum number of versions to return, newest first; 1 to 100. Default: 20. */
   readonly limit?: number
-  /** Only what was written at or before this date or timestamp. */
+  /**
+   * Return only versions written at or before this date or timestamp (microseconds). Default: now.
+   */
   readonly at?: number | Date
 }
 
+/** One version of a key. */
 export interface KeyVersion {
-  /** Hybrid timestamp of the version, microseconds. */
+  /** Write timestamp of the version, in microseconds since 1970. */
   readonly timestamp: number
   /**
-   * `undefined` = deleted, or (with an `expiry`) expired by the time that the next version came.
+   * The value. `undefined` for a deletion or, if `expiry` is set, for a value that had expired
+   * before the next version was written.
    */
   readonly value: Value | undefined
-  /** Name of the client that wrote the version; empty if it gave none. */
+  /** The `actor` of the client that wrote the version; empty if it had none. */
   readonly author: string
-  /** Absolute, microseconds; 0 = never. */
+  /** Expiry time, in microseconds since 1970; 0 means never. */
   readonly expiry: number
 }
 
+/** The result of `history`. */
 export interface KeyHistory {
-  /** Newest first. */
+  /** The versions, newest first. */
   readonly versions: readonly KeyVersion[]
-  /** True if there is no older version: the key began here, or the keyspace's history does. */
+  /**
+   * True if no older version can be read: the key's first version, or the start of the retained
+   * history, was reached.
+   */
   readonly complete: boolean
 }
 
-/** See `RingKv.history`. */
+/** See `RingKvClient.history`. */
 export async function readHistory(
   core: ClientCore,
   keyInput: KeyInput,
@@ -55,7 +64,7 @@ export async function readHistory(
   }
   let page = await ask(readTime(options.at), limit)
   const versions = [...page.versions]
-  // An answer has only a few large values.
+  // Responses are limited in size, so large values take several pages.
   while (!page.complete && page.versions.length > 0 && versions.length < limit) {
     page = await ask(versions.at(-1)!.timestamp - 1, limit - versions.length).catch(endOfHistory)
     versions.push(...page.versions)

@@ -1,6 +1,6 @@
 /**
  * Async generators that can be ended while they wait. A plain generator queues `return()` and
- * `throw()` behind a pending `next()`, which in a quiet watch never settles.
+ * `throw()` behind a pending `next()`, which never resolves in an idle watch.
  */
 import { onAbort, reasonOf } from './abort.ts'
 
@@ -25,12 +25,14 @@ export class Interruption {
     else this.unsubscribe = onAbort(signal, abort)
   }
 
-  /** Throws if the iterator was aborted or left. */
+  /** Throws if the iterator was aborted or closed. */
   check(): void {
     if (this.isAborted) throw reasonOf(this.signal)
   }
 
-  /** Whether `error` only says that the consumer has left. The generator then ends normally. */
+  /**
+   * Whether `error` only signals that the consumer closed the iterator, which then ends normally.
+   */
   isLeaving(error: unknown): boolean {
     return error === LEFT
   }
@@ -47,7 +49,9 @@ export class Interruption {
   }
 }
 
-/** `return()` and `throw()` of the result settle at once; a pending `next()` resolves as done. */
+/**
+ * `return()` and `throw()` of the result complete immediately; a pending `next()` resolves as done.
+ */
 export function interruptible<Item>(
   create: (interruption: Interruption) => Generator<Item>,
 ): Generator<Item> {

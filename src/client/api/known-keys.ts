@@ -1,7 +1,8 @@
 /**
  * Detects misspelled keys in the objects that JavaScript callers pass. In a transaction an ignored
- * key changes what is written (`if` for `compare` makes it unconditional), so there it is an error.
- * Elsewhere earlier releases ignored such keys, so it is a warning, once per process.
+ * key changes what is written (`if` instead of `compare` makes it unconditional), so there it is an
+ * error. Elsewhere it is a warning, once per process, to stay compatible with programs that pass
+ * extra keys.
  */
 import { closestMatch } from 'leven'
 import { RingKvError } from '../../base/errors.ts'
@@ -15,7 +16,7 @@ const TYPOS_MAX = 2
 /** Bounds the memory for a caller that passes data as options. */
 const WARNINGS_MAX = 100
 
-/** What other stores call it. */
+/** Maps names used by other stores to the RingKV names to suggest. */
 const SYNONYMS: ReadonlyMap<string, readonly string[]> = new Map(
   Object.entries({
     ...{ if: ['compare'], when: ['compare'], condition: ['compare'], conditions: ['compare'] },
@@ -55,7 +56,7 @@ export class KnownKeys<Shape> {
       const name = `${this.what} ${key}`
       if (warned.has(name)) continue
       warned.add(name)
-      process.emitWarning(`RingKV ignores this: ${this.problem(key)}`, {
+      process.emitWarning(`RingKV ignores an unknown option: ${this.problem(key)}`, {
         code: 'RINGKV_UNKNOWN_OPTION',
       })
     }

@@ -1,6 +1,6 @@
 /**
- * Who a client says to be without a certificate: it logs in with a password, and shows the token
- * that it gets, which it renews in time at any node of the cluster.
+ * Password authentication for sessions. The client logs in, presents the resulting bearer token,
+ * and renews it at any node before it expires.
  */
 import { systemClock, systemScheduler, type Timer } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
@@ -13,7 +13,7 @@ import { checkLogin, type LoginOptions } from './login-options.ts'
 import type { ClientFiles } from './tls.ts'
 import { explained } from './tls-diagnosis.ts'
 
-/** When so much of a token's life has passed, the next one is fetched. */
+/** The fraction of a token's lifetime after which it is renewed. */
 const RENEWED_AT = 0.6
 /** Time limit of one renewal, over all nodes that it tries; milliseconds. */
 const RENEWAL_TIMEOUT_MS = 20_000
@@ -21,19 +21,19 @@ const RENEWAL_TIMEOUT_MS = 20_000
 const REACH_MS_MAX = 3_000
 /** Minimum interval between two logins, milliseconds. */
 const RETRY_MS = 1_000
-/** The same after the cluster has rejected the password. */
+/** Minimum interval between logins after the cluster has rejected the password, milliseconds. */
 const RETRY_REJECTED_MS = 5_000
-/** A login's time is divided among at most this many nodes, so that each has enough. */
+/** A login's timeout is divided among at most this many nodes, so that each gets enough time. */
 const SHARES_MAX = 3
 
 /** What `connect` shares with the login. */
 export interface LoginContext {
   readonly cluster?: ClusterPin
-  /** Ends the first login. */
+  /** Aborts the first login. */
   readonly signal?: AbortSignal | undefined
 }
 
-/** The token of a client's sessions, for as long as the client lives. */
+/** Provides a valid token to a client's sessions for the lifetime of the client. */
 export class SessionToken implements TokenSource {
   token: string
   /** Addresses to try before the seeds when the token is renewed, the most promising first. */
@@ -43,7 +43,7 @@ export class SessionToken implements TokenSource {
   private readonly listeners = new Set<(token: string) => void>()
   private readonly hasPassword: boolean
   private timer: Timer | undefined
-  /** `rejected`: the password was refused, and no login has succeeded since. */
+  /** `rejected`: the password was rejected, and no login has succeeded since. */
   private state: 'valid' | 'renewing' | 'rejected' = 'valid'
   private loggedInMs = 0
 
@@ -59,9 +59,10 @@ export class SessionToken implements TokenSource {
   }
 
   /**
-   * Logs in if there is a password; undefined = there is no token either. Throws `UNAUTHENTICATED`
-   * if the password is wrong, `NO_QUORUM` if no node answers in time, `WRONG_CLUSTER` if only nodes
-   * of another cluster do, and `OVERLOADED` if too many log in everywhere.
+   * Logs in if there is a password. Returns undefined if there is neither a password nor a token.
+   * Throws `UNAUTHENTICATED` if the password is wrong, `NO_QUORUM` if no node responds in time,
+   * `WRONG_CLUSTER` if only nodes of another cluster do, and `OVERLOADED` if all nodes are busy
+   * with other logins.
    */
   static async begin(
     addresses: readonly string[],
@@ -95,7 +96,9 @@ export class SessionToken implements TokenSource {
     return () => this.listeners.delete(listener)
   }
 
-  /** The cluster may have made all tokens void: gets another one, if the password is still good. */
+  /**
+   * The cluster may have invalidated all tokens, so log in again unless the password was rejected.
+   */
   refused(): boolean {
     if (!this.hasPassword || this.connections.isClosed) return false
     if (this.state === 'valid') {
@@ -118,8 +121,8 @@ export class SessionToken implements TokenSource {
     for (const [index, address] of addresses.entries()) {
       const leftMs = deadlineMs - systemClock.monotonicMs()
       if (leftMs <= 0) break
-      // A node that hangs must leave time for the others. One that is reached gets more, as a
-      // password hash is slow on a busy node.
+      // A hung node must leave time for the others. A node that accepts the connection gets more
+      // time, because password hashing is slow on a busy node.
       const shares = Math.min(addresses.length - index, SHARES_MAX)
       const reachMs = shares === 1 ? leftMs : Math.min(leftMs / shares, REACH_MS_MAX)
       const loginMs = leftMs / Math.min(shares, 2)
@@ -138,7 +141,8 @@ export class SessionToken implements TokenSource {
       refusal ??
       new RingKvError(
         'NO_QUORUM',
-        `no node answered to log in (${failures.join('; ')}). Is the cluster running, and are these its addresses?`,
+        `no node responded to the login (${failures.join('; ')}). ` +
+          'Check that the cluster is running at these addresses',
       )
     )
   }

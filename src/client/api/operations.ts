@@ -1,7 +1,7 @@
 /**
- * Operations and conditions as plain data, for one-shot transactions, and how they look on the
- * wire. The single-key calls and interactive transactions build their requests here too, so that an
- * operation means the same everywhere.
+ * Operations and compares as plain data, for one-shot transactions, and their wire encoding.
+ * Single-key calls and interactive transactions build their requests here too, so that an operation
+ * has the same semantics everywhere.
  */
 import { keyBytes, type Key } from '../../base/ids.ts'
 import { shown } from '../../base/shown.ts'
@@ -27,13 +27,16 @@ import {
 
 interface Target {
   readonly key: KeyInput
-  /** Default that of `connect`. */
+  /** The key's keyspace. Default: the `keyspace` option of `connect`. */
   readonly keyspace?: string
 }
 
 type WithoutCall<Options> = Omit<Options, 'timeoutMs' | 'signal' | 'keyspace'>
 
-/** One change of one key. */
+/**
+ * A write of one key: `put`, `delete`, `increment`, or a list edit (`append`, `prepend`, `remove`).
+ * Each behaves like the corresponding client method.
+ */
 export type WriteOperation =
   | (Target & { readonly op: 'put'; readonly value: ValueInput } & WithoutCall<PutOptions>)
   | (Target & { readonly op: 'delete' } & WithoutCall<OverwriteOptions>)
@@ -46,14 +49,16 @@ export type WriteOperation =
       readonly elements: readonly ScalarInput[]
     })
 
-/** One step of a one-shot transaction. */
+/** One operation of a one-shot transaction: a write, or a `get`. */
 export type Operation = WriteOperation | (Target & { readonly op: 'get' })
 
+/** The comparison operator of a `Compare`. */
 export type Relation = '=' | '!=' | '<' | '>'
 
 /**
- * A condition on the newest version of a key. Lists and values of different types are only equal or
- * unequal.
+ * A condition on the newest version of a key: on whether it exists, on its value, or on its write
+ * timestamp in microseconds. Lists, and values of different types, are unordered: they are only
+ * equal or unequal.
  */
 export type Compare =
   | (Target & { readonly exists: boolean })
@@ -68,7 +73,7 @@ const RELATIONS = {
   '>': wire.Compare.Relation.RELATION_GREATER,
 } as const satisfies Record<Relation, wire.Compare.Relation>
 const NONE = new Uint8Array(0)
-/** The last millisecond that a timestamp can hold. */
+/** The last millisecond that a timestamp can represent. */
 const LATEST_TIME = '2255-06-05T23:47:34.740Z'
 
 const TARGET = { key: 1, keyspace: 1 }
@@ -137,10 +142,9 @@ function addOverwrite(
   options: WithoutCall<OverwriteOptions>,
 ): void {
   if (options.context !== undefined) {
-    // On the wire an empty context means none at all, and the write would overwrite whatever is
-    // there.
+    // On the wire an empty context means no context, so the write would overwrite unconditionally.
     if (options.context.length === 0) {
-      throw invalid('the context is empty: leave it out to overwrite, or give one from a read')
+      throw invalid('the context is empty: omit it to overwrite, or pass the context of a read')
     }
     request.context = options.context
   }
@@ -154,11 +158,14 @@ function addOverwrite(
 function expiryOf(options: Pick<PutOptions, 'ttlMs' | 'expiry'>, clock: ClusterClock): number {
   const { ttlMs, expiry } = options
   if (ttlMs === undefined) return counted('expiry', expiry ?? 0)
-  if (expiry !== undefined) throw invalid('give ttlMs or expiry, not both')
+  if (expiry !== undefined) throw invalid('specify ttlMs or expiry, not both')
   return expiryAfter(ttlMs, clock.now())
 }
 
-/** Throws `INVALID_ARGUMENT`, naming the limit. @param now microseconds, as the result is */
+/**
+ * Returns the expiry time. Throws `INVALID_ARGUMENT`, naming the limit.
+ * @param now in microseconds, like the result
+ */
 export function expiryAfter(ttlMs: number, now: number): number {
   const expiry = now + Math.ceil(ttlMs * 1000)
   if (ttlMs > 0 && Number.isSafeInteger(expiry)) return expiry
@@ -241,7 +248,7 @@ export function encodeCompare(compare: Compare, defaultKeyspace: string): wire.C
     : { ...target, relation, timestamp: counted('the timestamp', timestamp!) }
 }
 
-/** The keyspace's name in its one spelling. */
+/** The canonical name of the keyspace. */
 export function keyspaceOr(
   { keyspace }: { readonly keyspace?: string },
   byDefault: string,
@@ -249,7 +256,7 @@ export function keyspaceOr(
   return keyspace === undefined ? byDefault : keyspaceName(keyspace)
 }
 
-/** The keys that an operation's outcome can be asked by. */
+/** The keys by which the outcome of these operations can be resolved. */
 export function operationKeys(operations: readonly WireOperation[]): OperationKey[] {
   return operations.map((operation) => {
     const body =

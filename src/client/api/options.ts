@@ -1,4 +1,4 @@
-/** Options of the client and its calls, with defaults and checks in one place. */
+/** Options of the client and its calls, with their defaults, validation and wire encoding. */
 import { inspect, types } from 'node:util'
 import { RingKvError } from '../../base/errors.ts'
 import { wire } from '../../net/wire/protobuf.ts'
@@ -14,28 +14,28 @@ const TIMEOUT_MS_DEFAULT = 10_000
 /** Options of `RingKv.connect`. */
 export interface ConnectOptions extends LoginOptions {
   /**
-   * Name of this client: the author of the versions that it writes, and the actor of its offline
-   * edits. At most 64 bytes. Default: none.
+   * Name of this client, at most 64 bytes. It is recorded as the author of the versions that the
+   * client writes, and identifies its offline edits. Default: none.
    */
   readonly actor?: string
-  /** Milliseconds that a call may take when it does not say otherwise. Default 10 000. */
+  /** Default timeout of each call, in milliseconds, including retries. Default: 10,000. */
   readonly timeoutMs?: number
-  /** Milliseconds that `connect` may take. Default `timeoutMs`. */
+  /** Timeout of `connect` itself, in milliseconds. Default: `timeoutMs`. */
   readonly connectTimeoutMs?: number
-  /** Keyspace of calls that name none. Default `default`. */
+  /** The keyspace of calls that do not specify one. Default: `default`. */
   readonly keyspace?: string
   /**
-   * Files of a secure cluster: its CA, this user's certificate, and the key. With a password or a
-   * token the CA is enough. They are read again before each connection, so that they can be
-   * renewed. Default: none, for an insecure cluster.
+   * Paths of the TLS files for a secure cluster: `ca`, and for mTLS the user's `certificate` and
+   * `key`. With a password or a token, `ca` is enough. The files are reread before each connection,
+   * so they can be rotated. Default: no TLS, for an insecure cluster.
    */
   readonly tls?: ClientFiles | undefined
   /**
-   * The id of the cluster, as `kvctl status` shows it. Nodes of other clusters are never used.
-   * Default: the cluster that most of the first addresses belong to.
+   * The expected cluster id, as shown by `kvctl status`. Nodes of other clusters are never used.
+   * Default: the cluster that most of the first three addresses belong to.
    */
   readonly clusterId?: string | undefined
-  /** Ends `connect`. */
+  /** Aborts `connect`. It has no effect on later calls. */
   readonly signal?: AbortSignal
 }
 
@@ -47,78 +47,95 @@ export type AdminConnectOptions = Pick<
 
 /** Options of every call. */
 export interface CallOptions {
-  /** Milliseconds; default that of `connect`. */
+  /**
+   * Timeout of the call in milliseconds, including retries. Default: the `timeoutMs` of `connect`.
+   */
   readonly timeoutMs?: number
   /**
-   * Ends the call. A write already sent ends with `OUTCOME_UNKNOWN`, since it may have happened.
+   * Aborts the call, which then rejects with the signal's reason. A write that was already sent
+   * rejects with `OUTCOME_UNKNOWN` instead, because it may have taken effect.
    */
   readonly signal?: AbortSignal
 }
 
+/** Options of a call that addresses one keyspace. */
 export interface KeyspaceOptions extends CallOptions {
-  /** Default that of `connect`. */
+  /** The keyspace to use. Default: the `keyspace` option of `connect`. */
   readonly keyspace?: string
 }
 
 /**
- * - `strict` (default): linearizable, by the leaders.
- * - `snapshot`: one consistent cut as of `at`, or of now; serializable, may trail by clock skew.
- *   Any replica that has everything up to that time answers.
- * - `stale`: one consistent cut as of a recent time, up to which a replica nearby has everything.
- *   Cheapest; works without leaders.
+ * The consistency level of a read.
+ *
+ * - `strict` (default): linearizable; served by shard leaders.
+ * - `snapshot`: a consistent snapshot as of `at`, or of now. Serializable, but may lag by the clock
+ *   skew. Served by any replica that is up to date for that time.
+ * - `stale`: a consistent snapshot at a recent time that a nearby replica can serve. The cheapest
+ *   level; it works without leaders.
  */
 export type Consistency = 'strict' | 'snapshot' | 'stale'
 
+/** Options of a read. */
 export interface ReadOptions extends KeyspaceOptions {
   /**
-   * Read the past: as of this date, or version timestamp (microseconds). Below the time from which
-   * history is kept: `SNAPSHOT_TOO_OLD`; more than the clocks' tolerance ahead: `CLOCK_AHEAD`.
-   * Default: now, linearizable.
+   * Read as of this date, or this timestamp in microseconds. Fails with `SNAPSHOT_TOO_OLD` if it is
+   * outside the keyspace's retention, and with `CLOCK_AHEAD` if it is further in the future than
+   * the tolerated clock offset. Default: now.
    *
-   * Versions differ by microseconds, and a `Date` has milliseconds: only the timestamp names one of
-   * them exactly.
+   * A `Date` has only millisecond precision, so use a timestamp to address one version exactly.
    */
   readonly at?: number | Date
-  /** How fresh the answer must be. Default `strict`. */
+  /** The consistency level. Default: `strict`. */
   readonly consistency?: Consistency
-  /** How old a `stale` answer may be at most, by the asked node's clock. Default 10 000. */
+  /**
+   * For `stale` reads only: the maximum age of the data in milliseconds, by the serving node's
+   * clock. Default: 10,000.
+   */
   readonly maxStalenessMs?: number
   /**
-   * A `snapshot` or `stale` answer is not older than this hybrid timestamp in microseconds. Give
-   * the timestamp of what another client read or wrote. The answer always has this client's own
-   * writes.
+   * The minimum timestamp of a `snapshot` or `stale` read, in microseconds. Pass a timestamp that
+   * another client read or wrote to observe at least that state. Default: the timestamp of this
+   * client's last write, which the read always includes.
    */
   readonly floor?: number
 }
 
-/** Options of a write that overwrites. */
+/** Options of `put` and `delete`. */
 export interface OverwriteOptions extends KeyspaceOptions {
   /**
-   * The context of the read that this write builds on. The write then conflicts (or merges) with
-   * versions written since that read.
+   * The `context` of the read that this write is based on. A version written since that read is
+   * then a conflict, which `onConflict` resolves or rejects. Default: none, which overwrites
+   * unconditionally.
    */
   readonly context?: Uint8Array
-  /** Counters of own edits made offline on top of `context`, rising; needs an `actor`. */
+  /**
+   * Increasing counters of this client's own edits made offline on top of `context`. Requires the
+   * `actor` option of `connect`. `OfflineSession` sets this automatically. Default: none.
+   */
   readonly ownDots?: readonly number[]
-  /** How to resolve a conflict; default: the keyspace's policy. */
+  /** The conflict policy for this write. Default: the keyspace's policy. */
   readonly onConflict?: Policy
 }
 
+/** Options of `put`. */
 export interface PutOptions extends OverwriteOptions {
-  /** Refuse with `CONFLICT`, reason `EXISTS`, if the key has a value. */
+  /** Fail with `CONFLICT`, reason `EXISTS`, if the key has a value. Default: false. */
   readonly ifAbsent?: boolean
-  /** The value disappears after this many milliseconds of cluster time. Default: never. */
+  /** Time to live in milliseconds of cluster time; above 0. Default: the value never expires. */
   readonly ttlMs?: number
-  /** As `ttlMs`, but as absolute hybrid timestamp in microseconds. */
+  /**
+   * Absolute expiry time, in microseconds since 1970. Cannot be combined with `ttlMs`. Default:
+   * never.
+   */
   readonly expiry?: number
 }
 
-/** The connection's options, complete and checked. */
+/** The connection's options, validated and with defaults applied. */
 export interface ClientDefaults {
   readonly actor: string
   readonly timeoutMs: number
   readonly connectTimeoutMs: number
-  /** The keyspace's name in its one spelling (keys.ts). */
+  /** The canonical name of the keyspace (keys.ts). */
   readonly keyspace: string
 }
 
@@ -139,9 +156,7 @@ export function checkTimeout(timeoutMs: number): number {
   return timeoutMs
 }
 
-/**
- * A read's time on the wire: 0 = now. Throws `INVALID_ARGUMENT` for anything but a time since 1970.
- */
+/** Encodes a read time: 0 = now. Throws `INVALID_ARGUMENT` for anything but a time after 1970. */
 export function readTime(at: ReadOptions['at']): number {
   if (at === undefined) return 0
   const micros = types.isDate(at) ? at.getTime() * 1000 : at
@@ -167,8 +182,8 @@ const CONSISTENCIES = {
 const STALENESS_MS_MAX = 2 ** 32 - 1
 
 /**
- * The consistency of a read as its request says it. `ownWrites` is the timestamp of the client's
- * newest write.
+ * Encodes the consistency fields of a read. `ownWrites` is the timestamp of the client's newest
+ * write.
  */
 export function encodeConsistency(
   { consistency = 'strict', maxStalenessMs = 0, floor = 0 }: ReadOptions,
@@ -192,12 +207,12 @@ export function encodeConsistency(
   }
 }
 
-/** Whether any replica may answer. */
+/** Whether any replica may serve the read. */
 export function anyReplicaOf({ consistency = 'strict' }: ReadOptions): boolean {
   return consistency !== 'strict'
 }
 
-/** A policy on the wire. Throws `INVALID_ARGUMENT` for an unknown one. */
+/** Encodes a policy. Throws `INVALID_ARGUMENT` for an unknown one. */
 export function encodePolicy(policy: Policy): wire.ConflictPolicy {
   if (!POLICIES.includes(policy)) {
     throw invalid(
@@ -211,7 +226,7 @@ export function invalid(message: string): RingKvError {
   return new RingKvError('INVALID_ARGUMENT', message)
 }
 
-/** A time, a dot or a count, as the wire takes it. */
+/** Validates a timestamp, dot or count for a uint64 field. */
 export function counted(what: string, value: number): number {
   if (Number.isSafeInteger(value) && value >= 0) return value
   throw invalid(`${what} must be an integer from 0 to ${Number.MAX_SAFE_INTEGER}, not ${value}`)

@@ -1,6 +1,6 @@
 /**
- * Puts a transaction's own buffered writes on top of what it reads. The shard always computes the
- * stored value. Here the same rules tell the transaction what that value will be.
+ * Read-your-writes inside a transaction: overlays its buffered writes on the values that it reads.
+ * The shard always computes the stored value; this module applies the same rules to predict it.
  */
 import { RingKvError } from '../../base/errors.ts'
 import type { Edit } from '../../versions/edit.ts'
@@ -10,9 +10,8 @@ import { toInt, typedScalar, typedValue, untypedValue, type Value } from '../wir
 import type { WriteOperation } from './operations.ts'
 
 /**
- * Whether the outcome of `operation` does not depend on what the key holds. Reading back any other
- * write adds its key to the read set (docs/design/05-transactions.md "Interactive transactions live
- * in the client").
+ * Whether `operation` is a blind write, whose result does not depend on the current value. Reading
+ * back any other write adds its key to the read set.
  */
 export function isBlind(operation: WriteOperation): boolean {
   switch (operation.op) {
@@ -29,8 +28,8 @@ export function isBlind(operation: WriteOperation): boolean {
 }
 
 /**
- * The value after `operations` on a key that holds `base`; `undefined` = no value. Throws as the
- * server would.
+ * The value after applying `operations` to `base`; `undefined` = no value. Throws as the server
+ * would.
  */
 export function valueAfter(
   keyName: string,
@@ -53,8 +52,8 @@ function editOf(operation: Exclude<WriteOperation, { op: 'put' | 'delete' }>): E
 }
 
 /**
- * The value after an edit. Throws as the server would, except that only the server knows how large
- * a value may be.
+ * The value after an edit. Throws as the server would, except that only the server knows the value
+ * size limit.
  */
 export function edited(keyName: string, value: TypedValue | undefined, edit: Edit): TypedValue {
   const result = editValue(value, edit, Infinity)

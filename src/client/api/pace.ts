@@ -1,14 +1,17 @@
 /**
- * How long a transaction that lost against another one waits before its next attempt. It can only
- * win when the other one has ended. That takes about as long as the lost attempt took: both are a
- * round of consensus under the same load. An earlier attempt would lose again and cost a whole
- * transaction; with 256 callers, lost attempts were most of the cluster's work.
+ * Backoff for a transaction that lost to a concurrent one. It can only win after the other has
+ * finished, which takes about as long as the lost attempt did: both are one consensus round under
+ * the same load. An earlier retry would lose again and cost a whole transaction; under high
+ * contention such retries would be most of the cluster's work.
  */
 import { backoffMs } from '../../base/backoff.ts'
 import type { Random } from '../../base/random.ts'
 
 const BASE_MIN_MS = 2
-/** An attempt that took longer was waiting for something else: a leader, or an answer. */
+/**
+ * Cap on the base delay, in milliseconds. A longer attempt was waiting for something else, such as
+ * an election or a lost response.
+ */
 const BASE_MAX_MS = 100
 const PAUSE_MAX_MS = 500
 

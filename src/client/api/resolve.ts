@@ -1,7 +1,7 @@
 /**
- * Asking what became of an operation whose answer was lost (docs/design/05-transactions.md "Unknown
- * outcome"). The shards of its keys either know the outcome, or make sure that the operation can
- * never happen any more; only then is it reported as aborted.
+ * Resolves an operation whose response was lost. The shards of its keys either know the outcome, or
+ * fence the operation with an abort record so that it can never take effect. Only then is it
+ * reported as aborted.
  */
 import { RingKvError } from '../../base/errors.ts'
 import { keyOfBytes } from '../../base/ids.ts'
@@ -9,15 +9,16 @@ import { wire } from '../../net/wire/protobuf.ts'
 import type { ClientCore } from './core.ts'
 import { formatOperationId, type UnresolvedOperation } from '../wire/errors.ts'
 
+/** The result of `resolve`. */
 export type Resolution =
-  /** It happened; `timestamp` is when. */
+  /** The operation took effect at `timestamp`, in microseconds. */
   | { readonly outcome: 'committed'; readonly timestamp: number }
-  /** It did not happen and never will. */
+  /** The operation did not take effect and never will. */
   | { readonly outcome: 'aborted' }
 
 const { OUTCOME_COMMITTED, OUTCOME_ABORTED } = wire.ResolveResponse.Outcome
 
-/** Throws `OUTCOME_EXPIRED` when the shards no longer know, and the errors of a read. */
+/** Throws `OUTCOME_EXPIRED` if the shards no longer know the outcome, and the errors of a read. */
 export async function resolveOperation(
   core: ClientCore,
   operation: UnresolvedOperation,
@@ -56,7 +57,8 @@ export async function resolveOperation(
   if (outcome === OUTCOME_ABORTED) return { outcome: 'aborted' }
   throw new RingKvError(
     'OUTCOME_EXPIRED',
-    `the outcome of operation ${formatOperationId(id)} is no longer known: it may have happened. Read its keys to see`,
+    `the outcome of operation ${formatOperationId(id)} is no longer known: ` +
+      'it may have taken effect. Read its keys to check',
     operation,
   )
 }

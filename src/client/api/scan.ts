@@ -1,7 +1,7 @@
 /**
- * Scans: pages fetched ahead of the reader, all as of the time of the first page, so that a scan
- * over any number of shards is one consistent cut. Nodes offer the rest of a long scan in parts, of
- * which some are read at the same time.
+ * Paged scans with read-ahead. Every page is read at the timestamp of the first, so a scan across
+ * any number of shards sees one consistent snapshot. Nodes divide the rest of a long scan into
+ * parts, several of which are fetched in parallel.
  */
 import type { Key } from '../../base/ids.ts'
 import { keyBytes } from '../../base/ids.ts'
@@ -14,35 +14,38 @@ import { anyReplicaOf, invalid, readTime, type ReadOptions } from './options.ts'
 
 const PAGE_ROWS_DEFAULT = 1000
 const PAGE_ROWS_MAX = 10_000
-/** Pages that are on their way or wait for the reader. */
+/** Maximum number of pages that are in flight or buffered for the reader. */
 const PAGES_AHEAD = 4
 
-/** What to scan. Without anything: the whole keyspace. `timeoutMs` is per page. */
+/**
+ * Options of `scan`. Without `prefix`, `start`, `end` and `partitionOf`, the whole keyspace is
+ * scanned. `timeoutMs` applies to each page.
+ */
 export interface ScanOptions extends ReadOptions {
-  /** Only keys with this prefix. */
+  /** Scan only keys with this prefix. Cannot be combined with `start` or `end`. */
   readonly prefix?: KeyInput
-  /** First key, inclusive. */
+  /** Inclusive lower bound of the keys. Default: none. */
   readonly start?: KeyInput
-  /** Exclusive. */
+  /** Exclusive upper bound of the keys. Default: none. */
   readonly end?: KeyInput
-  /** Only the partition of this key, in key order. */
+  /** Scan only the partition of this key, in key order. Default: all partitions. */
   readonly partitionOf?: KeyInput
   /** Stop after this many rows. Default: no limit. */
   readonly limit?: number
-  /** Rows of a page. Default 1 000, at most 10 000. Up to four pages are fetched ahead. */
+  /** Rows per page, at most 10,000. Up to four pages are prefetched. Default: 1,000. */
   readonly pageRows?: number
-  /** Do not fetch values; `value` is then an empty string. */
+  /** Do not fetch values; `value` is then an empty string. Default: false. */
   readonly keysOnly?: boolean
 }
 
-/** Where a page begins. */
+/** Where a page starts. */
 interface PageStart {
   readonly cursor: Uint8Array
-  /** The time of the whole scan. */
+  /** The snapshot timestamp of the whole scan. */
   readonly at: number
-  /** A key of the shard whose leader is asked. */
+  /** A routing hint: the request goes to the leader of this key's shard. */
   readonly near: Key | undefined
-  /** Ring position at which a part begins: better than `near`. */
+  /** Ring position at which a part starts. Takes precedence over `near`. */
   readonly token: number | undefined
 }
 
@@ -57,7 +60,7 @@ interface Place {
   page: Promise<Page> | undefined
 }
 
-/** See `RingKv.scan`. */
+/** See `RingKvClient.scan`. */
 export function scan(
   core: ClientCore,
   options: ScanOptions,
@@ -83,7 +86,7 @@ async function* rowsOf(
     interruption.follow(options.signal)
     for (let page = await pages.take(); page !== undefined; page = await pages.take()) {
       for (const row of page.rows) {
-        // Pages that were fetched ahead do not notice an abort.
+        // Prefetched pages do not observe an abort.
         interruption.check()
         if (found++ >= limit) return
         yield row
@@ -97,7 +100,10 @@ async function* rowsOf(
   }
 }
 
-/** The pages of a scan in order. Those that follow a page get their places when it has come. */
+/**
+ * Prefetches the pages of a scan and returns them in order. When a page arrives, slots for the
+ * pages that follow it are inserted after it.
+ */
 class PagesAhead {
   private readonly fetch: (start: PageStart | undefined) => Promise<Page>
   private readonly wanted: { readonly rows: number; readonly pageRows: number }
@@ -109,7 +115,7 @@ class PagesAhead {
     this.wanted = wanted
   }
 
-  /** Undefined = there is no further one, or there are enough rows. */
+  /** Returns undefined if there are no more pages, or the row limit is reached. */
   async take(): Promise<Page | undefined> {
     this.readAhead()
     const page = await this.places[0]?.page
@@ -145,7 +151,7 @@ class PagesAhead {
 function scanRequest(core: ClientCore, options: ScanOptions): wire.ScanRequest.$Properties {
   const { prefix, start, end, partitionOf, limit, keysOnly } = options
   if (prefix !== undefined && (start !== undefined || end !== undefined)) {
-    throw invalid('give a scan a prefix, or start and end, not both')
+    throw invalid('a scan takes either a prefix or start and end, not both')
   }
   const pageRows = options.pageRows ?? PAGE_ROWS_DEFAULT
   if (!(Number.isInteger(pageRows) && pageRows > 0 && pageRows <= PAGE_ROWS_MAX)) {
@@ -189,7 +195,7 @@ function fetchPage(
   )
 }
 
-/** Who is asked. */
+/** The routing fields of a page request. */
 function placeOf(
   core: ClientCore,
   start: PageStart | undefined,
@@ -212,10 +218,10 @@ function startsOf(
 ): PageStart[] {
   const { cursor, parts, readAt } = page ?? {}
   const starts = parts?.length ? parts : cursor?.length ? [{ cursor, token: undefined }] : []
-  // The scan mostly goes on in the shard of the last row.
+  // The scan usually continues in the shard of the last row.
   const near = last && toKey(last.keyBytes, 'the last key')
   return starts.map(({ cursor: bytes, token }) => ({
-    // Copied, as a view would keep the whole answer in memory.
+    // Copied, because a view would keep the whole response in memory.
     cursor: new Uint8Array(bytes ?? []),
     at: readAt ?? 0,
     near,

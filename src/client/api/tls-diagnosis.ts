@@ -1,6 +1,6 @@
 /**
- * Why a node cannot be reached, where certificates are the reason. gRPC does not tell: in TLS 1.3 a
- * node refuses a certificate only after the client has taken the connection for good.
+ * Diagnoses connection failures caused by certificates. gRPC does not report them: in TLS 1.3, a
+ * server rejects a client certificate only after the client considers the handshake complete.
  */
 import { isIP } from 'node:net'
 import { connect, type ConnectionOptions } from 'node:tls'
@@ -9,29 +9,33 @@ import { RingKvError } from '../../base/errors.ts'
 import { readPrivate, readPublic } from '../../security/private-file.ts'
 import type { ClientFiles } from './tls.ts'
 
-/** A node that is well answers within milliseconds. */
+/** Timeout of the probe. A healthy node responds within milliseconds. */
 const WITHIN_MS = 1_000
 
-/** gRPC's words for a connection that was made and lost again, or whose handshake failed. */
+/**
+ * Matches gRPC's messages for a failed handshake, or for a connection that was established and then
+ * lost.
+ */
 const MAYBE_TLS =
   /failed to connect|certificate|altname|ssl|tls|socket|ECONNRESET|connection dropped/i
 
-/** What to say, by the code of the error that the connection ended with. */
+/** Explanations, by the error code with which the connection ended. */
 const REASONS: Readonly<Record<string, string>> = {
   refused:
-    'it does not take your certificate, which has expired there, or is of a CA that it does not trust',
-  ERR_SSL_WRONG_VERSION_NUMBER: 'it does not speak TLS: leave out the certificate',
-  SELF_SIGNED_CERT_IN_CHAIN: "its certificate is of a CA that is not in your CA's file",
-  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: "its certificate is of a CA that is not in your CA's file",
-  UNABLE_TO_VERIFY_LEAF_SIGNATURE: "its certificate is of a CA that is not in your CA's file",
-  CERT_SIGNATURE_FAILURE: "its certificate is of a CA that is not in your CA's file",
+    'it rejects your certificate, which has expired or is signed by a CA that it does not trust',
+  ERR_SSL_WRONG_VERSION_NUMBER: 'it does not use TLS: connect without a certificate',
+  SELF_SIGNED_CERT_IN_CHAIN: 'its certificate is signed by a CA that is not in your CA file',
+  UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
+    'its certificate is signed by a CA that is not in your CA file',
+  UNABLE_TO_VERIFY_LEAF_SIGNATURE: 'its certificate is signed by a CA that is not in your CA file',
+  CERT_SIGNATURE_FAILURE: 'its certificate is signed by a CA that is not in your CA file',
   CERT_HAS_EXPIRED: 'its certificate has expired',
-  ERR_TLS_CERT_ALTNAME_INVALID: 'its certificate is not for this name or address',
+  ERR_TLS_CERT_ALTNAME_INVALID: 'its certificate is not valid for this name or address',
 }
 
 /**
- * The error to throw where no node could be reached: `UNAUTHENTICATED` with the reason if the first
- * one refuses for a certificate, else `error` itself.
+ * The error to throw when no node could be reached: `UNAUTHENTICATED` with the reason if the first
+ * address fails because of a certificate, and otherwise `error` itself.
  */
 export async function explained(
   error: RingKvError,
@@ -45,8 +49,7 @@ export async function explained(
 }
 
 /**
- * Connects once more to see what is wrong. Undefined = certificates are not the reason, as far as
- * can be seen.
+ * Probes the node with a new connection. Returns undefined if no certificate problem is apparent.
  */
 async function certificateProblem(
   address: string,
@@ -54,16 +57,17 @@ async function certificateProblem(
 ): Promise<string | undefined> {
   const code = await endOfConnection(address, files)
   if (files !== undefined) return REASONS[code]
-  // A node that began with TLS wants it; one without says something else, or nothing.
+  // A node that completes a TLS handshake requires TLS; a plaintext node sends something else, or
+  // nothing.
   const wantsTls = code === 'open' || code.includes('CERTIFICATE_REQUIRED')
   return wantsTls
-    ? 'it wants TLS: give CA, certificate and key, or the CA and a password'
+    ? 'it requires TLS: specify a CA, certificate and key, or a CA and a password'
     : undefined
 }
 
 /**
- * `open` if the node goes on talking, `refused` if it hangs up after it has got the certificate,
- * `silent`, or the code of the error.
+ * Returns `open` if the node sends data, `refused` if it disconnects after receiving the
+ * certificate, `silent` on timeout, or the error code.
  */
 function endOfConnection(address: string, files: ClientFiles | undefined): Promise<string> {
   const cut = address.lastIndexOf(':')

@@ -1,4 +1,7 @@
-/** The credentials of a client's connections: a certificate, or none for an insecure cluster. */
+/**
+ * Channel credentials of a client's connections: mTLS, server-only TLS, or none for an insecure
+ * cluster.
+ */
 import { credentials, type ChannelCredentials } from '@grpc/grpc-js'
 import { systemClock } from '../../base/clock.ts'
 import { channelCredentials } from '../../net/grpc/tls.ts'
@@ -6,18 +9,21 @@ import { readCredentials, type CredentialFiles } from '../../security/credential
 import { readPublic } from '../../security/private-file.ts'
 import { RenewedCredentials } from '../../security/renewal.ts'
 
-/** Files of a client: with a certificate, or only the CA for who shows a token. */
+/**
+ * Paths of a client's TLS files: CA, certificate and key for mTLS, or only the CA for a client that
+ * authenticates with a password or token.
+ */
 export type ClientFiles =
   | CredentialFiles
   | { readonly ca: string; readonly certificate?: undefined; readonly key?: undefined }
 
-/** Gives the credentials for the next connection: the same object until the files change. */
+/** Returns the credentials for the next connection: the same object until the files change. */
 export type Dialling = () => ChannelCredentials
 
 /**
- * The files are looked at again before each connection, so that a client may run for longer than
- * its certificate. Throws `NOT_FOUND`, `PERMISSION_DENIED` or `INVALID_ARGUMENT`, and names the
- * file that is missing or wrong.
+ * The files are checked before each connection, so that a client can outlive its certificate.
+ * Throws `NOT_FOUND`, `PERMISSION_DENIED` or `INVALID_ARGUMENT`, naming the missing or invalid
+ * file.
  */
 export function diallingWith(files: ClientFiles | undefined): Dialling {
   if (files === undefined) {
@@ -29,7 +35,7 @@ export function diallingWith(files: ClientFiles | undefined): Dialling {
     files,
     read: (given) => readCredentials(given, systemClock.wallMicros() / 1000),
     onRenewed: (next) => (current = channelCredentials(next)),
-    // The last good ones may still work; if not, the connection says so.
+    // The last valid credentials may still work; if not, the connection reports the error.
     onRefused: () => undefined,
   })
   let current = channelCredentials(renewed.current)
@@ -49,7 +55,7 @@ function trusting(file: string): Dialling {
       if (next !== ca) current = channelCredentials({ ca: next })
       ca = next
     } catch {
-      // The file may be in the middle of a replacement: the last good one stays.
+      // The file may be being replaced: keep the last valid CA.
     }
     return current
   }

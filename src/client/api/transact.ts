@@ -1,8 +1,8 @@
 /**
- * Runs transactions to a known end. An attempt that lost against another transaction is repeated
- * under a new id; an attempt whose outcome is in doubt is first resolved, and only repeated when it
- * is certain that it did not and will not happen (docs/design/05-transactions.md). So a transaction
- * happens exactly once or not at all, or the caller is told that this is not known.
+ * The retry loop for transactions. An attempt that lost to a concurrent transaction is retried
+ * under a new id. An in-doubt attempt is resolved first, and retried only if it is certain that it
+ * did not and will not commit. A transaction therefore commits exactly once or not at all, or the
+ * caller receives `OUTCOME_UNKNOWN`.
  */
 import { RingKvError } from '../../base/errors.ts'
 import { keyOfBytes } from '../../base/ids.ts'
@@ -33,14 +33,14 @@ const RESOLVE_PAUSE_MS = 100
 
 // ---- interactive --------------------------------------------------------------------------------
 
-/** Runs `body` until one of its attempts commits; see `RingKv.transact`. */
+/** Runs `body` until an attempt commits; see `RingKvClient.transact`. */
 export async function transact<Result>(
   core: ClientCore,
   body: (transaction: Transaction) => Promise<Result> | Result,
   options: CallOptions,
 ): Promise<Result> {
   const deadlineMs = core.deadline(options)
-  // Older transactions win over younger ones, so one that keeps losing gets its turn.
+  // Wait-die: older transactions win. The age is kept across attempts to prevent starvation.
   const age = core.dispatcher.clusterClock.now()
   let lost: RingKvError | undefined
   for (let attempt = 1; ; attempt++) {
@@ -77,10 +77,7 @@ async function runBody<Result>(
   }
 }
 
-/**
- * Ends one attempt. Returns why it must be repeated, or `undefined` when the outcome of `ran`
- * stands.
- */
+/** Finishes one attempt. Returns the reason to retry, or `undefined` if `bodyResult` is final. */
 async function finishAttempt(
   core: ClientCore,
   transaction: Transaction,
@@ -94,7 +91,7 @@ async function finishAttempt(
     if (thrown.retry === 'new-id') return thrown
     throw thrown
   }
-  // The program has decided by its reads, also to throw. That only counts if they were the newest.
+  // Even a decision to throw is based on the reads, so it is valid only if they are still current.
   const request = transaction.commitRequest(ran.error === undefined)
   const { reads, ranges, writes } = request
   if (reads?.length === 0 && ranges?.length === 0 && writes?.length === 0) return undefined
@@ -117,10 +114,10 @@ async function commit(
 ): Promise<void> {
   const keys = commitKeys(request)
   const first = keys[0]!
-  // The other keys were read: nodes have worked for this attempt already.
+  // The remaining keys were read, so nodes have already done work for this attempt.
   const completes = keys.length > (request.writes?.length ?? 0)
   if (request.writes?.length === 0) {
-    // Without writes nothing can happen twice, so the commit is repeated as a read is.
+    // A read-only commit is idempotent, so it is retried like a read.
     const key = keyOfBytes(first.key)
     const confirm = { request: { commit: request }, keyspace: first.keyspace, key, completes }
     await core.invoke({ ...confirm, kind: 'read' }, deadlineMs, signal, () => undefined)
@@ -162,35 +159,43 @@ function commitKeys(request: wire.CommitRequest.$Properties): OperationKey[] {
 
 // ---- one-shot -----------------------------------------------------------------------------------
 
-/** Compare, then one of two branches, atomically, over any number of shards. */
+/**
+ * A one-shot transaction: evaluates the compares, then executes one of two branches, atomically
+ * across any number of shards.
+ */
 export interface OneShot {
+  /** The conditions that select the branch. Default: none, so `then` is executed. */
   readonly compare?: readonly Compare[]
-  /** What to do when every compare holds. */
+  /** The operations to execute if every compare is true. */
   readonly then: readonly Operation[]
-  /** What to do otherwise. Default nothing. */
+  /** The operations to execute otherwise. Default: none. */
   readonly else?: readonly Operation[]
 }
 
 const ONE_SHOT_KEYS = new KnownKeys<OneShot>('a transaction', { compare: 1, then: 1, else: 1 })
 
+/**
+ * The result of one operation of a one-shot transaction: `written` for a write, `read` for a `get`.
+ */
 export type OperationResult =
   | ({ readonly kind: 'written' } & WriteResult)
   | { readonly kind: 'read'; readonly entry: Entry | undefined }
 
+/** The result of `transactOnce`. */
 export interface OneShotResult {
-  /** Whether every compare held, so that `then` was done. */
+  /** Whether every compare was true, so that `then` was executed. */
   readonly succeeded: boolean
   /**
-   * One per operation of the branch that was done. `undefined` if the first answer was lost and the
-   * repeated one has no results any more, or if they exceed the limit of an answer: then read the
-   * keys.
+   * One result per operation of the executed branch. `undefined` if the first response was lost and
+   * the results are no longer stored, or if they exceed the response size limit; read the keys in
+   * that case.
    */
   readonly results: readonly OperationResult[] | undefined
-  /** When it took effect. */
+  /** The commit timestamp, in microseconds since 1970. */
   readonly timestamp: number
 }
 
-/** See `RingKv.transactOnce`. */
+/** See `RingKvClient.transactOnce`. */
 export async function transactOnce(
   core: ClientCore,
   oneShot: OneShot,
@@ -249,14 +254,14 @@ async function attemptOnce(
       core.dispatcher.ids.settle(header.id)
       throw abortedInDoubt()
     }
-    // The transaction happened, so the shards have recorded its branch and its results. A request
-    // with the same id asks for them again.
+    // The transaction committed, so the shards have recorded its branch and its results. Resending
+    // the same id retrieves them.
     const again = { ...invocation, kind: 'write', sentBefore: true } as const
     try {
       return await core.invoke(again, deadlineMs, signal, decode)
     } catch (failed) {
       if (request.compare?.length !== 0) throw failed
-      // Without a condition there is only one branch, so it is known what happened.
+      // Without compares there is only one possible branch, so the outcome is known.
       core.dispatcher.ids.settle(header.id)
       return { succeeded: true, results: undefined, timestamp: resolution.timestamp }
     }
@@ -278,7 +283,7 @@ function decodeOneShot(
 ): OneShotResult {
   const succeeded = answer.succeeded ?? false
   const results = answer.results ?? []
-  // A repeated answer has the branch and the time, but not the result of each operation.
+  // The response to a retry may have the branch and the timestamp, but not the results.
   const complete = results.length === (succeeded ? then : otherwise)?.length
   return {
     succeeded,
@@ -295,7 +300,7 @@ function decodeOperationResult(result: wire.OperationResult.$Properties): Operat
 
 // ---- shared -------------------------------------------------------------------------------------
 
-/** Asks until the outcome is known. At the deadline it throws `doubt`, the original error. */
+/** Polls until the outcome is known. At the deadline, throws `doubt`, the original error. */
 async function resolveDoubt(
   core: ClientCore,
   doubt: RingKvError<UnresolvedOperation>,
@@ -306,7 +311,7 @@ async function resolveDoubt(
   // The transaction may have committed, so an abort or a close must not surface as a plain failure.
   const interrupted = (): RingKvError => {
     if (signal?.aborted !== true) return doubt
-    return Object.assign(outcomeUnknown(operation, 'the caller gave up'), {
+    return Object.assign(outcomeUnknown(operation, 'the call was aborted'), {
       cause: signal.reason as unknown,
     })
   }
@@ -325,7 +330,7 @@ async function resolveDoubt(
 function abortedInDoubt(): RingKvError {
   return new RingKvError(
     'RETRY',
-    'the answer was lost and the transaction turned out not to have happened',
+    'the response was lost, and the transaction was found not to have committed',
   )
 }
 
@@ -344,15 +349,14 @@ async function pauseBeforeRetry(
 }
 
 /**
- * What to throw for an attempt that ended without an outcome of its own. If earlier attempts lost
- * against other transactions, the deadline has cut this one short: the transaction starved, and may
- * be tried again.
+ * The error to throw for an attempt that ended without its own outcome. If earlier attempts lost to
+ * other transactions, the deadline cut this one short: the transaction starved, and can be retried.
  */
 function starvedOr(error: unknown, lost: RingKvError | undefined, attempts: number): unknown {
   if (lost === undefined || !(error instanceof RingKvError) || error.retry !== 'same-id') {
     return error
   }
-  const told = starved(lost, attempts, `; the last one: ${error.message}`)
+  const told = starved(lost, attempts, `; last error: ${error.message}`)
   told.cause = error
   return told
 }
@@ -361,6 +365,6 @@ function starved(lost: RingKvError, attempts: number, last: string): RingKvError
   const count = attempts === 1 ? '1 attempt' : `${attempts} attempts`
   return new RingKvError(
     'RETRY',
-    `${lost.message} (${count} until the deadline, none took effect${last}). It may be tried again`,
+    `${lost.message} (${count} before the deadline, none took effect${last}). It is safe to retry`,
   )
 }

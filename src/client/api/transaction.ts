@@ -1,9 +1,8 @@
 /**
- * An interactive transaction (docs/design/05-transactions.md "Interactive transactions live in the
- * client"): reads are served as of one timestamp T with the transaction's own writes on top; writes
- * are kept here until commit, which sends what was read (to be validated) and what is to be written
- * in one message. The server keeps nothing in between, so a transaction that is dropped leaves
- * nothing behind.
+ * An interactive transaction with client-side optimistic concurrency control. Reads are served from
+ * one snapshot, with the transaction's own writes overlaid. Writes are buffered until the commit,
+ * which sends the read set (for validation) and the writes in one request. The server keeps no
+ * state before that, so an abandoned transaction needs no cleanup.
  */
 import { RingKvError } from '../../base/errors.ts'
 import { keyBytes, keyOfBytes, keyString, keyText, type Key } from '../../base/ids.ts'
@@ -28,7 +27,7 @@ import { decodePartitionRule } from '../dispatch/routes.ts'
 import type { WireRequest, WireResponse } from '../dispatch/session.ts'
 import type { Scalar, ScalarInput, ValueInput } from '../wire/values.ts'
 
-/** Rows that one scan inside a transaction may see (docs/design/05-transactions.md). */
+/** Maximum number of rows that one scan inside a transaction may return. */
 const SCAN_ROWS_MAX = 1000
 const READ_KEYS = new KnownKeys<KeyspaceOption>('a read in a transaction', { keyspace: 1 })
 const SCAN_KEYS = new KnownKeys<TransactionScan>('a scan in a transaction', {
@@ -39,16 +38,20 @@ const SCAN_KEYS = new KnownKeys<TransactionScan>('a scan in a transaction', {
 const STEP_KEYS = new KnownKeys<KeyspaceOption>('a step of a transaction', { keyspace: 1 })
 const NO_BYTES = new Uint8Array(0)
 const NO_RULE =
-  'the node that answered does not say how the keyspace is partitioned, so a scan cannot show own writes: use a newer server'
+  'the node did not report the partition rule of the keyspace, so a scan cannot include ' +
+  "the transaction's own writes: upgrade the server"
 
 interface KeyspaceOption {
-  /** Default that of `connect`. */
+  /** The keyspace to use. Default: the `keyspace` option of `connect`. */
   readonly keyspace?: string
 }
 
-/** Which keys of one partition to scan. */
+/**
+ * Options of `Transaction.scan`. Without `prefix`, `start` and `end`, the whole partition is
+ * scanned.
+ */
 export interface TransactionScan extends KeyspaceOption, KeyRange {
-  /** Any key of the partition. */
+  /** Any key of the partition to scan. The key need not exist. */
   readonly partitionOf: KeyInput
 }
 
@@ -64,12 +67,18 @@ interface BufferedWrites {
   readonly operations: WriteOperation[]
 }
 
+/**
+ * The handle that `transact` passes to its `body`. Reads see one snapshot plus the transaction's
+ * own writes. Writes are buffered and sent at commit, so the write methods are synchronous, and
+ * errors that depend on stored values are thrown by `transact`. Using the handle after `body` has
+ * finished throws `INVALID_ARGUMENT`.
+ */
 export class Transaction {
   private readonly core: ClientCore
   private readonly deadlineMs: number
   private readonly signal: AbortSignal | undefined
   private begun: Promise<number> | undefined
-  /** A read has been answered: a busy node has let this attempt in. */
+  /** A read has succeeded, so this attempt has passed admission control. */
   private hasRead = false
   private ended = false
   private readonly points = new Map<
@@ -80,10 +89,10 @@ export class Transaction {
   private readonly readRanges: wire.ReadRange.$Properties[] = []
   private readonly buffered = new Map<string, BufferedWrites>()
   private readonly operations: WriteOperation[] = []
-  /** Which keyspaces the names have meant so far, by their ids. */
+  /** The id of each keyspace name that was read so far. */
   private readonly keyspaceIds = new Map<string, number>()
 
-  /** @internal Made by `RingKv.transact`. */
+  /** @internal Created by `RingKvClient.transact`. */
   constructor(core: ClientCore, deadlineMs: number, signal: AbortSignal | undefined) {
     this.core = core
     this.deadlineMs = deadlineMs
@@ -93,8 +102,9 @@ export class Transaction {
   // ---- reads ------------------------------------------------------------------------------------
 
   /**
-   * The key's value as of the transaction's time, own writes included; `undefined` if it has none.
-   * An entry written by this transaction itself has timestamp 0 and an empty context.
+   * Reads a key from the transaction's snapshot, including its own writes. Returns `undefined` if
+   * the key has no value. An entry written by this transaction has timestamp 0 and an empty
+   * context.
    */
   async get(keyInput: KeyInput, options: KeyspaceOption = {}): Promise<Entry | undefined> {
     this.assertOpen()
@@ -105,24 +115,33 @@ export class Transaction {
     const from = own === undefined ? -1 : own.operations.findLastIndex(isBlind)
     if (own !== undefined && from >= 0) return overlay(key, undefined, own.operations.slice(from))
     const { entry } = await this.readPoint(keyspace, key)
-    // Looked up again: the program may have written while the read was under way.
+    // Look up again: the program may have written the key while the read was in flight.
     const now = this.buffered.get(pointId(keyspace, key))
     return now === undefined ? entry : overlay(key, entry, now.operations)
   }
 
-  /** As `get`, for an int; `undefined` if there is none, `TYPE_MISMATCH` for another type. */
+  /**
+   * Like `get`, but returns only the value, which must be an integer.
+   * @throws `TYPE_MISMATCH` if the value has another type.
+   */
   async getInt(key: KeyInput, options: KeyspaceOption = {}): Promise<bigint | undefined> {
     const entry = await this.get(key, options)
     return entry && expectInt(keyText(toKey(key)), entry.value)
   }
 
-  /** As `get`, for text; `undefined` if there is none, `TYPE_MISMATCH` for another type. */
+  /**
+   * Like `get`, but returns only the value, which must be a string.
+   * @throws `TYPE_MISMATCH` if the value has another type.
+   */
   async getString(key: KeyInput, options: KeyspaceOption = {}): Promise<string | undefined> {
     const entry = await this.get(key, options)
     return entry && expectString(keyText(toKey(key)), entry.value)
   }
 
-  /** As `get`, for a list; `undefined` if there is none, `TYPE_MISMATCH` for another type. */
+  /**
+   * Like `get`, but returns only the value, which must be a list.
+   * @throws `TYPE_MISMATCH` if the value has another type.
+   */
   async getList(
     key: KeyInput,
     options: KeyspaceOption = {},
@@ -131,14 +150,15 @@ export class Transaction {
     return entry && expectList(keyText(toKey(key)), entry.value)
   }
 
-  /** As `get` for several keys at once; one result per key, in the order given. */
+  /** Like `get` for several keys; returns one result per key in the given order. */
   getMany(keys: readonly KeyInput[], options: KeyspaceOption = {}): Promise<(Entry | undefined)[]> {
     return Promise.all(keys.map((key) => this.get(key, options)))
   }
 
   /**
-   * The rows of one partition in key order, own writes included. The commit checks that no row in
-   * the range was added, changed or removed meanwhile. At most 1 000 rows (`TXN_TOO_LARGE`).
+   * Returns rows of one partition in key order, including the transaction's own writes. The commit
+   * verifies that no row in the range was added, changed or removed, so there are no phantoms.
+   * @throws `TXN_TOO_LARGE` if the range has more than 1,000 rows.
    */
   async scan(options: TransactionScan): Promise<KeyedEntry[]> {
     this.assertOpen()
@@ -150,9 +170,12 @@ export class Transaction {
     return this.overlayRows(rows, rule, keyspace, partitionKey, start, end)
   }
 
-  // ---- writes: kept here until commit -----------------------------------------------------------
+  // ---- writes: buffered until commit ------------------------------------------------------------
 
-  /** Sets the key's value. Throws at once if an argument is wrong. */
+  /**
+   * Buffers a put; see `RingKvClient.put`.
+   * @throws `INVALID_ARGUMENT`, synchronously, for an invalid argument.
+   */
   put(
     key: KeyInput,
     value: ValueInput,
@@ -161,39 +184,39 @@ export class Transaction {
     this.write({ ...options, op: 'put', key, value })
   }
 
-  /** Removes the key's value. */
+  /** Buffers a delete; see `RingKvClient.delete`. */
   delete(key: KeyInput, options: Omit<OverwriteOptions, 'timeoutMs' | 'signal'> = {}): void {
     this.write({ ...options, op: 'delete', key })
   }
 
-  /** Adds to the key's int, from 0 if there is none. */
+  /** Buffers an addition of `by` (default 1) to the key's integer. A missing key counts as 0. */
   increment(key: KeyInput, by: bigint | number = 1n, options: KeyspaceOption = {}): void {
     this.write({ ...options, op: 'increment', key, by })
   }
 
-  /** Adds elements at the end of the key's list. */
+  /** Buffers an append of elements to the key's list. */
   listAppend(key: KeyInput, elements: readonly ScalarInput[], options: KeyspaceOption = {}): void {
     this.write({ ...options, op: 'append', key, elements })
   }
 
-  /** Adds elements at the front of the key's list, in the order given. */
+  /** Buffers an insertion of elements, in the given order, at the front of the key's list. */
   listPrepend(key: KeyInput, elements: readonly ScalarInput[], options: KeyspaceOption = {}): void {
     this.write({ ...options, op: 'prepend', key, elements })
   }
 
-  /** Removes every element equal to one of those given. */
+  /** Buffers the removal of every element that equals one of `elements` from the key's list. */
   listRemove(key: KeyInput, elements: readonly ScalarInput[], options: KeyspaceOption = {}): void {
     this.write({ ...options, op: 'remove', key, elements })
   }
 
   // ---- for the runner ---------------------------------------------------------------------------
 
-  /** @internal No use of the transaction is allowed from here on. */
+  /** @internal Makes any further use of the transaction an error. */
   end(): void {
     this.ended = true
   }
 
-  /** @internal The request that commits. Without writes it only validates the reads. */
+  /** @internal Builds the commit request. Without writes it only validates the reads. */
   commitRequest(withWrites: boolean): wire.CommitRequest.$Properties {
     const { defaults, dispatcher } = this.core
     const writes = withWrites
@@ -208,7 +231,7 @@ export class Transaction {
     this.assertOpen()
     const operation = withoutCallOptions(given)
     const { defaults, dispatcher } = this.core
-    // Encoding checks the arguments; commit encodes again.
+    // Encoding validates the arguments; the commit encodes them again.
     encodeOperation(operation, defaults.keyspace, dispatcher.clusterClock)
     const key = toKey(operation.key)
     const keyspace = this.core.keyspaceOf(operation)
@@ -242,7 +265,7 @@ export class Transaction {
     return read
   }
 
-  /** A read as of this transaction's time. */
+  /** Reads at the transaction's snapshot timestamp. */
   private async read<Result>(
     request: WireRequest,
     keyspace: string,
@@ -256,8 +279,8 @@ export class Transaction {
       return result
     } catch (error) {
       if (!(error instanceof RingKvError) || error.code !== 'SNAPSHOT_TOO_OLD') throw error
-      // The key can be read at a later time, so the transaction runs again.
-      const message = `the transaction took longer than history is kept: ${error.message}`
+      // The key is readable at a later timestamp, so restart the transaction.
+      const message = `the transaction ran longer than the history retention: ${error.message}`
       throw new RingKvError('RETRY', message)
     }
   }
@@ -312,7 +335,8 @@ export class Transaction {
   }
 
   /**
-   * All reads by one name must be of one keyspace, which may be dropped and made again meanwhile.
+   * Verifies that all reads by one name hit the same keyspace, which could be dropped and recreated
+   * in between.
    */
   private sameKeyspace(keyspace: string, id: number | null | undefined): number {
     const found = id ?? 0
@@ -320,15 +344,15 @@ export class Transaction {
     if (known === undefined) this.keyspaceIds.set(keyspace, found)
     else if (known !== found) {
       const name = shownKeyspace(keyspace)
-      const message = `the keyspace "${name}" was dropped and made again while the transaction ran`
+      const message = `the keyspace "${name}" was dropped and recreated during the transaction`
       throw new RingKvError('RETRY', message)
     }
     return found
   }
 
   /**
-   * Puts own writes on top of the rows. The partition is judged by the rule that came with the
-   * rows: the client's own copy of the rule may be outdated.
+   * Overlays the transaction's writes on the rows. Partition membership uses the rule returned with
+   * the rows, because the client's cached rule may be stale.
    */
   private async overlayRows(
     rows: readonly KeyedEntry[],

@@ -1,10 +1,10 @@
 /**
- * Watches. The client asks one node again and again for changes, and says each time which it has
- * already. So if the connection breaks or the node dies, it can ask another node for the same.
+ * Watches, implemented as long polls. Each request carries a resume token, so if the connection
+ * breaks or the node fails, the client can continue on another node.
  *
- * A watch without `from` begins with its first answer. If that answer is lost, or no node can be
- * reached, the client keeps the time of its first try: later tries begin there, not at their own
- * "now".
+ * A watch without `from` starts at its first response. In case that response is lost, or no node is
+ * reachable, the client records the time of its first attempt. Retries start from that time, not
+ * from their own "now".
  */
 import { inspect } from 'node:util'
 import { backoffMs } from '../../base/backoff.ts'
@@ -20,64 +20,76 @@ import { interruptible, type Interruption } from './interruptible.ts'
 import { invalid } from './options.ts'
 import { boundBytes } from './scan.ts'
 
-/** What to watch. Without anything: the whole keyspace. */
+/**
+ * Options of `watch`. Set at most one of `key`, `prefix`, and `start` with `end`. Without any of
+ * them, the whole keyspace is watched.
+ */
 export interface WatchOptions {
-  /** Default that of `connect`. */
+  /** The keyspace to watch. Default: the `keyspace` option of `connect`. */
   readonly keyspace?: string
-  /** Only this key. */
+  /** Watch only this key. */
   readonly key?: KeyInput
-  /** Only keys with this prefix. */
+  /** Watch only keys with this prefix. */
   readonly prefix?: KeyInput
-  /** First key, inclusive. */
+  /** Inclusive lower bound of the watched keys. Default: none. */
   readonly start?: KeyInput
-  /** Exclusive. */
+  /** Exclusive upper bound of the watched keys. Default: none. */
   readonly end?: KeyInput
   /**
-   * Where to begin: after the event with this token, or after this hybrid timestamp in microseconds
-   * (of a write, say). Default: now.
+   * Where to start: the resume `token` of an event, or a timestamp in microseconds, such as that of
+   * a write, after which changes are delivered. Default: now.
    */
   readonly from?: Uint8Array | number
-  /** Also say, about once a second, up to which timestamp everything has come. Default false. */
+  /**
+   * Also deliver `progress` events with the resolved timestamp, about once a second. Default:
+   * false.
+   */
   readonly progress?: boolean
-  /** Ends the watch. */
+  /** Ends the watch, which then throws the signal's reason. */
   readonly signal?: AbortSignal
 }
 
-/** A new version of a key. There is no event when a value expires: each brings its `expiry`. */
+/** A new version of a key. Expiry produces no event: each version carries its `expiry`. */
 export interface WatchChange extends Omit<KeyedEntry, 'value'> {
+  /** Whether the key was written or deleted. */
   readonly type: 'put' | 'delete'
-  /** `undefined`: the key was deleted. */
+  /** The new value; `undefined` if the key was deleted. */
   readonly value: KeyedEntry['value'] | undefined
   /**
-   * A watch from this token misses nothing that comes after this event; the event itself may come
-   * again. May be stored.
+   * A resume token, which may be persisted. A watch started `from` it misses nothing after this
+   * event; the event itself may be delivered again.
    */
   readonly token: Uint8Array
 }
 
-/** Everything that was or ever will be written at or below `resolved` has come. */
+/** A progress event: every change at or below `resolved` has been delivered. */
 export interface WatchProgress {
+  /** Distinguishes progress events from changes. */
   readonly type: 'progress'
-  /** Hybrid timestamp, microseconds; 0 = not known yet. */
+  /** The resolved timestamp, in microseconds; 0 if not known yet. */
   readonly resolved: number
+  /** A resume token for this position, which may be persisted and passed as `from`. */
   readonly token: Uint8Array
   /**
-   * Ranges whose shard has no leader that answers, if there are any, at most 100. Changes of other
-   * ranges still come.
+   * The ranges whose shard has no reachable leader, at most 100; absent if there are none. Changes
+   * in other ranges are still delivered.
    */
   readonly uncovered?: readonly UncoveredRange[]
 }
 
-/** A range of the ring whose changes come later, when its shard has a leader again. */
+/** A token range whose changes are delayed until its shard has a leader again. */
 export interface UncoveredRange {
+  /** Id of the shard that owns the range. */
   readonly shard: number
-  /** Ring positions, the end exclusive. */
+  /** First ring position of the range, inclusive. */
   readonly start: number
+  /** Ring position at which the range ends, exclusive. */
   readonly end: number
-  /** Some changes after this timestamp have not come yet. */
+  /** Changes in the range after this timestamp (microseconds) may not have been delivered yet. */
   readonly resolved: number
 }
 
+/** An event of `watch`, distinguished by `type`. */
 export type WatchEvent = WatchChange | WatchProgress
 
 interface Answer {
@@ -87,7 +99,7 @@ interface Answer {
   readonly uncovered: readonly UncoveredRange[]
 }
 
-/** Longer than a node lets a request wait when there is nothing to say. */
+/** Timeout of one poll, in milliseconds. Longer than a node keeps an idle poll open. */
 const ANSWER_MS = 20_000
 /**
  * How long nodes may reject a watch as OVERLOADED before it fails with that error: before its first
@@ -99,13 +111,13 @@ const CANCEL_MS = 2_000
 const RETRY_BASE_MS = 50
 const RETRY_MAX_MS = 1_000
 /**
- * How far the node that told the time may be ahead of a leader: a little over twice the default
- * limit for the difference between clocks.
+ * How far the node that reported the time may be ahead of a leader: slightly more than twice the
+ * default maximum clock offset.
  */
 const CLOCKS_APART_MICROS = 2_000_000
 const NO_BYTES = new Uint8Array(0)
 
-/** See `RingKv.watch`. */
+/** See `RingKvClient.watch`. */
 export function watch(
   core: ClientCore,
   options: WatchOptions,
@@ -139,13 +151,13 @@ async function* eventsOf(
   }
 }
 
-/** The requests of one watch. */
+/** The long-poll loop of one watch. */
 class Poll {
   token: Uint8Array
   private readonly core: ClientCore
   private readonly request: Request
   private readonly interruption: Interruption
-  /** A try that is not the first, or that has to wait for a connection, begins here. */
+  /** Start timestamp for a retry, or for a first attempt that must wait for a connection. */
   private readonly beginning: number
   private from: number
   private node: string | undefined
@@ -193,7 +205,7 @@ class Poll {
     }
   }
 
-  /** The next request means "now", so the dispatcher must not send it again. */
+  /** The next request starts at "now", so the dispatcher must not resend it. */
   private get startsNow(): boolean {
     return this.token.length === 0 && this.from === 0
   }
@@ -234,19 +246,19 @@ type Request = wire.WatchRequest.$Properties & {
 function watchRequest(core: ClientCore, options: WatchOptions): Request {
   const { key, prefix, start, end, from } = options
   const chosen = [key, prefix, start ?? end].filter((one) => one !== undefined)
-  if (chosen.length > 1) throw invalid('give a watch a key, a prefix, or start and end')
+  if (chosen.length > 1) throw invalid('a watch takes only one of key, prefix, or start and end')
   const isTimestamp = typeof from === 'number' && Number.isSafeInteger(from) && from > 0
   if (from !== undefined && !isTimestamp && !(from instanceof Uint8Array)) {
     throw invalid(
       `from must be a token (bytes), or a number of whole microseconds, not ${inspect(from)}`,
     )
   }
-  // On the wire an empty token means none at all, and the watch would begin now.
+  // On the wire an empty token means no token, so the watch would start now.
   if (from instanceof Uint8Array && from.length === 0) {
-    throw invalid('the token is empty: leave it out to begin now, or give one of an event')
+    throw invalid('the token is empty: omit it to start now, or pass the token of an event')
   }
   if (from instanceof Uint8Array && Buffer.compare(from, CANCEL_TOKEN) === 0) {
-    throw invalid('the token is not one that a watch gave out')
+    throw invalid('the token was not issued by a watch')
   }
   return {
     keyspace: core.keyspaceOf(options),
@@ -260,7 +272,9 @@ function watchRequest(core: ClientCore, options: WatchOptions): Request {
   }
 }
 
-/** The node that remembers this watch, as long as it can be reached; then any other. */
+/**
+ * Returns the node that has this watch's state while it is reachable, and otherwise a random one.
+ */
 function nodeFor({ dispatcher }: ClientCore, node: string | undefined): string | undefined {
   const addresses = dispatcher.openAddresses()
   if (node !== undefined && addresses.includes(node)) return node

@@ -1,6 +1,6 @@
 /**
- * One request on its way, over all its tries. The object itself receives the answer, so a request
- * costs no closure inside the client; the caller's callback is the only one.
+ * The state of one request across all its attempts. The object itself receives the response, so a
+ * request allocates no closure inside the client besides the caller's callback.
  */
 import type { Timer } from '../../base/clock.ts'
 import type { RingKvError } from '../../base/errors.ts'
@@ -11,39 +11,42 @@ import type { Receiver, WireRequest, WireResponse } from './session.ts'
 import type { SessionSlot } from './session-pool.ts'
 
 /**
- * What may be done when it is unclear whether a request arrived:
- * - `read`: send it again.
- * - `once`: never send it again, as it would mean something else: end with the error.
- * - `write`: send it again under its id, marked as sent before; the shard knows the id.
- * - `transaction`: do not send it again (another gateway may already have prepared it,
- *   docs/design/05-transactions.md "One id, one participant list"): end with `OUTCOME_UNKNOWN` at
- *   once, and let the caller resolve the id.
+ * The retry policy for a request that may or may not have arrived:
+ * - `read`: resend it.
+ * - `once`: never resend it, because its meaning would change; fail with the error.
+ * - `write`: resend it under the same id, marked as resent; the shard deduplicates it.
+ * - `transaction`: do not resend it, because another gateway may already have prepared it, and one
+ *   id must have only one participant list. Fail with `OUTCOME_UNKNOWN` immediately, and let the
+ *   caller resolve the id.
  */
 export type CallKind = 'read' | 'once' | 'write' | 'transaction'
 
 /** Exactly one argument is defined. The response is only valid during the call. */
 export type Done = (error: RingKvError | undefined, response: WireResponse | undefined) => void
 
-/** A write's header as it is sent; the dispatcher fills in the changing parts at every send. */
+/** A write's header as it is sent. The dispatcher updates the variable fields at every send. */
 export interface Header {
   readonly id: SentId
   lowWater: number
   resent: boolean
 }
 
-/** What a call reports to its dispatcher. `way` says on which session. */
+/** Callbacks from a call to its dispatcher. `attempt` identifies the session. */
 export interface CallOwner {
   answered(call: Call, response: WireResponse, way: Way): void
   broken(call: Call, way: Way): void
 }
 
-/** A call on one session. */
+/** A call's attempt on one session. */
 export interface Way extends Receiver {
-  /** The session on which the call waits for its answer. */
+  /** The session on which the call waits for its response. */
   slot: SessionSlot | undefined
 }
 
-/** The second way of a call whose first session has fallen silent. The first may still answer. */
+/**
+ * A hedged attempt of a call whose first session has become unresponsive. The first attempt may
+ * still get a response.
+ */
 export class Detour implements Way {
   slot: SessionSlot | undefined = undefined
   private readonly call: Call
@@ -68,40 +71,42 @@ export class Call implements Way {
   readonly request: WireRequest
   /** Only for a write or transaction. */
   readonly header: Header | undefined
-  /** Where the request belongs: the leader of this key's shard. Empty key = any node. */
+  /** The request is routed to the leader of this key's shard. Empty key = any node. */
   readonly keyspace: string
   readonly key: Key
-  /** Address of the node that it goes to, if that can be reached. */
+  /** Address of the preferred node, used if it is reachable. */
   readonly node: string | undefined
-  /** Any replica of the key's shard may answer. */
+  /** Any replica of the key's shard may serve the request. */
   readonly anyReplica: boolean
-  /** On the monotonic clock. */
+  /** Deadline on the monotonic clock. */
   readonly deadlineMs: number
   readonly done: Done
   /** For `OUTCOME_UNKNOWN` of a transaction; a single-key write's keys are keyspace and key. */
   readonly keys: readonly OperationKey[] | undefined
 
   finished = false
-  /** How often it was handed to a session. */
+  /** Number of times the call was passed to a session. */
   sends = 0
-  /** An earlier send may have reached a shard, and no answer has said what became of it. */
+  /** An earlier send may have reached a shard, and its outcome is unknown. */
   uncertain: boolean
-  /** Tries that ended without a final answer. */
+  /** Number of attempts that ended without a final response. */
   failures = 0
   lastError: RingKvError | undefined = undefined
-  /** Runs until the next try. */
+  /** Backoff timer for the next attempt. */
   retryTimer: Timer | undefined = undefined
-  /** A watch's long poll. It waits at the node without being work there. */
+  /** A watch's long poll, which waits at the node without adding load. */
   readonly isLongPoll: boolean
-  /** Whether its first send waits for room in its node's window. */
+  /** Whether the first send is subject to the node's request window. */
   readonly mayBeHeld: boolean
-  /** It waits in the client because its node is too busy. */
+  /** The call is queued in the client because its node's request window is full. */
   isHeld = false
-  /** The session of the call's first way. */
+  /** The session of the call's first attempt. */
   slot: SessionSlot | undefined = undefined
-  /** The newest way. A refusal or a broken session counts only if it comes from this one. */
+  /**
+   * The latest attempt. A rejection or a broken session counts only if it comes from this attempt.
+   */
   way: Way = this
-  /** Neighbours in the dispatcher's list of open calls. */
+  /** Neighbors in the dispatcher's list of open calls. */
   previous: Call | undefined = undefined
   next: Call | undefined = undefined
 
@@ -147,6 +152,8 @@ export interface CallInit {
   readonly keys: readonly OperationKey[] | undefined
   /** The header's id was sent in an earlier call. */
   readonly sentBefore: boolean
-  /** It completes work that nodes have begun, which would be lost if it were held back. */
+  /**
+   * The request completes work that nodes have started, which would be wasted if it were queued.
+   */
   readonly completes?: boolean | undefined
 }

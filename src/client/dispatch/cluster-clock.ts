@@ -1,25 +1,24 @@
 /**
- * The cluster's time as a client knows it: the readings that nodes send, carried on by the client's
- * monotonic clock. Operation ids expire by this time and never by the client's wall clock, which
- * may be wrong by years (docs/design/05-transactions.md "One identity for every write").
+ * The client's estimate of cluster time: the clock readings that nodes send, extrapolated with the
+ * client's monotonic clock. Operation ids expire by this time and never by the client's wall clock,
+ * which may be wrong by years.
  *
- * A reading comes late, never early, so the furthest ahead of the last seconds counts. Older
- * readings are dropped when newer ones come: a monotonic clock that runs a little fast, or a node
- * that was ahead for a while, must not set a client ahead for ever. After a long silence the first
- * new reading counts alone.
+ * Network delay only makes a reading late, so the estimate is the maximum over a sliding window of
+ * a few seconds. Older readings are dropped as newer ones arrive, so that a slightly fast monotonic
+ * clock, or a node that was ahead for a while, cannot keep the client ahead permanently. After a
+ * long silence, the first new reading replaces all others.
  */
 import type { Clock } from '../../base/clock.ts'
 
-/** Readings count for one to two of these. */
+/** Window length in milliseconds. A reading is used for one to two windows. */
 const WINDOW_MS = 5_000
 
 export class ClusterClock {
   /**
-   * How far the cluster's time is ahead of the monotonic clock at most, by the readings of the
-   * present window; microseconds.
+   * Maximum offset of cluster time from the monotonic clock in the current window, in microseconds.
    */
   private ahead = -Infinity
-  /** The same by the readings of the window before. */
+  /** The same for the previous window. */
   private aheadBefore = -Infinity
   private windowSinceMs = 0
   private readonly clock: Pick<Clock, 'monotonicMs'>
@@ -28,7 +27,7 @@ export class ClusterClock {
     this.clock = clock
   }
 
-  /** Whether any node has told the time yet. */
+  /** Whether any node has reported the time yet. */
   get known(): boolean {
     return this.ahead > -Infinity
   }
@@ -45,7 +44,7 @@ export class ClusterClock {
     } else if (ahead > this.ahead) this.ahead = ahead
   }
 
-  /** Microseconds; 0 while unknown. */
+  /** Cluster time in microseconds; 0 while unknown. */
   now(): number {
     if (!this.known) return 0
     return Math.floor(this.clock.monotonicMs() * 1000 + Math.max(this.ahead, this.aheadBefore))

@@ -1,16 +1,16 @@
 /**
- * The cluster that a client belongs to: the `clusterId` option, or else the cluster found at first
- * contact. It never changes afterwards.
+ * Pins a client to one cluster: the `clusterId` option, or else the cluster found at first contact.
+ * The id never changes afterwards.
  *
- * At first contact a seed address may already belong to another cluster, and that node may be the
- * fastest. So the seeds that are dialled together vote, and a tie is an error.
+ * At first contact a seed address may already belong to another cluster, and that node may respond
+ * first. The seeds that are dialed in parallel therefore vote, and a tie is an error.
  */
 import type { Scheduler, Timer } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
 import { wrongCluster } from '../../net/grpc/cluster-id.ts'
 import type { ClusterCheck } from '../../net/session/session-client.ts'
 
-/** How many seed addresses are dialled together. */
+/** Number of seed addresses that are dialed in parallel. */
 export const SEEDS_AT_ONCE = 3
 /** How long a vote waits for further seeds after the first response, milliseconds. */
 const VOTE_GRACE_MS = 500
@@ -44,7 +44,7 @@ export class ClusterPin implements ClusterCheck {
     this.scheduler = scheduler
   }
 
-  /** The first of `seeds` addresses are about to be dialled. Does nothing once an id is pinned. */
+  /** Call before dialing the first of `seeds` addresses. Does nothing once an id is pinned. */
   beginVote(seeds: number): void {
     if (this.id !== undefined || this.vote !== undefined) return
     this.tie = undefined
@@ -113,6 +113,7 @@ function tieError({ ballots }: Vote): RingKvError {
   )
   return new RingKvError(
     'WRONG_CLUSTER',
-    `the addresses belong to different clusters (${reported.sort().join('; ')}): correct them, or give the cluster id`,
+    `the addresses belong to different clusters (${reported.sort().join('; ')}): ` +
+      'correct them, or specify the cluster id',
   )
 }

@@ -1,12 +1,12 @@
 /**
- * Brings every call to its end: picks the node, sends, tries again where that is safe, and ends it
- * at its deadline.
+ * Drives every call to completion: picks a node, sends the request, retries with backoff where that
+ * is safe, hedges requests to unresponsive nodes, and enforces the deadline.
  *
- * What makes repeating safe (docs/design/05-transactions.md "When an answer is final"): a write
- * keeps its operation id; from the second send on it is marked `resent`, so that only an answer
- * recorded by the shard counts. An answer to the only send is final. A refusal that a gateway may
- * give without a record says nothing about an earlier send: such a write ends with
- * `OUTCOME_UNKNOWN`, never as failed.
+ * Retries are safe because a write keeps its operation id, which shards deduplicate. From the
+ * second send on it is marked `resent`, so that only a reply recorded by the shard is returned. A
+ * response to the only send is final. A rejection that a gateway can issue without a record proves
+ * nothing about an earlier send, so such a write ends with `OUTCOME_UNKNOWN` and is never reported
+ * as failed.
  */
 import { assert } from '../../base/assert.ts'
 import type { Clock, Scheduler, Timer } from '../../base/clock.ts'
@@ -30,21 +30,20 @@ import { Routes } from './routes.ts'
 import { SessionPool, type SessionSlot } from './session-pool.ts'
 import type { OpenSession, WireResponse } from './session.ts'
 
-/** Deadlines are looked at this often. */
+/** Interval between deadline checks, in milliseconds. */
 const SWEEP_MS = 20
 const RETRY_BASE_MS = 4
 const RETRY_MAX_MS = 400
-/** The server gives up a little before the client does, so that its explanation still arrives. */
+/** The server's timeout is this much shorter than the client's, so that its error still arrives. */
 const ANSWER_MARGIN_MS = 50
-/** When a call for a node that is too busy may be made again. */
+/** The retry delay to suggest when the client itself rejects a call for an overloaded node. */
 const TOO_BUSY: RetryAfterDetails = { retryAfterMs: 100 }
-/** How many nodes are dialled at once when all sessions have fallen silent. */
+/** Number of nodes that are dialed in parallel when all sessions have become unresponsive. */
 const NODES_LOOKED_FOR = 3
 
 /**
- * Refusals that a node may give without asking the shard's outcome table, and that do not follow
- * from the request's bytes alone. If an earlier send of the write may have arrived, they say
- * nothing about that send.
+ * Rejections that a node may issue without consulting the shard's outcome table, and that do not
+ * follow from the request's bytes alone. They prove nothing about an earlier send of the write.
  */
 const NOT_FINAL_IF_UNCERTAIN: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'UNAUTHENTICATED',
@@ -59,7 +58,7 @@ const NOT_FINAL_IF_UNCERTAIN: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
 
 export interface DispatcherOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
-  /** Carries the cluster's time forward between readings. Default `clock`. */
+  /** Extrapolates cluster time between readings. Default: `clock`. */
   readonly elapsed?: Pick<Clock, 'monotonicMs'>
   readonly scheduler: Scheduler
   readonly random: Random
@@ -80,7 +79,7 @@ export class Dispatcher implements CallOwner {
   readonly scheduler: Scheduler
   private readonly clock: Pick<Clock, 'monotonicMs'>
   private readonly pool: SessionPool
-  /** Runs only while a call is open, so that an idle program is not woken. */
+  /** Runs only while a call is open, so that an idle program is not woken up. */
   private sweeper: Timer | undefined
   private readonly openCalls = new OpenCalls()
   /** Calls that wait for any session to open. */
@@ -128,19 +127,19 @@ export class Dispatcher implements CallOwner {
   }
 
   /**
-   * The newest timestamp in any answer: a transaction that begins at or above it sees all of this
+   * The newest timestamp in any response. A transaction that starts at or above it sees all of this
    * client's writes.
    */
   get newestTimestamp(): number {
     return this.newest
   }
 
-  /** The newest timestamp of this client's own writes: a read that is not older sees them. */
+  /** The newest timestamp of this client's own writes. A read at or above it sees them. */
   get newestWriteTimestamp(): number {
     return this.newestWrite
   }
 
-  /** Calls back once the first node has answered; at once if one has. */
+  /** Calls back when the first session opens; immediately if one is open. */
   whenOpen(run: () => void): void {
     if (this.pool.openCount > 0) run()
     else this.openWaiters.push(run)
@@ -162,7 +161,7 @@ export class Dispatcher implements CallOwner {
     return this.cluster?.id
   }
 
-  /** `WRONG_CLUSTER` if nodes of other clusters have all addresses, or any of them. */
+  /** Returns `WRONG_CLUSTER` if all (or any) of the addresses belong to other clusters. */
   clusterMismatch(of: 'all' | 'any'): RingKvError | undefined {
     if (!(of === 'all' ? this.pool.isAllForeign : this.pool.hasForeign)) return undefined
     const reasons = this.pool.failures().join('; ')
@@ -174,7 +173,7 @@ export class Dispatcher implements CallOwner {
     return this.pool.openAddresses()
   }
 
-  /** Why nodes cannot be reached, one line each. */
+  /** The reasons why nodes are unreachable, one per address. */
   connectionFailures(): string[] {
     return this.pool.failures()
   }
@@ -183,18 +182,18 @@ export class Dispatcher implements CallOwner {
     return this.closed
   }
 
-  /** A number for a watch, unique in this client. */
+  /** Returns a watch id that is unique within this client. */
   nextWatch(): number {
     return ++this.watches
   }
 
   /** A header with a new operation id for a write that waits at most `timeoutMs`. */
   newHeader(timeoutMs: number): Header {
-    assert(this.clusterClock.known, 'an id was minted before any node told the time')
+    assert(this.clusterClock.known, 'an id was generated before any node reported the time')
     return { id: this.ids.mint(timeoutMs), lowWater: 0, resent: false }
   }
 
-  /** Starts a call. `done` is called once, never inside this call. */
+  /** Starts a call. `done` is called exactly once, never synchronously. */
   submit(init: CallInit): Call {
     const call = new Call(this, init)
     this.openCalls.add(call)
@@ -207,7 +206,7 @@ export class Dispatcher implements CallOwner {
   }
 
   /**
-   * Ends a call that its caller has given up. A write that was sent ends with an unknown outcome.
+   * Ends a call that its caller has aborted. A write that was sent ends with an unknown outcome.
    */
   cancel(call: Call, why: string): void {
     this.giveUp(call, refusalError('DEADLINE', why))
@@ -225,7 +224,7 @@ export class Dispatcher implements CallOwner {
     for (const run of this.closeListeners) run()
   }
 
-  // ---- answers ----------------------------------------------------------------------------------
+  // ---- responses --------------------------------------------------------------------------------
 
   answered(call: Call, response: WireResponse, way: Way): void {
     const { slot } = way
@@ -233,7 +232,7 @@ export class Dispatcher implements CallOwner {
     if (slot !== undefined && !this.held.isEmpty) this.advanceLine(slot)
     if (call.finished) return
     const { error } = response
-    // A late refusal by a silent node does not count: another node has been asked since.
+    // Ignore a late rejection of an earlier attempt: the request has been hedged to another node.
     if (way !== call.way && error !== null && error !== undefined) return
     if (error === null || error === undefined) {
       if (call.header !== undefined) this.ids.settle(call.header.id)
@@ -255,8 +254,8 @@ export class Dispatcher implements CallOwner {
     call.lastError = refusalError('NO_QUORUM', `the connection to ${address ?? 'a node'} broke`)
     if (call.kind === 'once') this.finish(call, call.lastError, undefined)
     else if (call.kind === 'transaction') this.finishUnknown(call, call.lastError.message)
-    // At first another node is tried at once. Later tries wait: a request that breaks sessions must
-    // not spin.
+    // The first retries fail over immediately. Later ones back off, so that a request that breaks
+    // sessions cannot spin.
     else if (call.failures <= 2) this.scheduler.endOfTurn(() => this.send(call, address))
     else this.sendLater(call, address, 0)
   }
@@ -286,7 +285,7 @@ export class Dispatcher implements CallOwner {
     }
   }
 
-  // ---- tries ------------------------------------------------------------------------------------
+  // ---- attempts ---------------------------------------------------------------------------------
 
   private send(call: Call, avoid: string | undefined): void {
     if (call.finished) return
@@ -296,12 +295,12 @@ export class Dispatcher implements CallOwner {
       return
     }
     const nowMs = this.clock.monotonicMs()
-    // What became of a call that was sent before, only a node can say.
+    // A retry bypasses the window: only a node can report the outcome of the earlier send.
     if (call.sends === 0 && call.mayBeHeld) this.held.admit(call, slot, nowMs)
     else this.transmit(call, slot, call.deadlineMs - nowMs)
   }
 
-  /** Returns whether the session took the request. */
+  /** Returns whether the session accepted the request. */
   private transmit(call: Call, slot: SessionSlot, remainingMs: number): boolean {
     const { header, request } = call
     if (header !== undefined) {
@@ -332,13 +331,16 @@ export class Dispatcher implements CallOwner {
     return nearby ?? this.pool.pick(this.routes.addressOf(keyspace, key), avoid)
   }
 
-  /** Held calls go to their node as it has room, or to another node if it is used no more. */
+  /**
+   * Sends queued calls as the node's window allows, or reroutes them if the node is no longer in
+   * use.
+   */
   private advanceLine(slot: SessionSlot): void {
     if (this.pool.isInUse(slot)) this.held.advance(slot, this.clock.monotonicMs())
     else for (const call of this.held.dissolve(slot)) this.send(call, undefined)
   }
 
-  /** The session did not take the request: nothing left this process. */
+  /** The session did not accept the request, so nothing left this process. */
   private unsendable(call: Call, error: unknown): void {
     if (!(error instanceof RingKvError)) throw error
     call.failures++
@@ -362,7 +364,7 @@ export class Dispatcher implements CallOwner {
     if (this.pool.openCount > 0 && this.pool.hasDoubtful) this.leaveDoubtful()
   }
 
-  /** Calls do not wait for their deadline if no address is left that could be the cluster's. */
+  /** Fails parked calls before their deadline if every address belongs to another cluster. */
   private foundForeign(): void {
     const mismatch = this.clusterMismatch('all')
     if (mismatch !== undefined)
@@ -371,8 +373,8 @@ export class Dispatcher implements CallOwner {
   }
 
   /**
-   * A session fell silent or its node is cut off. If no other session is open, other nodes are
-   * dialled.
+   * A session became unresponsive or its node is partitioned. Dials other nodes if no other session
+   * is open.
    */
   private becameDoubtful(): void {
     if (this.pool.openCount > 0) {
@@ -386,8 +388,8 @@ export class Dispatcher implements CallOwner {
   }
 
   /**
-   * Sends each call that waits for a silent or cut-off node to another node as well, once. The
-   * first answer counts.
+   * Hedges each call that waits for a suspect node by also sending it to another node, at most
+   * once. The first response wins.
    */
   private leaveDoubtful(): void {
     for (const call of this.openCalls.expired(Infinity)) {
@@ -396,7 +398,7 @@ export class Dispatcher implements CallOwner {
       if (!this.pool.isDoubtful(slot)) continue
       call.uncertain = true
       call.failures++
-      call.lastError = refusalError('NO_QUORUM', `node ${slot.address} does not answer`)
+      call.lastError = refusalError('NO_QUORUM', `node ${slot.address} does not respond`)
       if (call.kind === 'transaction') this.finishUnknown(call, call.lastError.message)
       else {
         call.way = new Detour(call, this)
@@ -419,9 +421,9 @@ export class Dispatcher implements CallOwner {
     }
   }
 
-  // ---- ends -------------------------------------------------------------------------------------
+  // ---- completion -------------------------------------------------------------------------------
 
-  /** Ends a call without an answer. `error` is used if it is certain that nothing happened. */
+  /** Ends a call without a response. `error` is used if the request certainly had no effect. */
   private giveUp(call: Call, error: RingKvError): void {
     if (call.finished) return
     const { header } = call
@@ -476,15 +478,11 @@ function deadlineError(call: Call, connectionFailures: readonly string[]): RingK
     const text = `${last.message} (tried ${call.failures} times until the deadline)`
     return refusalError(code, text, code === 'OVERLOADED' ? last.details : undefined)
   }
-  if (call.sends > 0) return refusalError('DEADLINE', 'no answer before the deadline')
+  if (call.sends > 0) return refusalError('DEADLINE', 'no response before the deadline')
   const reasons = connectionFailures.length > 0 ? `: ${connectionFailures.join('; ')}` : ''
   return refusalError('DEADLINE', `no node could be reached before the deadline${reasons}`)
 }
 
 function tooBusy(node: string): RingKvError {
-  return refusalError(
-    'OVERLOADED',
-    `${node} has more requests than it can answer in time`,
-    TOO_BUSY,
-  )
+  return refusalError('OVERLOADED', `${node} has more requests than it can serve in time`, TOO_BUSY)
 }

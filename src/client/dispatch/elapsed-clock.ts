@@ -5,7 +5,10 @@
  */
 import type { Clock } from '../../base/clock.ts'
 
-/** The resolution of the uptime on some systems. Shorter suspends add up until they exceed it. */
+/**
+ * The resolution of the uptime on some systems, in milliseconds. Shorter suspends accumulate until
+ * they exceed it.
+ */
 const STEP_MS_MIN = 1_000
 
 export class ElapsedClock implements Pick<Clock, 'monotonicMs'> {

@@ -1,39 +1,41 @@
 /**
- * New calls for which their node's window has no room (`request-window.ts`). They wait here, in
- * one line for each node, and each answer of the node lets the next one go. Waiting here costs the
- * node nothing, and a call that is given up here has certainly not happened.
+ * Client-side backpressure and load shedding. New calls that do not fit into their node's request
+ * window (`request-window.ts`) wait in one FIFO queue per node, and each response releases the next
+ * call. Queueing here costs the node nothing, and a call that fails here certainly had no effect.
  *
- * A burst is taken whole, however large. A lasting overload is not: a line that stands may be as
- * long as what the node owes, and further calls are refused at once.
+ * As in CoDel, a burst of any size is absorbed but a standing queue is not: it is limited to the
+ * number of requests outstanding at the node, and further calls are rejected immediately.
  */
 import type { Call } from './call.ts'
 import type { SessionSlot } from './session-pool.ts'
 
-/** A call waits here for this share of its time at most: the node needs the rest. */
+/** Maximum fraction of its timeout that a call may spend queued. The node needs the rest. */
 const HELD_SHARE = 0.75
 /**
- * A line _stands_ for a new call if its first has waited this share of the new one's time, though
- * the node was answering. After a pause of either side, a line may be gone in a moment.
+ * For a new call, a queue counts as standing if its head has waited this fraction of the new call's
+ * timeout while the node was responding. A queue caused by a pause on either side may drain
+ * quickly.
  */
 const STANDS_SHARE = 0.1
 /**
- * So long after a refusal a line stands at once. Else each new line would first take in a flood,
- * which reaches the node with little time left.
+ * For this many milliseconds after a rejection, a new queue counts as standing immediately.
+ * Otherwise each new queue would first admit a flood of calls that reach the node with little time
+ * left.
  */
 const OVERLOAD_LASTS_MS = 1000
 
-/** Where calls go from a line. */
+/** Receives the calls that leave a queue. */
 export interface LineExits {
-  /** Returns whether the session took it. */
+  /** Returns whether the session accepted the call. */
   send(call: Call, slot: SessionSlot, remainingMs: number): boolean
-  /** The node would answer too late. */
+  /** Fails the call, because the node would respond too late. */
   refuse(call: Call, slot: SessionSlot): void
 }
 
 interface Place {
   readonly call: Call
   readonly sinceMs: number
-  /** The slot's `answeringMs` then. */
+  /** The slot's `responsiveMs` when the call was queued. */
   readonly sinceAnsweringMs: number
   next: Place | undefined
 }
@@ -46,9 +48,9 @@ interface Line {
 
 export class HeldCalls {
   private readonly exits: LineExits
-  /** None is empty. */
+  /** Contains only non-empty queues. */
   private readonly lines = new Map<SessionSlot, Line>()
-  /** How long the line had stood when a call was refused last. */
+  /** Per node: how long the queue had been standing at the last rejection. */
   private readonly overloads = new WeakMap<SessionSlot, { stoodMs: number; untilMs: number }>()
 
   constructor(exits: LineExits) {
@@ -59,12 +61,12 @@ export class HeldCalls {
     return this.lines.size === 0
   }
 
-  /** The nodes for which calls wait. */
+  /** The nodes that have queued calls. */
   slots(): SessionSlot[] {
     return [...this.lines.keys()]
   }
 
-  /** Sends the call, holds it, or refuses it. */
+  /** Sends, queues or rejects the call. */
   admit(call: Call, slot: SessionSlot, nowMs: number): void {
     const remainingMs = call.deadlineMs - nowMs
     const line = this.isEmpty ? undefined : this.lines.get(slot)
@@ -75,7 +77,7 @@ export class HeldCalls {
     } else this.hold(call, slot, nowMs)
   }
 
-  /** Lets the first calls of this node's line go, as long as there is room or their time is up. */
+  /** Dequeues calls for this node while the window has capacity or they have waited too long. */
   advance(slot: SessionSlot, nowMs: number): void {
     for (let line = this.lines.get(slot); line !== undefined; line = this.lines.get(slot)) {
       const { call, sinceMs } = line.first
@@ -89,7 +91,7 @@ export class HeldCalls {
     }
   }
 
-  /** Takes all calls out of this node's line, the first first. */
+  /** Removes and returns all queued calls of this node, oldest first. */
   dissolve(slot: SessionSlot): Call[] {
     const calls: Call[] = []
     for (let place = this.lines.get(slot)?.first; place !== undefined; place = place.next) {
@@ -128,7 +130,8 @@ export class HeldCalls {
     line.length--
     if (first.next === undefined) this.lines.delete(slot)
     else line.first = first.next
-    // Else a place in the old generation would keep all later ones from a young collection.
+    // Otherwise an entry in V8's old generation would keep all later entries alive during minor
+    // GCs.
     first.next = undefined
   }
 }

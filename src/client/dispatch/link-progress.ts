@@ -1,7 +1,8 @@
 /**
- * Tells a slow link from a dead node. While a long message is in transit no frame arrives, but
- * bytes do: the message itself, or the node's window updates for an upload. The latter come only
- * every 32 KiB, so a session that has shown such gaps is allowed a longer silence for a while.
+ * Distinguishes a slow link from a dead node. While a long message is in transit no frame arrives,
+ * but bytes do: the message itself, or the node's window updates for an upload. Window updates
+ * arrive only every 32 KiB, so a session that has shown such gaps is temporarily allowed a longer
+ * silence.
  */
 import type { Session } from './session.ts'
 

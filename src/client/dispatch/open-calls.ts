@@ -1,5 +1,5 @@
 /**
- * The calls that are not finished, as a list threaded through them: adding and removing allocates
+ * The unfinished calls, as an intrusive doubly linked list, so that adding and removing allocate
  * nothing.
  */
 import type { Call } from './call.ts'
@@ -25,7 +25,7 @@ export class OpenCalls {
     call.next = undefined
   }
 
-  /** Those whose deadline is at or before `nowMs`. */
+  /** Returns the calls whose deadline is at or before `nowMs`. */
   expired(nowMs: number): Call[] {
     const calls: Call[] = []
     for (let call = this.first; call !== undefined; call = call.next) {

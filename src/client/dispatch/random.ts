@@ -1,11 +1,11 @@
 /**
- * Where the client's randomness enters: identities from the operating system, jitter from a
+ * The client's sources of randomness: client ids come from the operating system, and jitter from a
  * generator seeded by it.
  */
 import { randomBytes } from 'node:crypto'
 import { SeededRandom, type Random } from '../../base/random.ts'
 
-/** 16 bytes that no other client instance has. */
+/** 16 random bytes that identify this client instance. */
 export function randomClientId(): Uint8Array {
   return Uint8Array.from(randomBytes(16))
 }

@@ -1,51 +1,53 @@
 /**
- * How many answers a node may owe this client. A node that gets more than it can do answers late.
- * In the end it would only answer requests that nobody waits for any more, and so do nothing
- * useful. So a client sends only what can be answered in time (docs/decisions/0053).
+ * An adaptive concurrency limit: the number of requests that this client may have outstanding at
+ * one node. An overloaded node responds late, and eventually serves only requests that have already
+ * timed out (congestion collapse). The client therefore sends only what the node can serve in time.
  *
- * It finds that out by _probes_: requests that every node answers by itself, and that stand in line
- * with all others, first to be read and then to be committed. If a probe behind 1 000 requests
- * takes 100 ms, one behind 2 000 will take 200. The time of the fastest probe is that of the
- * network, and does not count. Requests that wait for a lock, a leader or a change do not delay a
- * probe, so they do not keep others out.
+ * Queueing delay is measured with probes: requests that any node serves locally, and that queue
+ * behind all others, first to be read and then to be committed. If a probe behind 1,000 requests
+ * takes 100 ms, one behind 2,000 is expected to take 200 ms. The fastest probe gives the network
+ * round-trip time, which is subtracted. Requests that wait for a lock, a leader or a watch event do
+ * not delay a probe, so they do not shrink the window.
  *
- * Bad news counts at once, even before the probe is back. Good news counts step by step: all
- * clients of a node hear it together, and each would take the whole room for itself. Only a probe
- * that meets no line at all opens the window at once, as after a pause (docs/decisions/0054).
+ * The window shrinks immediately, even before a slow probe returns. It grows gradually, because all
+ * clients of a node see spare capacity at the same time and each would claim all of it. Only a
+ * probe that meets no queue, as after a pause, resets the delay estimate at once.
  */
 
-/** A node may always owe so many. With no more than these it is not probed. */
+/** This many outstanding requests are always allowed. At or below it, the node is not probed. */
 export const OWED_ALWAYS = 16
-/** And so many until a probe says otherwise. */
+/** The limit on outstanding requests until a probe has measured the node. */
 const OWED_AT_FIRST = 1024
-/** From one probe to the next, a window grows by this factor at most. */
+/** Maximum growth factor of the window from one probe to the next. */
 const GROWTH_MAX = 1.5
-/** A probe that waits no longer than this has met no line. */
+/** A probe that waits at most this many milliseconds has met no queue. */
 const NO_LINE_MS = 10
-/** A request may spend this share of its time in the node's line: the rest is for bad luck. */
+/**
+ * Fraction of its timeout that a request may spend queued at the node. The rest is a safety margin.
+ */
 const WAIT_SHARE = 0.25
-/** So long after an answered probe comes the next one, unless requests wait for it. */
+/** Pause between probes in milliseconds; skipped while the window blocks requests. */
 const PROBE_PAUSE_MS = 100
 
 interface Probe {
-  /** What the node owed when it was sent. */
+  /** Number of outstanding requests when the probe was sent. */
   readonly owed: number
   readonly sentMs: number
 }
 
 export class RequestWindow {
-  /** How long a request waits at the node for each answer that is owed before it. */
+  /** Estimated queueing delay at the node per outstanding request, in milliseconds. */
   private msPerAnswer = 0
-  /** Of a longer line than this, no probe has told anything. */
+  /** Upper bound on outstanding requests: no probe has measured a queue close to this length. */
   private owedMax = OWED_AT_FIRST
   private roundTripMs = 0
-  /** The probe under way. */
+  /** The probe in flight. */
   private probe: Probe | undefined
   private nextProbeMs = 0
 
   /**
-   * Whether a request with so much time left may be sent.
-   * @param owed answers that the node owes this client
+   * Whether a request with `remainingMs` left may be sent.
+   * @param outstanding this client's requests that the node has not responded to
    */
   hasRoom(owed: number, remainingMs: number): boolean {
     if (owed <= OWED_ALWAYS) return true
@@ -55,12 +57,12 @@ export class RequestWindow {
     return false
   }
 
-  /** The first probe of a session has taken so long. */
+  /** Records the round-trip time of the session's first probe. */
   opened(roundTripMs: number): void {
     this.roundTripMs = roundTripMs
   }
 
-  /** Time has passed. Returns whether a probe is to be sent. */
+  /** Advances time. Returns whether a probe is due. */
   tick(nowMs: number): boolean {
     if (this.probe === undefined) return nowMs >= this.nextProbeMs
     const soFar = this.waitedMs(this.probe, nowMs) / this.probe.owed
@@ -68,7 +70,10 @@ export class RequestWindow {
     return false
   }
 
-  /** Returns what to call with the time of its answer, or without one if it is lost. */
+  /**
+   * Returns a function to call with the time of the probe's response, or with undefined if it is
+   * lost.
+   */
   probeSent(owed: number, sentMs: number): (nowMs: number | undefined) => void {
     const probe = { owed, sentMs }
     this.probe = probe
@@ -85,7 +90,7 @@ export class RequestWindow {
     }
   }
 
-  /** What was found out says nothing any more. */
+  /** Discards the measurements, which are out of date. */
   forget(): void {
     this.msPerAnswer = 0
     this.owedMax = OWED_AT_FIRST

@@ -1,8 +1,8 @@
 /**
- * The client's copy of the shard map: which node leads the shard of a key. Nodes push it and keep
- * it fresh. It is only a hint that saves a hop: any node answers any request, so a wrong route
- * costs time, never correctness. Nodes learn of a new leader at different times, and a node that is
- * cut off learns of it last. So the leader with the greater term counts.
+ * The client's routing cache: which node leads the shard of a key. Nodes push updates. A route is
+ * only a hint that saves a hop: any node accepts any request, so a stale route costs latency, never
+ * correctness. Nodes learn of a new leader at different times, a partitioned node last, so the hint
+ * with the greater term wins.
  */
 import { keyspaceId, TOKEN_END, type Key, type KeyspaceId } from '../../base/ids.ts'
 import { tokenOf, type PartitionRule } from '../../base/token.ts'
@@ -16,7 +16,7 @@ interface Shard {
   readonly end: number
   /** Node of the leader; 0 = unknown. */
   readonly leader: number
-  /** Term in which it leads; 0 = unknown. */
+  /** The leader's term; 0 = unknown. */
   readonly leaderTerm: number
   /** Nodes of all replicas. */
   readonly replicas: readonly number[]
@@ -33,13 +33,13 @@ export class Routes {
   private readonly nodes = new Map<number, string>()
   private shards = new Map<number, Shard>()
   private readonly keyspaces = new Map<string, Keyspace>()
-  /** The shards by rising start. */
+  /** The shards, sorted by start token. */
   private ring: Shard[] = []
 
   apply(update: WireRoutes): void {
     const before = this.shards
     if (update.full === true) {
-      // A node that has just started knows no map yet; the client must not forget its addresses.
+      // A node that has just started has no map yet; keep the known addresses in that case.
       if ((update.nodes?.length ?? 0) > 0) this.nodes.clear()
       this.shards = new Map()
       this.keyspaces.clear()
@@ -126,7 +126,7 @@ export class Routes {
   }
 }
 
-/** The partition rule of a keyspace as the wire says it. */
+/** Decodes a keyspace's partition rule. */
 export function decodePartitionRule(
   encoded: wire.PartitionRule.$Properties | null | undefined,
 ): PartitionRule {

@@ -1,14 +1,14 @@
 /**
- * The sessions of one client: one per node, opened when first wanted, opened again with backoff
- * when they break. A session counts as open when its node has answered a first frame, so that a
- * client is only ever pointed at a node that is alive.
+ * A client's connection pool and failure detector. There is one session per node, opened on demand
+ * and reopened with backoff. A session counts as open only after its first frame, so requests are
+ * only routed to live nodes.
  *
- * A node can fall silent without its connection breaking (stopped process, lost route). A session
- * that owes answers and is silent is probed with a request that every node answers by itself. If it
- * stays silent, it gets no new requests, and its open requests go to another node as well. It is
- * closed only later. Any received byte ends the silence, so a long transfer is not taken for a dead
- * node. Silence counts only while this process runs: a client that was stopped itself must not take
- * all nodes for dead.
+ * A node can become unresponsive without its connection breaking (a stopped process, a lost route).
+ * A silent session with outstanding requests is probed with a request that any node serves locally.
+ * If it stays silent it becomes suspect: it gets no new requests, and its outstanding ones are
+ * hedged to another node. Later it is closed. Any received byte ends the silence, so a long
+ * transfer is not mistaken for a dead node. Silence counts only while this process runs, so a
+ * client that was paused does not declare all nodes dead.
  */
 import type { Clock, Scheduler, Timer } from '../../base/clock.ts'
 import type { Random } from '../../base/random.ts'
@@ -27,35 +27,42 @@ import type {
   WireRoutes,
 } from './session.ts'
 
-/** A session that is not open this long after dialling has failed. */
+/** A session that is not open this many milliseconds after dialing has failed. */
 const OPEN_TIMEOUT_MS = 3000
 const REOPEN_BASE_MS = 50
 const REOPEN_MAX_MS = 1000
-/** Silence after which a session that owes answers is probed, used no more, and closed. */
+/**
+ * Silence, in milliseconds, after which a session with outstanding requests is probed, becomes
+ * suspect, and is closed.
+ */
 const PROBE_AFTER_MS = 200
 const SILENT_AFTER_MS = 700
 const CLOSE_AFTER_MS = 3000
 /**
- * If two looks are further apart, this process stood still, and the time is not the node's silence.
+ * A longer gap between two ticks means that this process was paused; the excess does not count as
+ * the node's silence.
  */
 const LOOK_MS_MAX = 50
 /** A session that receives this many bytes per `OPEN_TIMEOUT_MS` is still reading its routes. */
 const OPENING_BYTES_MIN = 8 << 10
-/** How many other nodes are dialled when the last open session breaks. */
+/** Number of other nodes that are dialed when the last open session breaks. */
 const REPLACEMENTS_AT_ONCE = 3
 
 type SlotState = 'idle' | 'opening' | 'open' | 'silent'
 
-/** One node as the pool knows it. */
+/** The pool's state for one node. */
 export interface SessionSlot {
   readonly address: string
-  /** Requests that the node has not answered yet, without long polls. The window limits these. */
+  /** Requests without a response, excluding long polls. The request window limits this number. */
   outstanding: number
-  /** Long polls of watches that the node has not answered yet. */
+  /** Long polls of watches without a response. */
   longPolls: number
-  /** Time since the node was last heard, or since it began to owe answers if that was later. */
+  /**
+   * Time since the last data from the node, or since it last had no outstanding requests if that is
+   * later.
+   */
   silentMs: number
-  /** A clock that runs only while the node is answering, and this process is running. */
+  /** A clock that advances only while the node is responding and this process is running. */
   answeringMs: number
   readonly window: RequestWindow
   session: Session | undefined
@@ -63,15 +70,18 @@ export interface SessionSlot {
 
 interface Slot extends SessionSlot {
   state: SlotState
-  /** The node stops soon: it gets requests only if no other session is open. */
+  /** The node is shutting down: it gets requests only if no other session is open. */
   leaving: boolean
-  /** Most other nodes do not answer this one: it gets requests only if no other session is open. */
+  /**
+   * The node is partitioned from most other nodes: it gets requests only if no other session is
+   * open.
+   */
   cutOff: boolean
   /** At the last dial a node of another cluster had this address. */
   isForeign: boolean
   progress: LinkProgress
   failures: number
-  /** Whether a probe was sent since the node was last heard. */
+  /** Whether a probe was sent since the last frame from the node. */
   isProbed: boolean
   timer: Timer | undefined
   lastFailure: string
@@ -87,18 +97,15 @@ export interface PoolOptions {
 }
 
 export interface PoolEvents {
-  /** A session can take requests. */
+  /** A session can accept requests. */
   opened(): void
   clock(reading: number): void
   routes(routes: WireRoutes): void
-  /** A node owes answers and is silent, or is cut off from the others. */
+  /** A node is silent despite outstanding requests, or is partitioned from the others. */
   doubtful(): void
   /** A node of another cluster was found at an address. */
   foreign(): void
-  /**
-   * Whether the address is still one of the cluster's: a broken session to another one is
-   * forgotten.
-   */
+  /** Whether the address still belongs to the cluster. Other addresses are not redialed. */
   isWanted(address: string): boolean
   /** The known addresses of the cluster's nodes. */
   addresses(): Iterable<string>
@@ -106,7 +113,10 @@ export interface PoolEvents {
 
 const LEAVING = 'the node is stopping'
 
-/** Probes ask for the time, which every node tells alone: at once, or behind its writes. */
+/**
+ * Probes request a timestamp, which any node returns locally: immediately, or behind its queued
+ * writes.
+ */
 const PROBE: WireRequest = { timeoutMs: SILENT_AFTER_MS, begin: { floor: 0 } }
 const PROBE_BEHIND_WRITES: WireRequest = { begin: { floor: 0, behindCommits: true } }
 
@@ -116,15 +126,16 @@ export class SessionPool {
   private readonly options: PoolOptions
   private readonly events: PoolEvents
   private readonly slots = new Map<string, Slot>()
-  /** The open sessions from which any may be picked. */
+  /** The open sessions that are eligible for any request. */
   private open: Slot[] = []
-  /** Sessions that owe answers and are silent. */
+  /** Sessions that are silent despite outstanding requests. */
   private readonly silent = new Set<Slot>()
   private lookedAtMs = 0
-  /** The time between all looks, without that in which this process stood still. */
+  /** Total time between ticks, excluding pauses of this process. */
   private ranMs = 0
   /**
-   * Open sessions to nodes that stop soon or are cut off. They are used only if no other is open.
+   * Open sessions to nodes that are shutting down or partitioned. They are used only if no other is
+   * open.
    */
   private shunned: Slot[] = []
   private turn = 0
@@ -164,7 +175,7 @@ export class SessionPool {
     return this.slots.size > 0
   }
 
-  /** What went wrong with each address that is not open. */
+  /** The last failure of each address that has no open session. */
   failures(): string[] {
     return [...this.slots.values()]
       .filter((slot) => slot.state !== 'open' && slot.lastFailure !== '')
@@ -172,9 +183,9 @@ export class SessionPool {
   }
 
   /**
-   * An open session: that of `preferred` if it is open, else another one (and `preferred` is
-   * dialled for next time). `avoid` is only used when there is no other. `undefined` = none is
-   * open; `opened` will tell.
+   * Picks an open session: that of `preferred` if it is open, and otherwise another one, while
+   * `preferred` is dialed for next time. `avoid` is used only as a last resort. Returns `undefined`
+   * if none is open; the `opened` event follows when one is.
    */
   pick(preferred: string | undefined, avoid: string | undefined): SessionSlot | undefined {
     if (preferred !== undefined && preferred !== avoid) {
@@ -196,8 +207,8 @@ export class SessionPool {
   }
 
   /**
-   * The open session among these addresses that owes the fewest answers; `undefined` = none of them
-   * is open.
+   * Picks the open session with the fewest outstanding requests among these addresses; `undefined`
+   * = none of them is open.
    */
   pickAmong(addresses: readonly string[], avoid: string | undefined): SessionSlot | undefined {
     const { open } = this
@@ -212,7 +223,7 @@ export class SessionPool {
   }
 
   /**
-   * A session to this address is wanted soon. False = there is one already, or it is being dialled.
+   * Dials the address in advance. Returns false if it has a session already, or is being dialed.
    */
   prepare(address: string): boolean {
     const slot = this.slotOf(address)
@@ -222,8 +233,7 @@ export class SessionPool {
   }
 
   /**
-   * A request was given to the session of this slot. Its silence counts from the first that is not
-   * answered.
+   * Records a request sent on this session. Silence is measured from the first outstanding request.
    */
   asked(slot: SessionSlot, isLongPoll: boolean): void {
     if (!isAwaited(slot)) slot.silentMs = 0
@@ -231,13 +241,13 @@ export class SessionPool {
     else slot.outstanding++
   }
 
-  /** Whether `pick` would still give this session for a request to its node. */
+  /** Whether `pick` would still return this session for a request to its node. */
   isInUse(slot: SessionSlot): boolean {
     const { state, leaving, cutOff } = slot as Slot
     return state === 'open' && (this.open.length === 0 || (!leaving && !cutOff))
   }
 
-  /** The session of this slot has answered a request, or broken. */
+  /** Records that a request on this session got a response, or that the session broke. */
   released(slot: SessionSlot, isLongPoll: boolean): void {
     if (isLongPoll) slot.longPolls = Math.max(0, slot.longPolls - 1)
     else if (slot.outstanding > 0) slot.outstanding--
@@ -245,23 +255,23 @@ export class SessionPool {
     if (left !== undefined) this.partIfIdle(left)
   }
 
-  /** Whether `tick` has something to watch. */
+  /** Whether any session needs monitoring by `tick`. */
   get owesAnswers(): boolean {
     const sessions = [...this.open, ...this.shunned]
     return this.silent.size > 0 || sessions.some(isAwaited)
   }
 
-  /** Whether some session may never answer its open requests. */
+  /** Whether some session may never respond to its outstanding requests. */
   get hasDoubtful(): boolean {
     return this.silent.size > 0 || this.shunned.some(({ cutOff }) => cutOff)
   }
 
-  /** The node of this session is silent or cut off. */
+  /** Whether the node of this session is silent or partitioned. */
   isDoubtful(slot: SessionSlot): boolean {
     return this.silent.has(slot as Slot) || (slot as Slot).cutOff
   }
 
-  /** Looks after silent sessions. Call often while one owes answers. */
+  /** Runs the failure detector. Call it frequently while any request is outstanding. */
   tick(nowMs: number): void {
     const passedMs = this.ranSinceLookMs(nowMs)
     this.lookedAtMs = nowMs
@@ -277,10 +287,10 @@ export class SessionPool {
       if (slot.silentMs === 0) slot.answeringMs += passedMs
       slot.silentMs += passedMs
       if (slot.silentMs > CLOSE_AFTER_MS + graceMs) {
-        this.fail(slot, `no answer for ${Math.round(slot.silentMs)} ms`)
+        this.fail(slot, `no response for ${Math.round(slot.silentMs)} ms`)
       } else if (slot.silentMs > SILENT_AFTER_MS + graceMs && slot.state === 'open') {
         slot.state = 'silent'
-        slot.lastFailure = `no answer for ${Math.round(slot.silentMs)} ms`
+        slot.lastFailure = `no response for ${Math.round(slot.silentMs)} ms`
         this.open = this.open.filter((other) => other !== slot)
         this.shunned = this.shunned.filter((other) => other !== slot)
         this.silent.add(slot)
@@ -304,7 +314,7 @@ export class SessionPool {
       this.probe(slot, PROBE_BEHIND_WRITES, {
         answered: ({ error }) => {
           const sinceLookMs = this.ranSinceLookMs(this.options.clock.monotonicMs())
-          // A refused probe has not stood behind the writes.
+          // A rejected probe did not queue behind the writes, so it measures nothing.
           ended(error ? undefined : this.ranMs + sinceLookMs)
         },
         broken: () => ended(undefined),
@@ -394,7 +404,7 @@ export class SessionPool {
     slot.timer = this.options.scheduler.after(OPEN_TIMEOUT_MS, () => {
       const bytes = slot.session?.receivedBytes ?? 0
       if (bytes - bytesBefore >= OPENING_BYTES_MIN) this.limitOpening(slot, bytes)
-      else this.fail(slot, `no answer within ${OPEN_TIMEOUT_MS} ms`)
+      else this.fail(slot, `no response within ${OPEN_TIMEOUT_MS} ms`)
     })
   }
 
@@ -402,7 +412,7 @@ export class SessionPool {
     try {
       slot.session?.send({ ...request }, receiver)
     } catch {
-      // The session takes no more requests. Its silence will show.
+      // The session accepts no more requests. The failure detector will notice its silence.
       receiver.broken()
     }
   }
@@ -437,7 +447,8 @@ export class SessionPool {
   }
 
   /**
-   * The node still answers the requests that it has. New ones go to other nodes, if there are any.
+   * Handles a graceful shutdown: the node still responds to its requests, and new ones go to other
+   * nodes if there are any.
    */
   private nodeLeaves(slot: Slot): void {
     if (slot.leaving) return
@@ -446,7 +457,7 @@ export class SessionPool {
       return
     }
     slot.leaving = true
-    // A silent node is being heard right now: see `speaksAgain`.
+    // This frame ends the node's silence, and `markResponsive` handles the rest.
     if (slot.state === 'silent') return
     this.shun(slot)
     for (const address of this.events.addresses()) this.slotOf(address)
@@ -455,8 +466,8 @@ export class SessionPool {
   }
 
   /**
-   * The node's open requests go to other nodes as well, if there are any. Its session stays open,
-   * and gets requests again when the node is back.
+   * Handles a partitioned node: its outstanding requests are hedged to other nodes if there are
+   * any. Its session stays open, and is used again when the partition ends.
    */
   private nodeCutOff(slot: Slot, isCutOff: boolean): void {
     slot.cutOff = isCutOff
@@ -476,19 +487,21 @@ export class SessionPool {
     if (!this.shunned.includes(slot)) this.shunned.push(slot)
   }
 
-  /** Closes the session of a node that stops if it owes no answers and another session is open. */
+  /**
+   * Closes the session of a node that is shutting down, if it is idle and another session is open.
+   */
   private partIfIdle(slot: Slot): void {
     if (slot.leaving && !isAwaited(slot) && this.open.length > 0) this.fail(slot, LEAVING)
   }
 
-  /** Gives up on a session that did not report its end by itself. */
+  /** Closes a session that has not reported its own end. */
   private fail(slot: Slot, reason: string): void {
     const { session } = slot
     this.retire(slot, reason)
     session?.close()
   }
 
-  /** The session has ended: dial again after a while. */
+  /** Handles the end of a session, and schedules a redial with backoff. */
   private retire(slot: Slot, reason: string, isForeign = false): void {
     if (this.closed) return
     const wasOpen = slot.state !== 'opening'
@@ -510,7 +523,7 @@ export class SessionPool {
       if (this.events.isWanted(slot.address)) this.dial(slot)
       else this.slots.delete(slot.address)
     })
-    // Those that were dialled first may be gone for ever.
+    // The nodes that were dialed first may be permanently gone.
     if (this.open.length === 0) this.dialOthers(wasOpen ? REPLACEMENTS_AT_ONCE : 1)
     if (isForeign) this.events.foreign()
   }

@@ -1,8 +1,7 @@
 /**
- * What the client needs of a session with one node: many requests under way at once, matched by id,
- * coalesced into frames. The real one is gRPC's bidirectional stream
- * (net/session/session-client.ts, which also says what holds for each method); tests put a scripted
- * server behind the same interface.
+ * The session interface that the dispatcher depends on: many concurrent requests to one node,
+ * matched by id and batched into frames. The implementation is a gRPC bidirectional stream
+ * (net/session/session-client.ts, which documents each method); tests use a scripted server.
  */
 import type { wire } from '../../net/wire/protobuf.ts'
 import type { sessionDialer } from '../../net/session/session-client.ts'
@@ -18,5 +17,5 @@ export type WireRequest = wire.Request.$Properties
 export type WireResponse = wire.Response.$Properties
 export type WireRoutes = wire.Routes.$Properties
 
-/** Dials one node. Requests may be sent from `opened` on. */
+/** Dials one node. Requests may be sent after the `opened` event. */
 export type OpenSession = ReturnType<typeof sessionDialer>

@@ -1,16 +1,16 @@
 /**
- * The time of edits made without a connection: the cluster's, as last heard, carried on by the
- * device's own clock. So a device whose clock is wrong by years still dates its edits well, as long
- * as the clock runs evenly. Readings rise, also over exports and imports.
+ * Timestamps for offline edits: the last known cluster time, extrapolated with the device's wall
+ * clock. A device whose clock is wrong by years still produces good timestamps, as long as the
+ * clock runs evenly. Timestamps strictly increase, also across export and import.
  */
 import { RingKvError } from '../../base/errors.ts'
 
 export interface OfflineClockState {
-  /** Cluster time as it was last heard, microseconds; 0 = never. */
+  /** The last known cluster time, in microseconds; 0 = none. */
   readonly reading: number
   /** The device's wall clock at that moment, microseconds. */
   readonly wall: number
-  /** The last date that was given out. */
+  /** The last timestamp that was issued. */
   readonly last: number
 }
 
@@ -35,13 +35,15 @@ export class OfflineClock {
     return { reading, wall, last }
   }
 
-  /** The cluster has told its time. */
+  /** Records a reading of cluster time. */
   heard(reading: number): void {
     this.reading = reading
     this.wall = this.wallMicros()
   }
 
-  /** Dates above `reading` may be given out again: their edits get new dates. */
+  /**
+   * Allows timestamps above `reading` to be issued again, because their edits get new timestamps.
+   */
   setBack(reading: number): void {
     this.last = Math.min(this.last, reading)
   }
@@ -51,11 +53,14 @@ export class OfflineClock {
     return this.reading === 0 ? wall : this.reading + Math.max(0, wall - this.wall)
   }
 
-  /** A date for an edit: above `floor` and above every date before. */
+  /** Issues a timestamp for an edit: above `minTimestamp` and above every earlier one. */
   date(floor: number): number {
     const date = Math.max(this.now(), this.last + 1, floor + 1)
     if (!Number.isSafeInteger(date)) {
-      throw new RingKvError('CLOCK_AHEAD', `the device's clock says ${date}: set it right`)
+      throw new RingKvError(
+        'CLOCK_AHEAD',
+        `the device's clock is out of range (${date}): correct it`,
+      )
     }
     this.last = date
     return date

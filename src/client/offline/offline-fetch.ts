@@ -1,4 +1,6 @@
-/** The newest versions of many keys as of one moment, deleted ones with their contexts too. */
+/**
+ * Reads the newest versions of many keys from one snapshot, including the contexts of deleted keys.
+ */
 import { keyBytes, type Key } from '../../base/ids.ts'
 import { inParts, KEYS_PER_REQUEST } from '../api/batch.ts'
 import type { ClientCore } from '../api/core.ts'
@@ -16,7 +18,7 @@ export interface FetchedVersion extends Target {
   readonly read: OfflineVersion
 }
 
-/** One per target, in no particular order. */
+/** Returns one version per target, in no particular order. */
 export async function readVersions(
   core: ClientCore,
   targets: readonly Target[],

@@ -1,8 +1,8 @@
 /**
- * An offline session as JSON, for a file or a browser's storage: what was read, the edits that are
- * not committed yet, and the clock. Values keep their types: `{"int": "5"}`, `{"string": "a"}`,
- * `{"bytes": "<base64>"}`, `{"list": […]}`. What comes back is checked: a damaged file must not
- * become edits that were never made.
+ * Serializes an offline session as JSON, for a file or browser storage: the versions read, the
+ * uncommitted edits, and the clock. Values keep their types: `{"int": "5"}`, `{"string": "a"}`,
+ * `{"bytes": "<base64>"}`, `{"list": […]}`. Imports are validated, so that a corrupt file cannot
+ * produce edits that were never made.
  */
 import * as z from 'zod'
 import { unreachable } from '../../base/assert.ts'
@@ -19,7 +19,7 @@ const FORMAT = 1
 
 export interface OfflineState {
   readonly actor: string
-  /** The keyspace of calls that name none. */
+  /** The default keyspace. */
   readonly keyspace: string
   /** The cluster that the versions were read from; undefined = not known. */
   readonly clusterId?: string | undefined
@@ -27,7 +27,7 @@ export interface OfflineState {
   readonly keys: readonly OfflineKeyState[]
 }
 
-/** Made at first use: few programs need it. */
+/** Built at first use, because few programs need it. */
 function makeSchema() {
   const count = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER)
   const base64 = z.base64().transform((text) => Uint8Array.from(Buffer.from(text, 'base64')))
@@ -70,7 +70,10 @@ function makeSchema() {
   ])
   const rising = z
     .array(count)
-    .refine((dots) => dots.every((dot, at) => at === 0 || dot > dots[at - 1]!), 'dots must rise')
+    .refine(
+      (dots) => dots.every((dot, at) => at === 0 || dot > dots[at - 1]!),
+      'dots must be increasing',
+    )
   const edit = z.strictObject({
     operations: z.array(operation).min(1),
     onConflict: z
@@ -89,7 +92,7 @@ function makeSchema() {
   })
   return z.strictObject({
     format: z.literal(FORMAT),
-    actor: z.string().refine((actor) => actorProblem(actor) === undefined, 'no actor'),
+    actor: z.string().refine((actor) => actorProblem(actor) === undefined, 'invalid actor'),
     keyspace: z.string(),
     clusterId: z.string().min(1).optional(),
     clock: z.strictObject({ reading: count, wall: count, last: count }),
@@ -102,13 +105,13 @@ export function toJson({ keys, ...rest }: OfflineState): string {
   return JSON.stringify({ format: FORMAT, ...rest, keys: keys.map(keyJson) }, undefined, 1)
 }
 
-/** Throws `INVALID_ARGUMENT` for text that `toJson` did not make. */
+/** Throws `INVALID_ARGUMENT` for text that `toJson` did not produce. */
 export function fromJson(text: string): OfflineState {
   let json: unknown
   try {
     json = JSON.parse(text)
   } catch {
-    throw damaged('it is no JSON')
+    throw damaged('it is not JSON')
   }
   schema ??= makeSchema()
   const parsed = schema.safeParse(json)
@@ -118,7 +121,7 @@ export function fromJson(text: string): OfflineState {
 }
 
 function damaged(why: string): RingKvError {
-  return new RingKvError('INVALID_ARGUMENT', `this is no exported offline session: ${why}`)
+  return new RingKvError('INVALID_ARGUMENT', `not a valid offline session export: ${why}`)
 }
 
 function keyJson(state: OfflineKeyState): object {

@@ -1,12 +1,12 @@
 /**
- * One key of an offline session: the version that was read, what the program has made of it since,
- * and which of its dots may have reached the cluster. A dot is the date of an edit
- * (docs/design/04-versions-and-conflicts.md "Actors"); the store knows by it whether it has the
- * edit already, so sending one again is safe.
+ * The state of one key in an offline session: the version that was read, the edits since then, and
+ * which of their dots may have reached the cluster. A dot is the counter of an event in the key's
+ * version vector; here it is the edit's timestamp (`date`). The store recognizes an edit by its
+ * dot, so resending is idempotent.
  *
- * Several edits between two commits are one event with the date of the last, since no other client
- * can have seen the ones in between. Dots that were sent are brought along with every later edit
- * until the key is read again: the store must see that the chain has no gap.
+ * All edits between two commits form one event with the timestamp of the last, since no other
+ * client can have seen the intermediate states. Dots that were sent accompany every later edit
+ * until the key is read again, so that the store can verify that the chain has no gap.
  */
 import { RingKvError } from '../../base/errors.ts'
 import { keyText, type Key } from '../../base/ids.ts'
@@ -17,7 +17,7 @@ import type { Value } from '../../versions/value.ts'
 import type { Policy, VectorClock } from '../../versions/version.ts'
 import { edited as editedValue } from '../api/overlay.ts'
 
-/** What a key was read as. */
+/** The version of a key as it was read. */
 export interface OfflineVersion {
   /** 0 = it had no version. */
   readonly timestamp: number
@@ -25,7 +25,7 @@ export interface OfflineVersion {
   readonly value: Value | undefined
   /** Empty = it had no version. */
   readonly context: Uint8Array
-  /** Hybrid timestamp at which the value disappears; 0 = never. */
+  /** Expiry timestamp; 0 = never. */
   readonly expiry: number
 }
 
@@ -38,13 +38,13 @@ export type OfflineOperation =
 export type DatedOperation = OfflineOperation & {
   readonly date: number
   /**
-   * For an operation that was made again on a later version: its first date, under which it may
-   * still reach the store.
+   * For an operation that was reapplied to a later version: its original timestamp, under which it
+   * may still reach the store.
    */
   readonly firstDate?: number | undefined
 }
 
-/** What is to be committed. */
+/** The pending changes of a key. */
 interface OfflineEdit {
   /**
    * The operations since the key was read or last committed. A put or delete replaces those before
@@ -58,11 +58,11 @@ export interface OfflineKeyState {
   readonly keyspace: string
   readonly key: Key
   readonly read: OfflineVersion
-  /** The value and expiry here and now. */
+  /** The local value and expiry, including pending edits. */
   readonly value: Value | undefined
   readonly expiry: number
   readonly edit: OfflineEdit | undefined
-  /** Dots that may have reached the cluster since `read`, rising. */
+  /** Dots that may have reached the cluster since `read`, in increasing order. */
   readonly sent: readonly number[]
 }
 
@@ -71,21 +71,18 @@ export function freshKey(keyspace: string, key: Key, read: OfflineVersion): Offl
   return { keyspace, key, read, value, expiry, edit: undefined, sent: [] }
 }
 
-/** The counter above which the key's next dot must be. */
+/** The counter that the key's next dot must exceed. */
 export function dotFloor({ read, sent, edit }: OfflineKeyState): number {
   const seen = greatestCounter(clockOf(read))
   return Math.max(seen, sent.at(-1) ?? 0, edit === undefined ? 0 : dotOf(edit))
 }
 
-/** The event that an edit is: the date of its last operation. */
+/** The dot of an edit: the timestamp of its last operation. */
 function dotOf({ operations }: OfflineEdit): number {
   return operations.at(-1)!.date
 }
 
-/**
- * The key after one more edit. Throws as the server would for a value of another type, or an int
- * that grows too large.
- */
+/** Applies one more edit. Throws as the server would for a type mismatch or an integer overflow. */
 export function edited(
   state: OfflineKeyState,
   operation: DatedOperation,
@@ -109,18 +106,15 @@ function valueAfter(
   return operation.op === 'delete' ? undefined : editedValue(keyName, value, operation)
 }
 
-/**
- * Increments and list edits keep the value's expiry (docs/design/05-transactions.md "Time to
- * live").
- */
+/** Increments and list edits keep the value's expiry. */
 function expiryAfter({ value, expiry }: OfflineKeyState, operation: OfflineOperation): number {
   if (operation.op === 'put') return operation.expiry
   return operation.op === 'delete' || value === undefined ? 0 : expiry
 }
 
 /**
- * The key as it is when its edit is sent. The edit keeps its dates: the program may have exported
- * them, and a later run must find the edit by them.
+ * Marks the key's edit as sent. The edit keeps its timestamps: the program may have exported them,
+ * and a later run must identify the edit by them.
  */
 export function sending(state: OfflineKeyState): OfflineKeyState {
   const { edit, sent } = state
@@ -128,15 +122,15 @@ export function sending(state: OfflineKeyState): OfflineKeyState {
   return { ...state, sent: [...sent, dotOf(edit)] }
 }
 
-/** Whether a commit with the edit, or with a part of it, was begun and its end is not known. */
+/** Whether all or part of the edit was sent in a commit whose outcome is unknown. */
 export function isInDoubt({ edit, sent }: OfflineKeyState): boolean {
   const newest = sent.at(-1) ?? 0
   return edit !== undefined && edit.operations.some(({ date }) => date <= newest)
 }
 
 /**
- * The key after its edit was committed as `sent`, which made `value`. What was edited since then is
- * still to be committed.
+ * The state after the edit in `sent` was committed with the result `value`. Edits made since then
+ * remain pending.
  */
 export function settled(
   now: OfflineKeyState,
@@ -151,8 +145,8 @@ export function settled(
 }
 
 /**
- * For an edit that was not sent, or that certainly did not happen. If the device's clock ran ahead,
- * dates later than `now`, the cluster's time, are set back.
+ * Clamps an edit's timestamps to `now`, the cluster time, after the device's clock ran ahead. Only
+ * for an edit that was not sent, or that certainly had no effect.
  */
 export function redated(state: OfflineKeyState, now: number): OfflineKeyState {
   const { edit, sent } = state
@@ -168,8 +162,8 @@ export function redated(state: OfflineKeyState, now: number): OfflineKeyState {
 }
 
 /**
- * The operations of the pending edit that are not in `read`, a later version of the key. Throws
- * where the version's clock was shortened too far to tell whether an edit that was sent is in it.
+ * Returns the pending operations that `read`, a later version of the key, does not contain. Throws
+ * if the version's vector clock was pruned too far to determine that for an edit that was sent.
  */
 export function missingIn(
   read: OfflineVersion,
@@ -181,24 +175,24 @@ export function missingIn(
   if (sent.some((dot) => dot > known && dot <= clock.dropped)) {
     throw new RingKvError(
       'CONFLICT',
-      `whether the edit of "${keyText(key)}" was stored cannot be told any more: look at its value, then drop the edit`,
+      `it can no longer be determined whether the edit of "${keyText(key)}" was stored: ` +
+        'check its value, then drop the edit',
     )
   }
   return (edit?.operations ?? []).filter((operation) => firstDateOf(operation) > known)
 }
 
 /**
- * The store has the operation if it has an event of this date, or a later one of the actor: each
- * brings all that were sent before.
+ * The store has the operation if it has the actor's event with this timestamp or a later one,
+ * because each event includes all that were sent before it.
  */
 function firstDateOf({ date, firstDate }: DatedOperation): number {
   return firstDate ?? date
 }
 
 /**
- * `read` with operations made once more on top of it; `date` gives each a new date. An earlier
- * commit of them may still arrive after `read`. Their first dates will then show that it brought
- * them.
+ * Rebases operations onto `read`; `date` issues a new timestamp for each. An earlier commit of them
+ * may still arrive after `read`, which their original timestamps will then reveal.
  */
 export function redone(
   { keyspace, key, edit }: OfflineKeyState,

@@ -1,17 +1,16 @@
 /**
- * Editing without a connection (docs/design/04-versions-and-conflicts.md "A context", "Inside a
- * transaction"). A session keeps the versions that it has read, applies the program's edits to
- * them, and later sends all edits in one atomic commit. Whatever others have done meanwhile is
- * merged key by key, or the whole commit is refused with every key explained; then the program
- * takes up the stored version, or makes its edits again on top of it, and commits once more.
+ * Offline editing on top of version vectors. A session caches the versions that it has read,
+ * applies the program's edits locally, and later sends all edits in one atomic commit. Concurrent
+ * changes by other clients are merged key by key, or the whole commit is rejected with an
+ * explanation per key. The program then adopts the stored version or rebases its edits onto it, and
+ * commits again.
  *
- * A session is plain data between calls: `export` it whenever it should survive,
- * `OfflineSession.import` it in the next run, with or without a connection. Every edit is dated by
- * the session's actor, and the store knows by these dates what it has: a commit whose answer was
- * lost may simply be repeated, also by another run of the program, and nothing happens twice.
+ * Between calls a session is plain data, which `export` and `OfflineSession.import` persist. Every
+ * edit carries a timestamp of the session's actor, by which the store deduplicates it: a commit
+ * whose response was lost can be repeated, even by a later run of the program.
  *
- * One actor, one session at a time: two devices need two actors. A session belongs to the first
- * cluster that it is used with; with a client of another one its calls throw `WRONG_CLUSTER`.
+ * An actor may have only one session at a time, so two devices need two actors. A session is bound
+ * to the first cluster that it is used with.
  */
 import { systemClock } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
@@ -46,56 +45,72 @@ import {
 } from './offline-key.ts'
 
 interface KeyspaceOption {
-  /** Default that of the session. */
+  /** The keyspace to use. Default: the session's keyspace. */
   readonly keyspace?: string
 }
 
+/** Options of `fetch`, `takeTheirs` and `redo`. */
 export interface FetchOptions extends CallOptions, KeyspaceOption {}
 
+/** Options of an offline edit. */
 export interface OfflineEditOptions extends KeyspaceOption {
-  /** How to resolve a conflict on this key; default: that of the commit. */
+  /** The conflict policy for this key. Default: the `onConflict` option of `commit`. */
   readonly onConflict?: Policy
 }
 
+/** Options of an offline `put`. */
 export interface OfflinePutOptions extends OfflineEditOptions {
-  /** The value disappears after this many milliseconds. Default: never. */
+  /** Time to live in milliseconds, counted from the edit. Default: the value never expires. */
   readonly ttlMs?: number
 }
 
-/** `timeoutMs` is that of the commit, and once more that of the read after it. */
+/**
+ * Options of `commit`. `timeoutMs` applies to the commit, and again to the read that follows it.
+ */
 export interface OfflineCommitOptions extends CallOptions {
-  /** How to resolve conflicts on keys whose edits do not say; default: the keyspaces' policies. */
+  /**
+   * The conflict policy for edits that do not set one. Default: the policy of each key's keyspace.
+   */
   readonly onConflict?: Policy
 }
 
-/** What became of one key's edit. */
+/** The result of `commit` for one key. */
 export interface OfflineResult {
+  /** Name of the key's keyspace. */
   readonly keyspace: string
-  /** As text; `0x…` where the bytes are no UTF-8. */
+  /** The key as text. Use it for display: bytes that are not UTF-8 are escaped. */
   readonly key: string
-  /** `undefined`: it was committed, and the answer that said how was lost. */
+  /**
+   * How the edit was applied; `undefined` if it was committed but the response with the outcome was
+   * lost.
+   */
   readonly outcome: WriteOutcome | undefined
   /**
-   * What the key holds now, as read after the commit, or as the commit told if that read failed.
+   * The key's current value as read after the commit or, if that read failed, as reported by the
+   * commit. `undefined` if the key has no value.
    */
   readonly value: Value | undefined
 }
 
+/** Options of `new OfflineSession`. */
 export interface OfflineOptions {
-  /** Name under which this device edits, at most 64 bytes. No other device may use it. */
+  /** The name under which this device edits, at most 64 bytes. No other device may use it. */
   readonly actor: string
-  /** Keyspace of calls that name none. Default `default`. */
+  /** The keyspace of calls that do not specify one. Default: `default`. */
   readonly keyspace?: string
-  /** The device's clock, microseconds since 1970. Default: the system's. */
+  /** Returns the device's time, in microseconds since 1970. Default: the system clock. */
   readonly wallMicros?: () => number
 }
 
-/** A key with an edit that is not committed. */
+/** A key with an uncommitted edit. */
 export interface PendingEdit {
+  /** Name of the key's keyspace. */
   readonly keyspace: string
+  /** The key as text. Bytes that are not UTF-8 are escaped. */
   readonly key: string
+  /** The local value; `undefined` if the edit deletes the key. */
   readonly value: Value | undefined
-  /** A commit with it, or with a part of it, was begun, and how that ended is not known. */
+  /** Whether all or part of the edit was sent in a commit whose outcome is unknown. */
   readonly inDoubt: boolean
 }
 
@@ -117,13 +132,26 @@ const COMMIT_KEYS = new KnownKeys<OfflineCommitOptions>('the options of commit',
   onConflict: 1,
 })
 
+/**
+ * Edits keys without a connection, and commits the edits later: `fetch` the keys while connected,
+ * edit them locally, then `commit`. Concurrent changes by other clients are resolved by the
+ * conflict policy. Use `export` and `import` to keep a session across restarts.
+ *
+ * An actor may have only one session at a time. A session is bound to the first cluster that it is
+ * used with; with a client of another cluster, its methods throw `WRONG_CLUSTER`.
+ */
 export class OfflineSession {
+  /** The name under which this session edits. */
   readonly actor: string
   private readonly keyspace: string
   private readonly clock: OfflineClock
   private readonly keys: Map<string, OfflineKeyState>
   private clusterId: string | undefined
 
+  /**
+   * Creates an empty session. `state` is for `import`; omit it.
+   * @throws `INVALID_ARGUMENT` for an invalid `actor`.
+   */
   constructor(options: OfflineOptions, state?: OfflineState) {
     SESSION_KEYS.warn(options)
     const { actor, wallMicros = systemWallMicros } = options
@@ -137,24 +165,30 @@ export class OfflineSession {
     this.clusterId = state?.clusterId
   }
 
-  /** The session that `export` gave. Throws `INVALID_ARGUMENT` for anything else. */
+  /**
+   * Restores a session from the result of `export`. Needs no connection.
+   * @throws `INVALID_ARGUMENT` if `text` is not a valid export.
+   */
   static import(text: string, options: Pick<OfflineOptions, 'wallMicros'> = {}): OfflineSession {
     const state = fromJson(text)
     const { actor, keyspace } = state
     return new OfflineSession({ ...options, actor, keyspace }, state)
   }
 
-  /** All of it as JSON. Keep it after every change that must survive, and before a commit. */
+  /**
+   * Serializes the whole session as JSON. Persist it after every change that must survive a crash,
+   * and before a commit.
+   */
   export(): string {
     const keys = [...this.keys.values()]
     const { actor, keyspace, clusterId } = this
     return toJson({ actor, keyspace, clusterId, clock: this.clock.state, keys })
   }
 
-  // ---- taking along -----------------------------------------------------------------------------
+  // ---- fetching ---------------------------------------------------------------------------------
 
   /**
-   * Reads keys as of one moment, and takes them along. A key with an edit that is not committed
+   * Reads keys from one snapshot and caches them for offline use. A key with an uncommitted edit
    * keeps both the edit and the version that it is based on.
    */
   async fetch(kv: Client, keys: readonly KeyInput[], options: FetchOptions = {}): Promise<void> {
@@ -163,7 +197,7 @@ export class OfflineSession {
     }
   }
 
-  /** Drops the edits of keys, and goes on from the stored versions. */
+  /** Discards the pending edits of these keys, and continues from their stored versions. */
   async takeTheirs(
     kv: Client,
     keys: readonly KeyInput[],
@@ -173,11 +207,11 @@ export class OfflineSession {
   }
 
   /**
-   * Goes on from the stored versions, and makes the edits of keys again on top of them: increments
-   * add to the new number, list edits go into the new list, a put or delete replaces whatever there
-   * is. An edit that the store has already is not made twice. Look at the result before the commit.
-   * Throws `TYPE_MISMATCH` or `OVERFLOW` where an edit does not fit any more; that key stays as it
-   * is.
+   * Rebases the pending edits of these keys onto their stored versions: increments and list edits
+   * apply to the new value, and a put or delete replaces it. An edit that the store already has is
+   * not applied twice. Review the result before committing.
+   * @throws `TYPE_MISMATCH` or `OVERFLOW` if an edit no longer applies; that key is left unchanged.
+   * @throws `CONFLICT` if it can no longer be determined whether an earlier commit stored an edit.
    */
   async redo(kv: Client, keys: readonly KeyInput[], options: FetchOptions = {}): Promise<void> {
     for (const { id, fresh } of await this.read(kv, keys, options)) {
@@ -194,14 +228,14 @@ export class OfflineSession {
   // ---- editing, without a connection ------------------------------------------------------------
 
   /**
-   * The value here and now, own edits included; `undefined` if there is none, or the key was not
-   * taken along.
+   * Returns the local value, including pending edits; `undefined` if the key has no value or was
+   * not fetched.
    */
   get(key: KeyInput, options: KeyspaceOption = {}): Value | undefined {
     return untypedValue(this.keys.get(idOf(this.keyspaceOf(options), toKey(key)))?.value)
   }
 
-  /** Sets the value. A key that was not taken along is believed not to exist. */
+  /** Sets the value locally. A key that was not fetched is assumed not to exist. */
   put(key: KeyInput, value: ValueInput, options: OfflinePutOptions = {}): void {
     const { ttlMs } = options
     const expiry = ttlMs === undefined ? 0 : expiryAfter(ttlMs, this.clock.now())
@@ -209,17 +243,28 @@ export class OfflineSession {
     this.edit(key, { op: 'put', value: typedValue(value), expiry }, options)
   }
 
-  /** Removes the value. */
+  /**
+   * Deletes the value locally.
+   * @throws `INVALID_ARGUMENT` if the key was not fetched.
+   */
   delete(key: KeyInput, options: OfflineEditOptions = {}): void {
     this.edit(key, { op: 'delete' }, options)
   }
 
-  /** Adds to an int, from 0 if there is none. */
+  /**
+   * Adds `by` (default 1) to the key's integer locally. A key without a value counts as 0.
+   * @throws `INVALID_ARGUMENT` if the key was not fetched.
+   * @throws `TYPE_MISMATCH` if the value is not an integer, and `OVERFLOW` if the sum exceeds 64
+   *   bits.
+   */
   increment(key: KeyInput, by: bigint | number = 1n, options: OfflineEditOptions = {}): void {
     this.edit(key, { op: 'increment', by: toInt(by) }, options)
   }
 
-  /** Adds elements at the end of a list. */
+  /**
+   * Appends elements to the key's list locally.
+   * @throws `INVALID_ARGUMENT` if the key was not fetched, and `TYPE_MISMATCH` if it is not a list.
+   */
   listAppend(
     key: KeyInput,
     elements: readonly ScalarInput[],
@@ -229,7 +274,10 @@ export class OfflineSession {
     this.edit(key, { op: 'append', elements: elements.map(typedScalar) }, options)
   }
 
-  /** Adds elements at the front of a list, in the order given. */
+  /**
+   * Inserts elements, in the given order, at the front of the key's list locally.
+   * @throws `INVALID_ARGUMENT` if the key was not fetched, and `TYPE_MISMATCH` if it is not a list.
+   */
   listPrepend(
     key: KeyInput,
     elements: readonly ScalarInput[],
@@ -239,7 +287,10 @@ export class OfflineSession {
     this.edit(key, { op: 'prepend', elements: elements.map(typedScalar) }, options)
   }
 
-  /** Removes every element equal to one of those given. */
+  /**
+   * Removes every element that equals one of `elements` from the key's list locally.
+   * @throws `INVALID_ARGUMENT` if the key was not fetched, and `TYPE_MISMATCH` if it is not a list.
+   */
   listRemove(
     key: KeyInput,
     elements: readonly ScalarInput[],
@@ -249,7 +300,7 @@ export class OfflineSession {
     this.edit(key, { op: 'remove', elements: elements.map(typedScalar) }, options)
   }
 
-  /** The edits that are not committed. */
+  /** The uncommitted edits. */
   get pending(): readonly PendingEdit[] {
     return [...this.keys.values()].flatMap((state) => {
       const { keyspace, key, value, edit } = state
@@ -262,16 +313,16 @@ export class OfflineSession {
   // ---- committing -------------------------------------------------------------------------------
 
   /**
-   * Writes all edits at once: on every key it is applied or merged with what others did, or nothing
-   * happens and the error (`CONFLICT`, see `isConflict`) explains every key that could not be
-   * resolved. Then `redo` or `takeTheirs` those, and commit again. With `OUTCOME_UNKNOWN`, and
-   * whenever it is not known how a commit ended, commit again: no edit happens twice. `CLOCK_AHEAD`
-   * means that the device's clock had run ahead, and that the edits have new dates now. If the
-   * program keeps exports, export again, then commit again: the store recognizes edits by their
-   * dates.
-   *
-   * `kv` must be connected with this session's actor. Afterwards the session has the newest
-   * versions and can go on.
+   * Commits all pending edits atomically, and returns one result per edited key. Each edit is
+   * applied, or resolved against concurrent changes by the conflict policy. Afterwards the session
+   * has the newest versions and can be used further. `kv` must be connected with this session's
+   * `actor`.
+   * @throws `CONFLICT` if any key cannot be resolved; nothing is written. `details` explains each
+   *   such key (see `isConflict`). Call `redo` or `takeTheirs` for them, then commit again.
+   * @throws `OUTCOME_UNKNOWN` if the response was lost. Commit again: no edit is applied twice.
+   * @throws `CLOCK_AHEAD` if the device's clock had run ahead. The edits now have new timestamps,
+   *   by which the store recognizes them, so export again if you persist the session, then commit
+   *   again.
    */
   async commit(kv: Client, options: OfflineCommitOptions = {}): Promise<readonly OfflineResult[]> {
     COMMIT_KEYS.warn(options)
@@ -313,7 +364,7 @@ export class OfflineSession {
     try {
       return await kv.transactOnce({ then }, callOptions(options))
     } catch (error) {
-      // It is certain that nothing has happened, so no dot of this commit has reached the store.
+      // The commit certainly had no effect, so none of its dots has reached the store.
       if (error instanceof RingKvError && !isOutcomeUnknown(error)) {
         for (const { id } of batch) {
           const state = this.keys.get(id)!
@@ -332,8 +383,8 @@ export class OfflineSession {
   }
 
   /**
-   * Reads the newest versions of the committed keys. If that fails, the session goes on from what
-   * it knows.
+   * Reads the newest versions of the committed keys. If that fails, the session keeps its local
+   * state.
    */
   private async refresh(
     kv: Client,
@@ -345,11 +396,11 @@ export class OfflineSession {
       for (const version of await readVersions(kv.core, targets, callOptions(options))) {
         const { keyspace, key, read } = version
         const id = idOf(keyspace, key)
-        // Edits that were made while it was read go on from the version before.
+        // Edits made during the read stay based on the previous version.
         if (this.keys.get(id)?.edit === undefined) this.keys.set(id, freshKey(keyspace, key, read))
       }
     } catch (error) {
-      // The commit has happened: an abort must not report it as failed.
+      // The commit succeeded, so an abort must not report it as failed.
       if (!(error instanceof RingKvError) && options.signal?.aborted !== true) throw error
     }
   }
@@ -366,7 +417,7 @@ export class OfflineSession {
     const id = idOf(keyspace, key)
     const known = this.keys.get(id)
     if (known === undefined && operation.op !== 'put') {
-      throw invalid(`"${keyText(key)}" was not taken along: fetch it while there is a connection`)
+      throw invalid(`"${keyText(key)}" was not fetched: fetch it while connected`)
     }
     const state = known ?? freshKey(keyspace, key, NOTHING)
     const date = this.clock.date(dotFloor(state))
@@ -402,8 +453,8 @@ export class OfflineSession {
     const { actor } = kv.core.defaults
     if (actor === this.actor) return
     throw invalid(
-      `the edits are those of "${this.actor}", and the connection is ` +
-        `${actor === '' ? "nobody's" : `that of "${actor}"`}: connect with actor "${this.actor}"`,
+      `the edits belong to actor "${this.actor}", but the connection has ` +
+        `${actor === '' ? 'no actor' : `actor "${actor}"`}: connect with actor "${this.actor}"`,
     )
   }
 }
@@ -421,8 +472,7 @@ const NOTHING: OfflineVersion = {
 }
 
 /**
- * The value as it is now, with the date of its last edit: the store compares it with what others
- * did.
+ * Builds a write of the current local value with its dots, which the store checks for conflicts.
  */
 function operationOf(state: OfflineKeyState, policy: Policy | undefined): Operation {
   const { keyspace, key, read, value, expiry, sent, edit } = state
@@ -447,8 +497,8 @@ function callOptions({ timeoutMs, signal }: CallOptions): CallOptions {
 }
 
 /**
- * Older exports may hold one key under two spellings of its keyspace. Throws where both have an
- * edit.
+ * Indexes keys by canonical keyspace name and key. Older exports may contain one key under two
+ * names of its keyspace; throws if both have an edit.
  */
 function byIdentity(keys: readonly OfflineKeyState[]): Map<string, OfflineKeyState> {
   const known = new Map<string, OfflineKeyState>()
@@ -464,7 +514,7 @@ function byIdentity(keys: readonly OfflineKeyState[]): Map<string, OfflineKeySta
   return known
 }
 
-/** The one spelling of a keyspace's name in a session and its exports. */
+/** The canonical name of a keyspace in a session and its exports. */
 function spelling(keyspace: string): string {
   return shownKeyspace(keyspaceName(keyspace))
 }

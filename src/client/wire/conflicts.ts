@@ -1,7 +1,6 @@
 /**
- * Conflicts as a program sees them: what an error explains, and what the conflict log of a key's
- * shard tells (docs/design/04-versions-and-conflicts.md "What the client learns").
- * `describeConflict` says the same to a person.
+ * The SDK's conflict types, decoded from a `CONFLICT` error or from a shard's conflict log.
+ * `describeConflict` formats them as text.
  */
 import { keyOfBytes, keyString, keyText, timestamp, type OperationId } from '../../base/ids.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
@@ -25,66 +24,73 @@ import { decodeValue, typedValue, type Value } from './values.ts'
 
 /** One side of a conflict. */
 export interface ConflictSide {
-  /** Hybrid timestamp of the version, microseconds; of a refused write: when it was refused. */
+  /**
+   * Write timestamp of the version, in microseconds; for a rejected write, the time of the
+   * rejection.
+   */
   readonly timestamp: number
-  /** `undefined` = deleted. Cut at 4 KiB, see `truncated`. */
+  /** The value, truncated to 4 KiB (see `truncated`); `undefined` for a deletion. */
   readonly value: Value | undefined
-  /** Name of the client that wrote the version; empty if it gave none. */
+  /** The `actor` of the client that wrote the version; empty if it had none. */
   readonly author: string
-  /** Value or clock are not whole: `conflicts` with `at` brings the rest. */
+  /** Whether the value or the clock is truncated. `conflicts` with `at` returns them in full. */
   readonly truncated: boolean
-  /** Vector clock: actor → counter. */
+  /** The version's vector clock: a counter per actor. */
   readonly clock: Readonly<Record<string, number>>
-  /** The clock knows nothing of events up to this counter; 0 = it knows of all. */
+  /** Clock entries up to this counter have been pruned; 0 if the clock is complete. */
   readonly clockDropped: number
 }
 
-/**
- * What happened to one key's write (docs/design/04-versions-and-conflicts.md "What the client
- * learns").
- */
+/** The explanation of a conflicting write to one key. */
 export interface Conflict {
   /** Name of the keyspace; empty if it was dropped. */
   readonly keyspace: string
-  /** As text; `0x…` where the bytes are no UTF-8. */
+  /** The key as text, for display: bytes that are not UTF-8 are escaped. See `keyBytes`. */
   readonly key: string
+  /** The exact bytes of the key. */
   readonly keyBytes: Uint8Array
+  /** The causal relation between the attempted write and the stored version. */
   readonly relation: ConflictRelation
-  /** Why it could not be resolved; `RESOLVED` in the conflict log if it was. */
+  /** Why the conflict could not be resolved; in the conflict log, `RESOLVED` if it was. */
   readonly reason: ConflictReason
-  /** More about the reason: which part both changed, or what is wrong with the context. */
+  /** Details of the reason: which part both sides changed, or what is wrong with the context. */
   readonly detail: ConflictDetail | undefined
-  /** What both started from; `undefined` if there was nothing or history no longer has it. */
+  /**
+   * The common ancestor of both sides; `undefined` if there was none or history no longer has it.
+   */
   readonly base: ConflictSide | undefined
-  /** What was stored. */
+  /** The stored version; `undefined` if there is none. */
   readonly theirs: ConflictSide | undefined
-  /** What was to be written. */
+  /** The attempted write. */
   readonly mine: ConflictSide
   /**
-   * In an error: the context of the stored version, to go on from. Empty in the conflict log, and
-   * if no version is stored.
+   * In an error: the context of the stored version, to pass to the next write. Empty in the
+   * conflict log, and if no version is stored.
    */
   readonly newestContext: Uint8Array
 }
 
-/** A conflict as the log of the key's shard kept it. */
+/** An entry of a shard's conflict log. */
 export interface LoggedConflict extends Conflict {
   /**
-   * When the write was refused, or when the resolved write took effect. Names the conflict:
-   * `conflicts` takes it as `at`.
+   * When the write was rejected, or when the resolved write took effect, in microseconds. It
+   * identifies the conflict: pass it as `at` to `conflicts`.
    */
   readonly at: number
-  /** How it was resolved; `undefined` = the write was refused. */
+  /** How the conflict was resolved; `undefined` if the write was rejected. */
   readonly outcome: WriteOutcome | undefined
-  /** The policy in force. */
+  /** The policy that was applied. */
   readonly policy: Policy
-  /** The version that came of a merge. */
+  /** The version produced by a merge; `undefined` if there was no merge. */
   readonly merged: ConflictSide | undefined
-  /** The operation that met the conflict. */
+  /** The id of the operation that encountered the conflict. */
   readonly id: OperationId
 }
 
-/** The conflict explained to a person, several lines: both sides, why, and what can be done. */
+/**
+ * Formats a conflict as several lines of human-readable text: both sides, the reason, and how to
+ * resolve it. `words` optionally replaces the wording of the advice.
+ */
 export function describeConflict(conflict: Conflict, words?: ConflictWords): string {
   return describe(explanationOf(conflict), keyText(keyOfBytes(conflict.keyBytes)), words)
 }
@@ -113,7 +119,7 @@ export function decodeLogged(encoded: wire.LoggedConflict.$Properties): LoggedCo
     ...decodeConflict(encoded.conflict ?? {}),
     at: encoded.at ?? 0,
     outcome: (encoded.outcome ?? 0) === 0 ? undefined : decodeOutcome(encoded.outcome),
-    // On the wire 0 means the keyspace's policy. A log always names the policy itself.
+    // On the wire 0 means the keyspace's policy, but the log always records the actual one.
     policy: POLICIES[(encoded.policy ?? 1) - 1] ?? 'auto',
     merged: decodeSide(encoded.merged),
     id: {
@@ -146,7 +152,7 @@ function decodeSide(
   }
 }
 
-// ---- for people ---------------------------------------------------------------------------------
+// ---- formatting ---------------------------------------------------------------------------------
 
 function explanationOf(conflict: Conflict): ConflictExplanation {
   const { relation, reason, base, theirs, mine, detail } = conflict

@@ -1,6 +1,6 @@
 /**
- * What reads and writes answer, decoded. Everything is copied out of the frame: results can be
- * kept.
+ * Decodes the results of reads and writes. Everything is copied out of the frame, so results can be
+ * retained.
  */
 import { keyOfBytes, keyString } from '../../base/ids.ts'
 import { RingKvError } from '../../base/errors.ts'
@@ -15,46 +15,51 @@ import {
   type ValueType,
 } from './values.ts'
 
-/** A key's value and what is known of the version. */
+/** A key's value and the metadata of its version. */
 export interface Entry {
+  /** The key's value. */
   readonly value: Value
   /**
-   * Opaque. A later write of the same key that brings it back notices writes in between. May be
-   * stored.
+   * The opaque causal context of this version. Pass it as `context` to a later write of the same
+   * key to detect writes in between. It may be persisted.
    */
   readonly context: Uint8Array
-  /** Hybrid timestamp of the version, microseconds. Rises with every write of the key. */
+  /**
+   * Write timestamp of the version, in microseconds since 1970. It increases with every write of
+   * the key.
+   */
   readonly timestamp: number
-  /** Name of the client that wrote the version; empty if it gave none. */
+  /** The `actor` of the client that wrote the version; empty if it had none. */
   readonly author: string
-  /** Hybrid timestamp at which the value disappears; 0 = never. */
+  /** Expiry time, in microseconds since 1970; 0 means never. */
   readonly expiry: number
 }
 
-/** An entry with its key, as scans find it. */
+/** An entry with its key, as returned by scans. */
 export interface KeyedEntry extends Entry {
   /**
-   * The text of the key. Where the bytes are no UTF-8, with `\xHH` for those that are not: use
-   * `keyBytes`.
+   * The key as text. Bytes that are not UTF-8 are escaped as `\xHH`; use `keyBytes` for such keys.
    */
   readonly key: string
+  /** The exact bytes of the key. */
   readonly keyBytes: Uint8Array
 }
 
-/** What a write did. */
+/** The result of a write. */
 export interface WriteResult {
   /**
-   * `APPLIED`: as asked. `MERGED`: combined with the stored value, see `value`. `WON`, `LOST`:
-   * policy `lww` decided for or against this write.
+   * `APPLIED`: written as requested. `MERGED`: combined with the stored value, see `value`. `WON`
+   * or `LOST`: the `lww` policy decided for or against this write.
    */
   readonly outcome: WriteOutcome
   /**
-   * Hybrid timestamp of the version that is now the newest; rises for ever, so it serves as a
-   * fencing token.
+   * Timestamp of the key's newest version after the write, in microseconds. It never decreases and
+   * is unique per version of the key, so it can serve as a fencing token.
    */
   readonly timestamp: number
   /**
-   * Result of an operation or a merge. Absent on a repeated answer whose value is no longer kept.
+   * The value produced by an increment, a list edit or a merge. `undefined` for other writes, and
+   * if the request was retried and the value is no longer stored.
    */
   readonly value: Value | undefined
 }
@@ -77,7 +82,7 @@ export function decodeRow(row: WireRow | null | undefined): Entry | undefined {
   }
 }
 
-/** A scan's row; one without a value (keys only) has an empty one. */
+/** Decodes a scan row. A row without a value (keys only) gets an empty string. */
 export function decodeKeyedRow(row: WireRow): KeyedEntry {
   const key = row.key ?? new Uint8Array()
   return {

@@ -1,7 +1,7 @@
 /**
- * Errors as the SDK throws them: always `RingKvError`, whose `code` is one of the closed table in
- * base/errors.ts. This file gives the structured parts their types: what a conflict explains, and
- * which operation an unknown outcome is about.
+ * The errors that the SDK throws: always a `RingKvError` with a `code` from the closed set in
+ * base/errors.ts. This file types their `details`, such as the conflicts of a rejected write or the
+ * operation whose outcome is unknown.
  */
 import {
   ERROR_TABLE,
@@ -18,43 +18,55 @@ export type WireError = wire.Error.$Properties
 
 /** `details` of an error with code `CONFLICT`. */
 export interface ConflictDetails {
+  /** One explanation per key that could not be resolved. */
   readonly conflicts: readonly Conflict[]
 }
 
+/** A key that an operation reads or writes. */
 export interface OperationKey {
+  /** Name of the key's keyspace; empty means `default`. */
   readonly keyspace: string
+  /** The bytes of the key. */
   readonly key: Uint8Array
 }
 
 /**
- * Names an operation whose outcome may have to be asked for: `details` of `OUTCOME_UNKNOWN`,
+ * Identifies an operation whose outcome is unknown: the `details` of `OUTCOME_UNKNOWN`, and the
  * argument of `resolve`.
  */
 export interface UnresolvedOperation {
+  /** The id of the operation. */
   readonly id: OperationId
+  /** The keys of the operation, which identify the shards that know its outcome. */
   readonly keys: readonly OperationKey[]
-  /** The cluster that it was sent to, if known. Only that one can resolve it. */
+  /**
+   * Id of the cluster that the operation was sent to, if known. Only that cluster can resolve it.
+   */
   readonly clusterId?: string
 }
 
-/** `details` of errors that say when to try again. */
+/** `details` of errors that suggest a retry delay, such as `OVERLOADED`. */
 export interface RetryAfterDetails {
-  /** Milliseconds. */
+  /** How long to wait before retrying, in milliseconds. */
   readonly retryAfterMs: number
 }
 
+/** Whether `error` is a `CONFLICT` error with the explanations in `error.details.conflicts`. */
 export function isConflict(error: unknown): error is RingKvError<ConflictDetails> {
   return error instanceof RingKvError && error.code === 'CONFLICT' && error.details !== undefined
 }
 
-/** Whether the write may have happened; `error.details` can be given to `RingKv.resolve`. */
+/**
+ * Whether `error` is `OUTCOME_UNKNOWN`, so that the write may have taken effect. `error.details`
+ * can then be passed to `resolve`.
+ */
 export function isOutcomeUnknown(error: unknown): error is RingKvError<UnresolvedOperation> {
   return (
     error instanceof RingKvError && error.code === 'OUTCOME_UNKNOWN' && error.details !== undefined
   )
 }
 
-/** The error of an answer. */
+/** Decodes the error of a response. */
 export function decodeError(encoded: WireError): RingKvError {
   const code = errorCodeOfWire(encoded.code ?? 0)
   const message = messageOr(encoded.message, code)
@@ -73,12 +85,15 @@ function messageOr(message: string | null | undefined, code: ErrorCode): string 
     : message
 }
 
-/** `clientId/sequence/expiry`: an operation id as people and scripts pass it around. */
+/**
+ * Formats an operation id as `clientId/sequence/expiry`, the form used by administrators and
+ * scripts.
+ */
 export function formatOperationId(id: OperationId): string {
   return `${id.client}/${id.sequence}/${id.expiry}`
 }
 
-/** The error of a write that may have happened. `why` says what went wrong, without a full stop. */
+/** The error for a write that may have taken effect. `why` is the cause, without a final period. */
 export function outcomeUnknown(
   operation: UnresolvedOperation,
   why: string,
@@ -86,12 +101,12 @@ export function outcomeUnknown(
   return refusalError(
     'OUTCOME_UNKNOWN',
     `${why}; the operation ${formatOperationId(operation.id)} may or may not have happened. ` +
-      `Ask with resolve(error.details) before doing it again`,
+      `Call resolve(error.details) before retrying`,
     operation,
   )
 }
 
-/** The delay that an error asks for before the next try, milliseconds; 0 = none. */
+/** The retry delay that an error suggests, in milliseconds; 0 = none. */
 export function retryAfterMs(error: RingKvError): number {
   const details = error.details as Partial<RetryAfterDetails> | undefined
   return details?.retryAfterMs ?? 0

@@ -1,20 +1,24 @@
-/** Keys and keyspaces as a program gives them: text (its UTF-8 bytes count) or bytes. */
+/** Validates and normalizes the keys, key ranges and keyspace names that programs pass. */
 import { RingKvError } from '../../base/errors.ts'
 import { keyOfBytes, keyOfText, keyText, type Key } from '../../base/ids.ts'
 import { checkText } from './texts.ts'
 
+/**
+ * A key: bytes, or a string that stands for its UTF-8 bytes. It must not be empty, and its length
+ * is limited by the cluster setting `keyBytes`; otherwise calls throw `KEY_INVALID`.
+ */
 export type KeyInput = string | Uint8Array
 
-/** The upper bound of the cluster setting `keyBytes`. Nodes enforce the limit in force. */
+/** The upper bound of the cluster setting `keyBytes`. Nodes enforce the configured limit. */
 const KEY_BYTES_MAX = 65_536
 
-/** Name of the keyspace that is meant when none is named. */
+/** Name of the keyspace that is used when none is specified. */
 export const DEFAULT_KEYSPACE_NAME = 'default'
 
 /**
- * The one spelling of a keyspace's name inside the client and on the wire, where empty means
- * `default`: two spellings of one keyspace must not be taken for two. Throws `INVALID_ARGUMENT` for
- * a name that is no text.
+ * The canonical name of a keyspace inside the client and on the wire, where empty means `default`,
+ * so that one keyspace is never mistaken for two. Throws `INVALID_ARGUMENT` for a name that is not
+ * well-formed text.
  */
 export function keyspaceName(name: string): string {
   if (name === '' || name === DEFAULT_KEYSPACE_NAME) return ''
@@ -22,7 +26,7 @@ export function keyspaceName(name: string): string {
   return name
 }
 
-/** The name of a keyspace as people read it. */
+/** The display name of a keyspace. */
 export function shownKeyspace(name: string): string {
   return name === '' ? DEFAULT_KEYSPACE_NAME : name
 }
@@ -41,7 +45,7 @@ export function toKey(input: KeyInput, what = 'the key'): Key {
   return key
 }
 
-/** A scan's bound or prefix: as a key, but may be empty. */
+/** Converts a scan's bound or prefix, which unlike a key may be empty. */
 export function toKeyBound(input: KeyInput, what: string): Key {
   if (typeof input === 'string') {
     checkText(input, what, 'KEY_INVALID')
@@ -51,25 +55,26 @@ export function toKeyBound(input: KeyInput, what: string): Key {
   throw new RingKvError('KEY_INVALID', `${what} must be a string or a Uint8Array`)
 }
 
-/** A range of keys, as a program names it: by a prefix, or by its bounds. Without any, all keys. */
+/** A range of keys, selected by a prefix or by bounds. Without either, all keys. */
 export interface KeyRange {
-  /** Only keys that begin so. */
+  /** Only keys with this prefix. Cannot be combined with `start` or `end`. */
   readonly prefix?: KeyInput
-  /** First key, inclusive. */
+  /** Inclusive lower bound of the keys. Default: none. */
   readonly start?: KeyInput
-  /** Exclusive. */
+  /** Exclusive upper bound of the keys. Default: none. */
   readonly end?: KeyInput
 }
 
 /**
- * The bounds of a range; an empty end is none. Throws `INVALID_ARGUMENT` for a prefix and bounds.
+ * The bounds of a range; an empty end means unbounded. Throws `INVALID_ARGUMENT` if both a prefix
+ * and bounds are set.
  */
 export function boundsOf({ prefix, start, end }: KeyRange): { start: Key; end: Key } {
   if (prefix === undefined) {
     return { start: toKeyBound(start ?? '', 'start'), end: toKeyBound(end ?? '', 'end') }
   }
   if (start !== undefined || end !== undefined) {
-    throw new RingKvError('INVALID_ARGUMENT', 'give a prefix, or start and end, not both')
+    throw new RingKvError('INVALID_ARGUMENT', 'specify either a prefix or start and end, not both')
   }
   const first = toKeyBound(prefix, 'the prefix')
   return { start: first, end: endOfPrefix(first) }

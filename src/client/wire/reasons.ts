@@ -1,5 +1,5 @@
 /**
- * Shortens gRPC's texts for people: the part that matters of `14 UNAVAILABLE: No connection
+ * Extracts the relevant part of a gRPC error text such as `14 UNAVAILABLE: No connection
  * established. Last error: …`.
  */
 export function plainReason(text: string): string {

@@ -1,14 +1,14 @@
 /**
- * Text that can be written as UTF-8. A JavaScript string may hold half of a surrogate pair, which
- * has no UTF-8: encoders put U+FFFD in its place, and two different keys would become one. Such
- * text is refused where the program gives it.
+ * Validates that strings can be encoded as UTF-8. A JavaScript string may contain a lone surrogate,
+ * which encoders replace with U+FFFD, so two different keys would collide. Such strings are
+ * rejected at the API boundary.
  */
 import { RingKvError, type ErrorCode } from '../../base/errors.ts'
 import { textPrefix } from '../../base/text.ts'
 
 const LONE_SURROGATE = /[\ud800-\udbff](?![\udc00-\udfff])|(?<![\ud800-\udbff])[\udc00-\udfff]/
 
-/** Characters of the text that an error shows. */
+/** Maximum number of characters of the text that an error quotes. */
 const SHOWN_MAX = 60
 
 /**
@@ -26,7 +26,8 @@ export function checkText(
   const name = typeof what === 'string' ? what : what()
   throw new RingKvError(
     code,
-    `${name} is not well-formed text: half of a surrogate pair (U+${unit}) stands alone at position ${position} of ${shown(text)}; give bytes (a Uint8Array) for what is no text`,
+    `${name} is not well-formed text: lone surrogate (U+${unit}) at position ${position} of ` +
+      `${shown(text)}; use a Uint8Array for binary data`,
   )
 }
 

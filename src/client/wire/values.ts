@@ -1,11 +1,10 @@
 /**
- * Values as a program sees them (docs/design/04-versions-and-conflicts.md "Values"): plain
- * JavaScript values, whose own types tell which type is meant. They are translated here, to the
- * form on the wire and to the typed form that src/versions evaluates.
+ * The SDK's values are plain JavaScript values, whose JavaScript type selects the RingKV type. This
+ * module converts them to and from the wire form, and the typed form that src/versions evaluates.
  *
- * An int is a `bigint` in every answer, so that nothing is lost above 2^53; safe integers are
- * accepted where a value is given. Fractions are refused: RingKV has no floating-point type, and
- * rounding silently would be worse than an error.
+ * Integers are always returned as `bigint`, so that no precision is lost above 2^53; safe integers
+ * are also accepted as input. Fractions are rejected: RingKV has no floating-point type, and silent
+ * rounding would be worse than an error.
  */
 import { RingKvError } from '../../base/errors.ts'
 import { keyText, type Key } from '../../base/ids.ts'
@@ -18,22 +17,26 @@ import {
   type Value as TypedValue,
 } from '../../versions/value.ts'
 
-/** What can be given for one element: text, bytes, or an integer in the signed 64-bit range. */
+/**
+ * A scalar to write: text, bytes, or an integer in the signed 64-bit range. A `number` must be a
+ * safe integer (`INVALID_ARGUMENT`); a `bigint` out of range throws `OVERFLOW`.
+ */
 export type ScalarInput = string | Uint8Array | bigint | number
-/** What can be given for a value: a scalar, or a list of scalars (mixed types are allowed). */
+/** A value to write: a scalar, or a list of scalars, which may have mixed types. */
 export type ValueInput = ScalarInput | readonly ScalarInput[]
 
-/** One element of a list as it is read. */
+/** A scalar as returned by reads. Integers are always `bigint`. */
 export type Scalar = string | Uint8Array | bigint
-/** A value as it is read: text, bytes, integer, or a list of those. */
+/** A value as returned by reads: text, bytes, an integer, or a list of those. */
 export type Value = Scalar | readonly Scalar[]
 
+/** The name of a value's type. */
 export type ValueType = TypedValue['type']
 
 export type WireScalar = wire.Scalar.$Properties
 export type WireValue = wire.Value.$Properties
 
-/** Whether it is a list: `Array.isArray` does not tell the compiler, since lists are read-only. */
+/** A type guard for lists: `Array.isArray` does not narrow read-only arrays. */
 export function isList<Input>(input: Input): input is Extract<Input, readonly unknown[]> {
   return Array.isArray(input)
 }
@@ -41,8 +44,8 @@ export function isList<Input>(input: Input): input is Extract<Input, readonly un
 // ---- to the wire and back -----------------------------------------------------------------------
 
 /**
- * Throws `INVALID_ARGUMENT` for a fraction or text that is not well-formed, `OVERFLOW` for an
- * integer beyond 64 bits. `key` is named in the error.
+ * Throws `INVALID_ARGUMENT` for a fraction or ill-formed text, and `OVERFLOW` for an integer beyond
+ * 64 bits. The error names `key`.
  */
 export function encodeValue(input: ValueInput, key: Key): WireValue {
   if (isList(input)) return { list: { elements: encodeElements(input, key) } }
@@ -58,7 +61,7 @@ export function encodeElements(elements: readonly ScalarInput[], key: Key): Wire
 
 function encodeScalar(input: ScalarInput): WireScalar {
   if (typeof input === 'string') return { string: input }
-  // The request may be sent later, or again, when its caller has filled the array anew.
+  // Copied, because the request may be sent or resent after the caller has reused the array.
   if (input instanceof Uint8Array) return { bytes: Buffer.from(input) }
   return { int: toInt(input) }
 }
@@ -82,11 +85,9 @@ function decodeScalar(encoded: Omit<WireScalar, 'kind'>): Scalar {
   )
 }
 
-// ---- to the rules of values and back ------------------------------------------------------------
+// ---- to typed values and back -------------------------------------------------------------------
 
-/**
- * The value with its type, as src/versions takes it. Bytes are not copied. Throws as `toInt` does.
- */
+/** Converts to the typed form used by src/versions. Bytes are not copied. Throws like `toInt`. */
 export function typedValue(input: ValueInput): TypedValue
 export function typedValue(input: ValueInput | undefined): TypedValue | undefined
 export function typedValue(input: ValueInput | undefined): TypedValue | undefined {
@@ -100,7 +101,7 @@ export function typedScalar(input: ScalarInput): TypedScalar {
   return { type: 'int', value: toInt(input) }
 }
 
-/** As a program reads it. Bytes are not copied. */
+/** Converts to the form that programs read. Bytes are not copied. */
 export function untypedValue(typed: TypedValue): Value
 export function untypedValue(typed: TypedValue | undefined): Value | undefined
 export function untypedValue(typed: TypedValue | undefined): Value | undefined {
@@ -111,7 +112,7 @@ export function untypedValue(typed: TypedValue | undefined): Value | undefined {
 // ---- checks -------------------------------------------------------------------------------------
 
 /**
- * The input as a `bigint`. Throws `INVALID_ARGUMENT` for a fraction or an input that is no value,
+ * Converts to `bigint`. Throws `INVALID_ARGUMENT` for a fraction or an unsupported type, and
  * `OVERFLOW` for an integer beyond 64 bits.
  */
 export function toInt(input: bigint | number): bigint {
@@ -125,17 +126,18 @@ export function toInt(input: bigint | number): bigint {
   const what = typeof input === 'number' ? `the number ${input}` : `a ${describe(input)}`
   throw new RingKvError(
     'INVALID_ARGUMENT',
-    `${what} is no value: give a string, a Uint8Array, a bigint, a safe integer, or an array of those`,
+    `${what} is not a valid value: use a string, a Uint8Array, a bigint, a safe integer, ` +
+      'or an array of those',
   )
 }
 
-/** Programs without types may give anything. */
+/** Untyped JavaScript callers may pass anything. */
 function describe(input: unknown): string {
   if (input === null) return 'null'
   return typeof input === 'object' ? 'nested object or list' : typeof input
 }
 
-/** Throws `INVALID_ARGUMENT` for a text that is not well-formed, in a value or list of the key. */
+/** Throws `INVALID_ARGUMENT` if the value, or an element of it, is ill-formed text. */
 export function checkTexts(input: ValueInput, key: Key): void {
   if (typeof input === 'string') checkText(input, () => `the value of "${keyText(key)}"`)
   if (!isList(input)) return
