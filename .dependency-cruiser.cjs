@@ -1,4 +1,4 @@
-// Who may import whom inside src/: the table of docs/ARCHITECTURE.md, enforced. A folder always may import itself.
+// Who may import whom inside src/: the table of docs/internals/architecture.md, enforced. A folder always may import itself.
 const TABLE = {
   base: [],
   raft: ['base'],
@@ -31,8 +31,9 @@ const TABLE = {
   cli: ['base', 'client', 'server', 'config', 'net', 'gen', 'versions', 'security', 'deploy'],
 }
 
-// The rooms of a folder, lowest first. Files that stand in the folder itself are named as such.
-const ROOMS = {
+// The layers inside a folder, lowest first. A key is a subdirectory, a file, or '' for the files
+// directly in the folder.
+const LAYERS = {
   storage: { '': [], memory: [''] },
   shard: {
     'descriptor.ts': [],
@@ -47,21 +48,35 @@ const ROOMS = {
   net: { wire: [], grpc: ['wire'], peer: ['wire', 'grpc'], session: ['wire', 'grpc'] },
   server: {
     calls: [],
-    multiraft: [],
     cluster: ['calls'],
     access: ['cluster'],
+    context: ['access', 'cluster'],
+    peers: ['context'],
+    multiraft: ['context', 'peers'],
     replica: ['calls', 'cluster', 'multiraft'],
     routing: ['calls', 'cluster'],
     control: ['cluster', 'multiraft', 'replica'],
-    snapshot: ['control', 'multiraft', 'replica'],
+    snapshot: ['control', 'multiraft', 'peers', 'replica'],
     check: ['calls', 'cluster', 'replica', 'snapshot'],
     gateway: ['access', 'calls', 'cluster', 'routing'],
-    node: [
-      ...['access', 'calls', 'check', 'cluster', 'control', 'gateway', 'multiraft'],
+    store: [
+      ...['calls', 'cluster', 'context', 'control', 'multiraft', 'peers'],
       ...['replica', 'routing', 'snapshot'],
     ],
-    admin: ['access', 'node'],
-    process: ['admin', 'node'],
+    maintenance: [
+      ...['calls', 'check', 'context', 'multiraft', 'peers'],
+      ...['replica', 'routing', 'snapshot', 'store'],
+    ],
+    membership: [
+      ...['cluster', 'context', 'control', 'maintenance', 'multiraft', 'peers'],
+      ...['replica', 'routing', 'store'],
+    ],
+    node: [
+      ...['access', 'cluster', 'context', 'gateway', 'maintenance', 'membership'],
+      ...['multiraft', 'peers', 'replica', 'routing', 'store'],
+    ],
+    admin: ['access', 'node', 'peers'],
+    process: ['admin', 'context', 'membership', 'node', 'store'],
   },
   deploy: {
     topology: [],
@@ -75,10 +90,10 @@ const ROOMS = {
   client: { wire: [], dispatch: ['wire'], api: ['wire', 'dispatch'], offline: ['wire', 'api'] },
 }
 
-/** A room, one file, or (empty) the files that stand in the folder itself. */
-function pathOf(folder, room) {
-  if (room === '') return `^src/${folder}/[^/]+$`
-  return room.includes('.') ? `^src/${folder}/${room}$` : `^src/${folder}/${room}/`
+/** The path pattern of a layer. */
+function pathOf(folder, layer) {
+  if (layer === '') return `^src/${folder}/[^/]+$`
+  return layer.includes('.') ? `^src/${folder}/${layer}$` : `^src/${folder}/${layer}/`
 }
 
 /** @type {import('dependency-cruiser').IConfiguration} */
@@ -90,14 +105,14 @@ module.exports = {
       from: { path: `^src/${folder}/` },
       to: { path: '^src/', pathNot: `^src/(${[folder, ...allowed].join('|')})/` },
     })),
-    ...Object.entries(ROOMS).flatMap(([folder, rooms]) =>
-      Object.entries(rooms).map(([room, allowed]) => ({
-        name: `${folder}-${room || 'itself'}-imports-only-${allowed.join('-') || 'nothing'}`,
+    ...Object.entries(LAYERS).flatMap(([folder, layers]) =>
+      Object.entries(layers).map(([layer, allowed]) => ({
+        name: `${folder}-${layer || 'itself'}-imports-only-${allowed.join('-') || 'nothing'}`,
         severity: 'error',
-        from: { path: pathOf(folder, room) },
+        from: { path: pathOf(folder, layer) },
         to: {
           path: `^src/${folder}/`,
-          pathNot: [room, ...allowed].map((each) => pathOf(folder, each)),
+          pathNot: [layer, ...allowed].map((each) => pathOf(folder, each)),
         },
       })),
     ),

@@ -24,7 +24,7 @@ import { inOnePiece } from '../src/placement/slices.ts'
 import { ClusterView } from '../src/placement/view.ts'
 import { PlacementController } from '../src/server/control/controller.ts'
 import type { PlacementReplica } from '../src/server/control/placement-replica.ts'
-import { WELL } from '../src/server/multiraft/peer-standings.ts'
+import { WELL } from '../src/server/peers/peer-standings.ts'
 
 setFlagsFromString('--expose-gc')
 const collectGarbage = runInNewContext('gc') as () => void

@@ -33,7 +33,7 @@ const WRITE = { ...GRANT, name: 'write' }
 async function secureCluster(): Promise<RigCluster> {
   const cluster = await RigCluster.started({ nodes: 3, settings: SETTINGS })
   await cluster.time.until(
-    () => cluster.running.every(({ node }) => node.access.isReady),
+    () => cluster.running.every(({ node }) => node.requests.access.isReady),
     'the first user',
   )
   const { node } = cluster.node(1)
@@ -50,8 +50,8 @@ function sessionOf(cluster: RigCluster, id: number, user: string, token = ''): R
   const client = cluster.client(id)
   const { node } = cluster.node(id)
   const certificate = token === '' ? user : undefined
-  client.identity = node.access.identify({ certificate, untilMs: Infinity, token })
-  node.gateway.opened(client)
+  client.identity = node.requests.access.identify({ certificate, untilMs: Infinity, token })
+  node.requests.gateway.opened(client)
   return client
 }
 
@@ -91,7 +91,7 @@ describe('a secure cluster', () => {
     const admin = sessionOf(cluster, 2, 'admin')
     await cluster.settled(admin.put('k', 'v'))
     const { node } = cluster.node(1)
-    node.access.demandOf(admin.identity).cluster('operate')
+    node.requests.access.demandOf(admin.identity).cluster('operate')
     await cluster.settled(finalizeVersion(node, { hold: false, plan: false }))
     await cluster.time.until(
       () => cluster.running.every((each) => each.node.cluster.view.access !== undefined),
@@ -105,7 +105,7 @@ describe('a secure cluster', () => {
   it('refuses what no role grants, and tells who listens', async () => {
     const cluster = await secureCluster()
     const told: Refusal[] = []
-    cluster.node(2).node.access.refusals.listen((refusal) => told.push(refusal))
+    cluster.node(2).node.requests.access.refusals.listen((refusal) => told.push(refusal))
     const ada = sessionOf(cluster, 2, 'ada')
     await cluster.settled(ada.put('a:1', 'v'))
     assert.equal(await codeOf(cluster.settled(ada.get('b:1'))), 'PERMISSION_DENIED')
@@ -199,7 +199,7 @@ describe('a secure cluster', () => {
   it('lets users change their own password by the old one, which must still hold', async () => {
     const cluster = await secureCluster()
     const { node } = cluster.node(2)
-    const was = node.access.rules!.users.find(({ name }) => name === 'ada')!.password!
+    const was = node.requests.access.rules!.users.find(({ name }) => name === 'ada')!.password!
     const change = (oldPassword: string, password = 'another one') => {
       const request = new wire.SetPasswordRequest({ name: 'ada', password, oldPassword })
       return codeOf(cluster.settled(setPassword(node, request)))
@@ -216,10 +216,10 @@ describe('a secure cluster', () => {
     const propose = async (name: string, proven: object) => {
       const wanted = { kind: 'set-password', name, password, ...proven } as const
       const command = { kind: 'change-access', change: wanted, by: 'ada' } as const
-      const reply = await cluster.settled(node.placement.propose(command))
+      const reply = await cluster.settled(node.membership.placement.propose(command))
       return reply.kind === 'error' ? reply.error : 'ok'
     }
-    const { users } = node.access.rules!
+    const { users } = node.requests.access.rules!
     const now = users.find(({ name }) => name === 'ada')!.password!
     assert.equal(await propose('ada', { was }), 'CONFLICT')
     assert.equal(await propose('ada', {}), 'PERMISSION_DENIED')
@@ -243,14 +243,14 @@ describe('a secure cluster', () => {
   it('takes tokens at nodes that have not heard yet of a new key', async () => {
     const cluster = await secureCluster()
     const { node } = cluster.node(1)
-    const { identify } = cluster.node(3).node.access
+    const { identify } = cluster.node(3).node.requests.access
     const certificate = { certificate: undefined, untilMs: 0 }
     const [newest] = node.cluster.view.access!.tokenKeys
     const key = { id: 'ab'.repeat(8), secret: 'cd'.repeat(32), madeAt: node.clock.peek() }
     const change = { kind: 'new-key', after: newest!.id, key } as const
     // Node 3 still has the rules from before, as if the news were on their way.
     const before = { ...cluster.node(3).node.cluster.view.access! }
-    await cluster.settled(node.placement.propose({ kind: 'change-access', change }))
+    await cluster.settled(node.membership.placement.propose({ kind: 'change-access', change }))
     await cluster.time.until(
       () => node.cluster.view.access!.tokenKeys[0]!.id === key.id,
       'the new key',

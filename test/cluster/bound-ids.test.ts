@@ -26,7 +26,7 @@ let cluster: RigCluster
 async function start(nodes: number, release = RELEASE): Promise<void> {
   cluster = await RigCluster.started({ nodes, settings: SETTINGS, release })
   const { node } = cluster.node(1)
-  await cluster.time.until(() => node.access.isReady, 'the first user')
+  await cluster.time.until(() => node.requests.access.isReady, 'the first user')
   for (const name of ['ada', 'eve']) {
     const request = new wire.AddUserRequest({ name, roles: ['root'], password: PASSWORD })
     await cluster.settled(addUser(node, request))
@@ -37,7 +37,7 @@ async function start(nodes: number, release = RELEASE): Promise<void> {
 function sessionOf(user: string, gateway: number, token = ''): RigClient {
   const client = cluster.client(gateway, CLIENT)
   const certificate = token === '' ? user : undefined
-  const { access } = cluster.node(gateway).node
+  const { access } = cluster.node(gateway).node.requests
   client.identity = access.identify({ certificate, untilMs: Infinity, token })
   return client
 }
@@ -85,7 +85,7 @@ describe('an operation id in a new secure cluster', () => {
     it(`applies ${kind} once per user, through any gateway and credential`, async () => {
       const keys = [...keysOfShards(cluster, kind).values()]
       const body = bodyOf(newHeader(), keys)
-      const login = cluster.node(1).node.access.login('ada', PASSWORD, '10.0.0.1')
+      const login = cluster.node(1).node.requests.access.login('ada', PASSWORD, '10.0.0.1')
       const { token } = await cluster.settled(login)
       await ask(sessionOf('ada', 1), body)
       await ask(sessionOf('ada', 2, token), body)

@@ -37,7 +37,8 @@ for (const count of [3, 5]) {
         assert.equal(await cluster.settled(client.get('k')), 'v')
         await cluster.settled(client.put(`by ${id}`, 'w'))
       }
-      for (const { node } of cluster.running) assert.equal(node.registration.refusal, undefined)
+      for (const { node } of cluster.running)
+        assert.equal(node.membership.registration.refusal, undefined)
       cluster.assertHealthy()
     }
 
@@ -82,8 +83,15 @@ for (const count of [3, 5]) {
       const taken = new Map(before).set(3, before.get(2)!).set(2, before.get(3)!)
       await cluster.restartAt(3, taken)
       const { node } = cluster.node(3)
-      await cluster.time.until(() => node.registration.refusal !== undefined, 'a refusal', 10_000)
-      assert.match(node.registration.refusal!, /^node 2 is at 127\.0\.0\.1:7402: give this node/)
+      await cluster.time.until(
+        () => node.membership.registration.refusal !== undefined,
+        'a refusal',
+        10_000,
+      )
+      assert.match(
+        node.membership.registration.refusal!,
+        /^node 2 is at 127\.0\.0\.1:7402: give this node/,
+      )
       assert.equal(cluster.node(1).node.cluster.addressOf(cluster.node(3).id), before.get(3))
       cluster.crash(3)
       cluster.node(3).failures.length = 0

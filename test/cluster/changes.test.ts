@@ -146,9 +146,9 @@ describe('changes of a shard', () => {
   })
 
   it('are refused by a follower, and for another range', async () => {
-    const follower = cluster.running.find(({ node }) => node.host.replica(shard) !== leader)!
+    const follower = cluster.running.find(({ node }) => node.store.replica(shard) !== leader)!
     const was = leader
-    leader = follower.node.host.replica(shard)!
+    leader = follower.node.store.replica(shard)!
     const outcome = await ask(0, 0, 1_000)
     assert(outcome.kind === 'refused' && outcome.code === 'NOT_LEADER')
     leader = was

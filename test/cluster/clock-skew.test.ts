@@ -11,12 +11,12 @@ const SECOND_MICROS = 1_000_000
 const NOTICED_MS = 20_000
 
 function leadsOf(cluster: RigCluster, id: number): number {
-  const { host } = cluster.node(id).node
-  return cluster.shards.filter((shard) => host.replica(shard)?.serving === true).length
+  const { store } = cluster.node(id).node
+  return cluster.shards.filter((shard) => store.replica(shard)?.serving === true).length
 }
 
 function placementLeader(cluster: RigCluster): number {
-  return cluster.running.find(({ node }) => node.host.placement?.serving === true)?.id ?? 0
+  return cluster.running.find(({ node }) => node.store.placement?.serving === true)?.id ?? 0
 }
 
 /** Every shard has a leader, this node leads so many of them, and somebody leads placement. */

@@ -64,6 +64,6 @@ describe('a probe behind commits', () => {
   it('is answered when the leader gives up, and the line is empty then', async () => {
     await putWithoutFollowers()
     await cluster.time.until(probe(true), 'the answer', 5_000)
-    assert.equal(leader.node.host.commits.length, 0)
+    assert.equal(leader.node.store.commits.length, 0)
   })
 })

@@ -32,7 +32,7 @@ describe('a node that is cut off from most others', () => {
           wantsRoutes: false,
           sayCutOff: (isCutOff: boolean) => news.push(isCutOff),
         }
-        node.gateway.opened(session as unknown as SessionRequester)
+        node.requests.gateway.opened(session as unknown as SessionRequester)
         return news
       })
       cut(cluster)

@@ -46,7 +46,7 @@ describe('reads by followers', () => {
 
   afterEach(() => cluster.assertHealthy())
 
-  const replicaOf = (node: RigNode): KvReplica => node.node.host.replica(shard)!
+  const replicaOf = (node: RigNode): KvReplica => node.node.store.replica(shard)!
 
   async function ask(
     client: RigClient,
@@ -237,7 +237,7 @@ describe('reads by followers', () => {
   it('are never stamped below, though the time of the leader falls back', async () => {
     await cluster.settled(cluster.client(follower.id).put(key, 'one'))
     await cluster.time.pass(50)
-    const { time, clock } = leader.node.node
+    const { time, clock } = leader.node.node.peers
     const closed = leader.replica.closesUpTo()
     // Before it hears anything of other nodes, which have heard what is closed.
     const fallen = sinon.stub(time, 'wallMicros').returns(closed - SECOND)

@@ -6,7 +6,7 @@ import { FatalError } from '../../src/base/errors.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
 
 function placementOf(cluster: RigCluster, id: number) {
-  return cluster.node(id).node.host.placement
+  return cluster.node(id).node.store.placement
 }
 
 function assertForeign(cluster: RigCluster, id: number): void {
@@ -24,7 +24,7 @@ describe('a cluster', () => {
     for (const id of [3, 1]) {
       await cluster.start(id)
       await cluster.time.pass(3_000)
-      for (const { node } of cluster.running) assert.equal(node.host.placement, undefined)
+      for (const { node } of cluster.running) assert.equal(node.store.placement, undefined)
     }
     await cluster.start(2)
     await cluster.ready()
@@ -85,7 +85,7 @@ describe('a founder that lost its disk', () => {
     const cluster = await RigCluster.started({ nodes: 2 })
     const third = cluster.newcomer('127.0.0.1:7403', ['127.0.0.1:7402'])
     await cluster.time.settled(third.start(), 'a start')
-    const isSpread = () => cluster.running.every(({ node }) => node.host.placement !== undefined)
+    const isSpread = () => cluster.running.every(({ node }) => node.store.placement !== undefined)
     await cluster.time.until(isSpread, 'placement on all three', 30_000)
     cluster.crash(1)
     cluster.node(1).wipe()

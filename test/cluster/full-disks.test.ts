@@ -43,7 +43,7 @@ async function refusalOf(cluster: RigCluster, request: Promise<unknown>): Promis
 describe('one node whose disk is nearly full', () => {
   it('gives away what it leads, placement too, and its clients lose nothing', async () => {
     const cluster = await started(1)
-    const placementLeader = cluster.running.find(({ node }) => node.host.placement?.serving)!.id
+    const placementLeader = cluster.running.find(({ node }) => node.store.placement?.serving)!.id
     const keys = [...keysOfShards(cluster).values()]
     fill(cluster, placementLeader)
     const puts = cluster.running.flatMap(({ id }) =>

@@ -35,8 +35,11 @@ async function brieflyKeeping(seed: number, settings: Settings = {}): Promise<Ri
 async function keepHistoryFor(cluster: RigCluster, retentionMs: number): Promise<void> {
   const { node } = cluster.running[0]!
   const replies = [
-    node.placement.propose({ kind: 'set-settings', changes: { transactionLifetimeMs: 1_000 } }),
-    node.placement.propose({
+    node.membership.placement.propose({
+      kind: 'set-settings',
+      changes: { transactionLifetimeMs: 1_000 },
+    }),
+    node.membership.placement.propose({
       kind: 'alter-keyspace',
       name: 'default',
       id: 0,
@@ -72,7 +75,7 @@ async function assertLiveSet(cluster: RigCluster, heads: number): Promise<void> 
     await cluster.settled(node.node.driver.pump.caughtUp())
     const rows = await cluster.settled(rowsOf(node))
     assert.deepEqual(rows, { heads, ...CLEAN }, `node ${node.id}`)
-    for (const { machine } of node.node.host.replicas()) {
+    for (const { machine } of node.node.store.replicas()) {
       assert.equal(machine.outcomeBytes, 0)
       for (const { historyBytes } of machine.usage()) assert.equal(historyBytes, 0, 'still counted')
       assert(!machine.hasLeftovers)
@@ -176,7 +179,7 @@ describe('garbage collection', () => {
     const nameOf = (key: number) => `live-${key}`
     for (let key = 0; key < 20; key++) await cluster.settled(client.put(nameOf(key % 10), 'old'))
     const child = await beginSplit(cluster, shard)
-    await cluster.time.until(() => follower.node.host.replica(child) !== undefined, 'the child')
+    await cluster.time.until(() => follower.node.store.replica(child) !== undefined, 'the child')
     // It has the split in its log, and nothing of it in its engine.
     cluster.crash(follower.id)
     await cluster.ready()
@@ -192,7 +195,7 @@ describe('garbage collection', () => {
     await cluster.time.pass(6_000)
     await cluster.start(follower.id)
     for (const one of [shard, child]) await cluster.assertEqualReplicas(one)
-    const segments = [shard, child].map((one) => follower.node.host.replica(one)!.machine.segment)
+    const segments = [shard, child].map((one) => follower.node.store.replica(one)!.machine.segment)
     assert.notEqual(segments[0], segments[1], 'the child came by a snapshot')
     await keepHistoryFor(cluster, RETENTION_MS)
     await cluster.time.pass(FORGOTTEN_MS)
@@ -255,7 +258,9 @@ describe('garbage collection', () => {
 
   describe('respects holds', () => {
     const placement = async (cluster: RigCluster, command: PlacementCommand) => {
-      const reply = await cluster.settled(cluster.running[0]!.node.placement.propose(command))
+      const reply = await cluster.settled(
+        cluster.running[0]!.node.membership.placement.propose(command),
+      )
       assert.notEqual(reply.kind, 'error', JSON.stringify(reply))
       return reply
     }
@@ -303,7 +308,7 @@ describe('garbage collection', () => {
     it('that a leader may not have heard of', async () => {
       const cluster = await brieflyKeeping(9, { initialShards: 1 })
       const [shard] = cluster.shards as [ShardId]
-      const placementLeader = cluster.running[0]!.node.placement.leader!
+      const placementLeader = cluster.running[0]!.node.membership.placement.leader!
       const { replica, node: leader } = cluster.leader(shard)
       // Its heartbeats to placement are lost: it knows nothing of what is held since.
       cluster.network.tap = ({ from, kind }) =>
@@ -324,8 +329,8 @@ describe('garbage collection', () => {
         await cluster.settled(client.put('key', `${second}`))
         await cluster.time.pass(1_000)
       }
-      assert(unaware.node.host.replica(shard)!.serving)
-      const point = unaware.node.host.replica(shard)!.machine.gcPoint(DEFAULT_KEYSPACE)
+      assert(unaware.node.store.replica(shard)!.serving)
+      const point = unaware.node.store.replica(shard)!.machine.gcPoint(DEFAULT_KEYSPACE)
       assert(point < since, 'it collected what somebody may hold')
     })
   })

@@ -82,7 +82,7 @@ describe('a graceful stop', () => {
       'all shards asleep',
       30_000,
     )
-    const { id, node } = cluster.running.find((it) => it.node.host.placement?.serving)!
+    const { id, node } = cluster.running.find((it) => it.node.store.placement?.serving)!
     const leaving = node.leave(5_000)
     assert.equal(node.ready, false)
     assert.equal(node.notReadyBecause, 'the node is stopping')
@@ -134,7 +134,7 @@ describe('a graceful stop', () => {
     await cluster.settled(cluster.node(3).node.leave(5_000, () => 1))
     assert(cluster.time.nowMs - sinceMs < 1_000, `it took ${cluster.time.nowMs - sinceMs} ms`)
     await cluster.settled(put)
-    assert.equal(cluster.node(3).node.driver.hears(nodeId(1)), false)
+    assert.equal(cluster.node(3).node.peers.isLive(nodeId(1)), false)
   })
 
   it('asked for twice waits no longer', async () => {

@@ -70,12 +70,12 @@ describe('a cluster with nothing to do', () => {
 
   it('keeps its placement leader, and hears at once of a change there', async () => {
     const { cluster } = await sleepingCluster()
-    const leader = cluster.running.find(({ node }) => node.host.placement?.serving)!
-    const { term } = leader.node.host.placement!.node
+    const leader = cluster.running.find(({ node }) => node.store.placement?.serving)!
+    const { term } = leader.node.store.placement!.node
     await cluster.time.pass(120_000)
-    assert.equal(leader.node.host.placement!.node.term, term)
+    assert.equal(leader.node.store.placement!.node.term, term)
     const change = { kind: 'set-settings', changes: { keyBytes: 2_000 } } as const
-    await cluster.settled(leader.node.placement.propose(change))
+    await cluster.settled(leader.node.membership.placement.propose(change))
     await cluster.time.pass(500)
     for (const { node } of cluster.running) assert.equal(node.cluster.limits.keyBytes, 2_000)
   })
@@ -124,7 +124,7 @@ describe('a cluster with nothing to do', () => {
         cluster.node(late).time.resume()
         await time.pass(random.integer(0, 100))
         for (const { node } of cluster.running) {
-          for (const peer of node.peers) assert.ok(node.driver.hears(peer), `step ${step}`)
+          for (const peer of node.peers.nodes) assert.ok(node.peers.isLive(peer), `step ${step}`)
         }
       }
     }
@@ -211,7 +211,7 @@ describe('a leader that slept', () => {
     await cluster.settled(cluster.client(other!.id).put(key, 'new'))
     await cluster.time.pass(20_000)
     const followed = keys.filter(
-      ([led]) => old.node.node.host.leaderOf(led)?.node !== old.node.id && led !== shard,
+      ([led]) => old.node.node.store.leaderOf(led)?.node !== old.node.id && led !== shard,
     )
     const terms = followed.map(([led]) => cluster.leader(led).replica.node.term)
     old.node.time.resume()
@@ -248,7 +248,7 @@ describe('while shards sleep', () => {
     await cluster.time.until(
       () =>
         led.every(([shard]) =>
-          cluster.running.some((other) => other.node.host.replica(shard)?.serving === true),
+          cluster.running.some((other) => other.node.store.replica(shard)?.serving === true),
         ),
       'new leaders',
       2 * FAILOVER_MS,
@@ -276,7 +276,7 @@ describe('while shards sleep', () => {
       terms,
     )
     for (const [shard] of keys) {
-      assert.equal(victim.node.host.leaderOf(shard)?.node, cluster.leader(shard).node.id)
+      assert.equal(victim.node.store.leaderOf(shard)?.node, cluster.leader(shard).node.id)
     }
   })
 

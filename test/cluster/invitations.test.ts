@@ -15,7 +15,7 @@ const HOUR_MS = 3_600_000
 async function secureCluster(): Promise<RigCluster> {
   const cluster = await RigCluster.started({ nodes: 3, settings: SETTINGS })
   await cluster.time.until(
-    () => cluster.running.every(({ node }) => node.access.isReady),
+    () => cluster.running.every(({ node }) => node.requests.access.isReady),
     'the first user',
   )
   return cluster
@@ -45,7 +45,7 @@ describe('an invitation', () => {
     const cluster = await secureCluster()
     await cluster.settled(new Invitations(cluster.node(1).node).invite(invitation()))
     await cluster.time.pass(1_000)
-    const leader = cluster.node(1).node.placement.leader!
+    const leader = cluster.node(1).node.membership.placement.leader!
     const [other, third] = [1, 2, 3].filter((id) => id !== leader)
     const request = { secretHash: SECRET_HASH, directory: 'aaaaaaaa' }
     const lost = new Invitations(cluster.node(other!).node)
@@ -71,7 +71,7 @@ describe('an invitation', () => {
 
   it('costs placement nothing where the token is not known', async () => {
     const cluster = await secureCluster()
-    const index = () => cluster.node(1).node.host.placement!.machine.appliedIndex
+    const index = () => cluster.node(1).node.store.placement!.machine.appliedIndex
     await cluster.time.pass(1_000)
     const before = index()
     assert.equal(await take(cluster, 1, 'aaaaaaaa'), 'NOT_FOUND')
@@ -101,11 +101,11 @@ describe('a revoked certificate', () => {
       return (await cluster.settled(login(node, request))).token!
     }
     const stands = (token: string) => {
-      const { access } = cluster.node(3).node
+      const { access } = cluster.node(3).node.requests
       return access.stands(access.identify({ certificate: undefined, untilMs: 0, token }))
     }
     const token = await logIn()
-    const identity = node.access.identify({ certificate: undefined, untilMs: 0, token })
+    const identity = node.requests.access.identify({ certificate: undefined, untilMs: 0, token })
     const revoke = async (serial: string, ofUser: boolean) => {
       const request = { certificates: [{ serial, ofUser }] }
       await cluster.settled(revokeCertificates(node, new wire.RevokeCertificatesRequest(request)))
@@ -115,7 +115,7 @@ describe('a revoked certificate', () => {
     assert.equal(stands(token), true)
     await revoke('AB02', false)
     assert.equal(stands(token), false)
-    assert.equal(node.access.stands(identity), false, 'what is open with it ends as well')
+    assert.equal(node.requests.access.stands(identity), false, 'what is open with it ends as well')
     // A node that shows the certificate could still hear the next key.
     assert.deepEqual(cluster.node(3).node.cluster.view.access!.tokenKeys, [])
     await assert.rejects(logIn(), { code: 'OVERLOADED' })
@@ -130,8 +130,8 @@ describe('a revoked certificate', () => {
       ['AB01', 'AB02'].map((serial) => {
         const client = cluster.client(id)
         const { node } = cluster.node(id)
-        client.identity = node.access.identify({ ...shown, certificateId: { serial } })
-        node.gateway.opened(client)
+        client.identity = node.requests.access.identify({ ...shown, certificateId: { serial } })
+        node.requests.gateway.opened(client)
         return client
       }),
     )
@@ -142,7 +142,7 @@ describe('a revoked certificate', () => {
     const ended = sessions.map(({ dismissals }) => dismissals > 0)
     assert.deepEqual(ended, [true, false, true, false, true, false])
     for (const each of cluster.running) {
-      const { identify } = each.node.access
+      const { identify } = each.node.requests.access
       assert.match(
         identify({ ...shown, certificateId: { serial: 'AB01' } }).problem!.message,
         /has been revoked/,

@@ -117,7 +117,7 @@ describe('a node that joins', () => {
 
   it('is registered once though the placement leader dies over it', async () => {
     for (let pauseMs = 1; pauseMs < 12; pauseMs += 2) {
-      const leader = cluster.running.find(({ node }) => node.host.placement?.serving)!
+      const leader = cluster.running.find(({ node }) => node.store.placement?.serving)!
       const asked = cluster.running.find(({ id }) => id !== leader.id && id <= 3)!
       const before = asked.node.cluster.view.nodes().length
       const node = cluster.newcomer(`127.0.0.1:${7410 + pauseMs}`, [asked.address])
@@ -200,7 +200,7 @@ describe('the cluster refuses', () => {
 
   it('a node that was removed', async () => {
     const node = await joined(cluster)
-    const { placement } = cluster.node(1).node
+    const { placement } = cluster.node(1).node.membership
     await cluster.settled(
       placement.propose({ kind: 'set-node-intent', node: node.id, to: 'removed' }),
     )
@@ -251,7 +251,7 @@ describe('a cluster without a given id', () => {
     const ids = cluster.running.map(({ node }) => node.config.clusterId)
     assert.match(ids[0]!, /^[0-9a-f]{32}$/)
     assert.equal(new Set(ids).size, 1)
-    assert.equal(cluster.node(1).node.host.placement!.machine.cluster!.id, ids[0])
+    assert.equal(cluster.node(1).node.store.placement!.machine.cluster!.id, ids[0])
     cluster.assertHealthy()
   })
 })

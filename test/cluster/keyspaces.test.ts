@@ -171,7 +171,7 @@ describe('a keyspace', () => {
     await cluster.ready()
     const isClean = (): boolean =>
       cluster.running.every(({ node }) =>
-        [...node.host.replicas()].every(
+        [...node.store.replicas()].every(
           ({ machine }) => ![...machine.keyspaces()].some((it) => it === id),
         ),
       )
@@ -227,7 +227,7 @@ describe('a keyspace', () => {
     assert.equal(full.code, 'QUOTA_EXCEEDED')
     assert.match(full.message, /"users" is full: \d+ of 100 bytes/)
     // It stays full over a change of the placement leader, who has to count first.
-    const leader = cluster.running.find(({ node }) => node.host.placement?.serving === true)!
+    const leader = cluster.running.find(({ node }) => node.store.placement?.serving === true)!
     cluster.crash(leader.id)
     await cluster.time.pass(10_000)
     await cluster.start(leader.id)

@@ -19,14 +19,14 @@ describe('news of leaders in a cluster', () => {
 
       function knows({ node }: RigNode): boolean {
         return cluster.shards.every(
-          (shard) => node.router.leaderOf(shard)?.node === cluster.leader(shard).node.id,
+          (shard) => node.requests.router.leaderOf(shard)?.node === cluster.leader(shard).node.id,
         )
       }
 
       function isSettled(): boolean {
         const { running, shards } = cluster
         const isLed = shards.every((shard) =>
-          running.some(({ node }) => node.host.replica(shard)?.serving === true),
+          running.some(({ node }) => node.store.replica(shard)?.serving === true),
         )
         return isLed && running.every((node) => knows(node))
       }
@@ -44,11 +44,11 @@ describe('news of leaders in a cluster', () => {
           else cluster.network.isolate(victim.id)
           const others = cluster.all.filter(({ id }) => id !== victim.id)
           const successor = () =>
-            others.find(({ node }) => node.host.replica(shard)?.serving === true)
+            others.find(({ node }) => node.store.replica(shard)?.serving === true)
           await cluster.time.until(() => successor() !== undefined, 'a new leader', 3_000)
           const { id } = successor()!
           await cluster.time.until(
-            () => others.every(({ node }) => node.router.leaderOf(shard)?.node === id),
+            () => others.every(({ node }) => node.requests.router.leaderOf(shard)?.node === id),
             'every other node to know it',
             HEARD_WITHIN_MS,
           )

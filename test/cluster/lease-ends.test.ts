@@ -34,7 +34,7 @@ describe('the lease of a leader that is cut off', () => {
       const isolatedMs = time.nowMs
       const elected = () =>
         cluster.running.some(
-          ({ id, node }) => id !== old.id && node.host.replica(shard)?.serving === true,
+          ({ id, node }) => id !== old.id && node.store.replica(shard)?.serving === true,
         )
       while (!elected()) {
         await time.pass(1)
@@ -63,12 +63,12 @@ describe('the lease of a leader that asks for its successor', () => {
     network.tap = ({ to }) => (to === old.id ? 'hold' : 'pass')
     const successor = () =>
       cluster.running.find(
-        ({ id, node }) => id !== old.id && node.host.replica(shard)?.serving === true,
+        ({ id, node }) => id !== old.id && node.store.replica(shard)?.serving === true,
       )
     let heldBefore = 0
     while (successor() === undefined) {
       const asked = cluster.running.some(
-        ({ node }) => (node.host.replica(shard)?.node.term ?? 0) > replica.node.term,
+        ({ node }) => (node.store.replica(shard)?.node.term ?? 0) > replica.node.term,
       )
       if (!asked) heldBefore = network.heldPackets.length
       await time.pass(1)

@@ -85,7 +85,7 @@ describe('a node whose log was damaged while it was down', () => {
       await cluster.start(NODE)
       assert.ok(node.directory.raftLog.durableFrames >= frames, `frames: ${damage}`)
       for (const [shard, index] of applied) {
-        const replica = node.node.host.replica(shard)
+        const replica = node.node.store.replica(shard)
         assert.ok(
           replica !== undefined && replica.appliedIndex >= index,
           `shard ${shard}: ${damage}`,

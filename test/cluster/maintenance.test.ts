@@ -50,7 +50,7 @@ describe('maintenance', () => {
     assert.deepEqual(await list(), [])
     await set('7', 90_000)
     cluster.crash(6)
-    const leader = cluster.running.find(({ node }) => node.host.placement?.serving === true)!
+    const leader = cluster.running.find(({ node }) => node.store.placement?.serving === true)!
     cluster.crash(leader.id)
     await cluster.time.pass(10_000)
     await cluster.start(leader.id)

@@ -15,7 +15,7 @@ describe('the health of nodes', () => {
   async function start(nodes: number): Promise<void> {
     cluster = await RigCluster.started({ nodes, settings: { initialShards: 4, memory: '2GiB' } })
     await cluster.time.pass(3_000)
-    leader = cluster.running.find(({ node }) => node.host.placement?.serving === true)!
+    leader = cluster.running.find(({ node }) => node.store.placement?.serving === true)!
     suspected = new Set()
     for (const { node } of cluster.running) {
       node.cluster.onChange((delta) => {
@@ -32,7 +32,7 @@ describe('the health of nodes', () => {
   const livenessOf = ({ id }: RigNode): string => leader.node.cluster.view.node(id)!.liveness
   const problems = (): string[] => {
     const answering = { self: leader.id, refusal: undefined, knowsMap: true }
-    const reports = leader.node.member.reports()
+    const reports = leader.node.membership.placementService.reports()
     return clusterProblems({ ...answering, reports }).map(({ kind, text }) => `${kind}: ${text}`)
   }
 
@@ -62,7 +62,7 @@ describe('the health of nodes', () => {
       [...leader.node.cluster.view.shards.descriptors()].filter(({ replicas }) =>
         replicas.some(({ node, role }) => node === joined.id && role === 'voter'),
       ).length
-    const operators = (): number => leader.node.host.placement!.machine.operators().length
+    const operators = (): number => leader.node.store.placement!.machine.operators().length
     const begun = operators()
     await cluster.time.pass(90_000)
     assert.deepEqual([voters(), operators()], [0, begun])
@@ -103,8 +103,12 @@ describe('the health of nodes', () => {
   ] as const) {
     it(`refuses a joining node that advertises an address where ${what}`, async () => {
       await start(3)
-      const { transport, book } = cluster.node(1).node
-      sinon.stub(transport, 'meet').callThrough().withArgs('localhost:7402').resolves(book.contacts)
+      const { transport, peers } = cluster.node(1).node
+      sinon
+        .stub(transport, 'meet')
+        .callThrough()
+        .withArgs('localhost:7402')
+        .resolves(peers.addressBook.contacts)
       const joining = cluster.newcomer(address, [cluster.node(1).address])
       const stop = sinon.spy()
       joining.listen = () => Promise.resolve(stop)
@@ -126,7 +130,7 @@ describe('the health of nodes', () => {
 
   it('never suspects the placement leader, even if it sends no reports', async () => {
     await start(3)
-    leader.node.heartbeats.close()
+    leader.node.membership.statusReporter.close()
     await cluster.time.pass(12_000)
     assert.deepEqual([...suspected], [])
   })

@@ -26,7 +26,7 @@ describe('a command to placement whose leader is deposed', () => {
   afterEach(() => cluster.assertHealthy())
 
   function leader(): RigNode | undefined {
-    return cluster.running.find((it) => it !== old && it.node.host.placement?.serving === true)
+    return cluster.running.find((it) => it !== old && it.node.store.placement?.serving === true)
   }
 
   /** `verdict`: on what `old` sends to others after it has logged the command. */
@@ -57,7 +57,7 @@ describe('a command to placement whose response is lost', () => {
 
   beforeEach(async () => {
     cluster = await RigCluster.started({ nodes: 3, seed: 31, settings: { initialShards: 1 } })
-    gateway = cluster.running.find(({ node }) => node.host.placement?.serving !== true)!
+    gateway = cluster.running.find(({ node }) => node.store.placement?.serving !== true)!
     cluster.network.tap = ({ to, kind }) =>
       to === gateway.id && kind === 'answer' ? 'drop' : 'pass'
   })

@@ -39,7 +39,7 @@ describe('the placement group', () => {
 
   function leader(): { readonly at: RigNode; readonly placement: PlacementReplica } | undefined {
     for (const at of cluster.running) {
-      const { placement } = at.node.host
+      const { placement } = at.node.store
       if (placement?.serving === true) return { at, placement }
     }
     return undefined
@@ -47,14 +47,14 @@ describe('the placement group', () => {
 
   const group = (): Descriptor | undefined => leader()?.placement.descriptor
 
-  const holds = (id: number): boolean => cluster.node(id).node.host.placement !== undefined
+  const holds = (id: number): boolean => cluster.node(id).node.store.placement !== undefined
 
   async function replace(add: number, from: number): Promise<Operator> {
     await cluster.time.until(() => leader() !== undefined, 'a leader')
     const remove = replicaOn(group()!, nodeId(from))!.replica
     const { node } = leader()!.at
     const reply = await cluster.settled(
-      node.placement.propose({
+      node.membership.placement.propose({
         kind: 'operator-add',
         at: node.clock.now(),
         shard: PLACEMENT_SHARD,
@@ -113,7 +113,9 @@ describe('the placement group', () => {
     for (const id of FOUNDERS) cluster.crash(id)
     const { node } = cluster.node(4)
     const changes = { keyBytes: 2_000 }
-    const reply = await cluster.settled(node.placement.propose({ kind: 'set-settings', changes }))
+    const reply = await cluster.settled(
+      node.membership.placement.propose({ kind: 'set-settings', changes }),
+    )
     assert.equal(reply.kind, 'done')
   })
 
@@ -144,12 +146,12 @@ describe('the placement group', () => {
       const operator = await replace(4, 2)
       const isThere = (): boolean => {
         return cluster.running.some(({ node }) => {
-          const { placement } = node.host
+          const { placement } = node.store
           return placement?.node.isLeader === true && isReached(placement.descriptor)
         })
       }
       await cluster.time.until(isThere, `step ${at}`, 30_000)
-      const { id } = cluster.running.find(({ node }) => node.host.placement?.node.isLeader)!
+      const { id } = cluster.running.find(({ node }) => node.store.placement?.node.isLeader)!
       cluster.crash(id)
       await cluster.time.pass(3_000)
       // Voters are exchanged only while the others could go on without the new one.
@@ -201,7 +203,7 @@ describe('the placement group', () => {
     }
     const { node } = leader()!.at
     const changes = { keyBytes: 2_000 }
-    await cluster.settled(node.placement.propose({ kind: 'set-settings', changes }))
+    await cluster.settled(node.membership.placement.propose({ kind: 'set-settings', changes }))
     const knows = (id: number) => cluster.node(id).node.cluster.limits.keyBytes === 2_000
     await cluster.time.until(() => LATER.every(knows), 'the change on the maps of others', 8_000)
     cluster.network.heal()
@@ -210,7 +212,7 @@ describe('the placement group', () => {
   function set(id: number, to: 'draining' | 'member'): Promise<unknown> {
     const { node } = cluster.node(5)
     return cluster.settled(
-      node.placement.propose({ kind: 'set-node-intent', node: nodeId(id), to }),
+      node.membership.placement.propose({ kind: 'set-node-intent', node: nodeId(id), to }),
     )
   }
 

@@ -46,7 +46,7 @@ describe('placement that is begun anew', () => {
   function propose(id: number, keyBytes: number) {
     const { node } = cluster.node(id)
     const change = { kind: 'set-settings', changes: { keyBytes } } as const
-    return cluster.settled(node.placement.propose(change))
+    return cluster.settled(node.membership.placement.propose(change))
   }
 
   it('works again, and gets new members by itself', async () => {
@@ -70,7 +70,7 @@ describe('placement that is begun anew', () => {
       60_000,
     )
     const ofOldEra = ({ node }: RigNode): boolean => {
-      const { placement } = node.host
+      const { placement } = node.store
       return placement !== undefined && eraOf(placement.descriptor) === 0
     }
     await cluster.time.until(() => !cluster.running.some(ofOldEra), 'no old replica', 60_000)
@@ -103,7 +103,7 @@ describe('placement that is begun anew', () => {
       'node 6 on the map',
       60_000,
     )
-    assert.equal(late.node.registration.refusal, undefined)
+    assert.equal(late.node.membership.registration.refusal, undefined)
   })
 
   /** As `recover`, where the node is down already. */
@@ -126,7 +126,7 @@ describe('placement that is begun anew', () => {
     await cluster.start(3)
     cluster.crash(3)
     await cluster.start(3)
-    await cluster.time.until(() => node.node.host.placement?.serving === true, 'a leader')
+    await cluster.time.until(() => node.node.store.placement?.serving === true, 'a leader')
     assert.equal(eraOn(node), EPOCH)
   })
 })
@@ -145,7 +145,7 @@ describe('placement that is begun anew with an old map', () => {
       if (place().node === to) return
       const request = { kind: 'replace', add: to, remove: place().replica } as const
       await cluster.settled(
-        node.placement.propose({
+        node.membership.placement.propose({
           ...{ kind: 'operator-add', at: node.clock.now(), shard, reason: 'asked', timeoutMs: 0 },
           request,
         }),

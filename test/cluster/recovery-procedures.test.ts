@@ -135,7 +135,7 @@ describe('recovery procedures', () => {
     const lost = lose(2)
     await restartAll()
     await cluster.time.pass(DOWN_AFTER_MS / 2)
-    assert.equal(cluster.node(1).node.time.known, false)
+    assert.equal(cluster.node(1).node.peers.time.known, false)
     await recoverShards()
     await growBack(lost)
   })
@@ -167,7 +167,7 @@ describe('recovery procedures', () => {
     await found(2, { replicas: 1 })
     await operator.remove(cluster.node(2))
     await restartAll()
-    assert.deepEqual([...cluster.node(1).node.peers], [])
+    assert.deepEqual([...cluster.node(1).node.peers.nodes], [])
     await operator.healthy()
     await assertServes()
   })
@@ -180,10 +180,13 @@ describe('recovery procedures', () => {
     const lower = await operator.recoverPlacement(loser)
     const higher = await operator.recoverPlacement(winner)
     assert.ok(higher > lower)
-    const leads = ({ node }: RigNode): boolean => node.host.placement?.serving === true
+    const leads = ({ node }: RigNode): boolean => node.store.placement?.serving === true
     await cluster.time.until(() => leads(loser) && leads(winner), 'two placement leaders')
     const change = { kind: 'set-settings', changes: { keyBytes: 2_000 } } as const
-    assert.equal((await cluster.settled(loser.node.placement.propose(change))).kind, 'done')
+    assert.equal(
+      (await cluster.settled(loser.node.membership.placement.propose(change))).kind,
+      'done',
+    )
     cluster.network.heal()
     await cluster.time.until(() => eraOf(loser.node.cluster.view.placement) === higher, 'one epoch')
     assert.equal(leads(loser), false)

@@ -6,7 +6,7 @@ import { RELEASE } from '../../src/base/release.ts'
 import { resolveConfig, settingsOfFlags } from '../../src/config/load.ts'
 import type { ClusterReports, NodeReport } from '../../src/net/peer/transport.ts'
 import { clusterProblems } from '../../src/server/admin/cluster-problems.ts'
-import { WELL } from '../../src/server/multiraft/peer-standings.ts'
+import { WELL } from '../../src/server/peers/peer-standings.ts'
 import { RefusedNodes } from '../../src/server/control/refused-nodes.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
 import { RigNode } from './rig/rig-node.ts'
@@ -29,7 +29,7 @@ function stranger(cluster: RigCluster, id: number, listen: string): RigNode {
 }
 
 function lastIndexOfPlacement(cluster: RigCluster): number {
-  return Math.max(...cluster.running.map(({ node }) => node.host.placement!.node.lastIndex))
+  return Math.max(...cluster.running.map(({ node }) => node.store.placement!.node.lastIndex))
 }
 
 describe('a node that placement does not take', () => {
@@ -44,8 +44,8 @@ describe('a node that placement does not take', () => {
     assert.equal(node.node.ready, false)
     assert.match(node.node.notReadyBecause!, /does not take this node: there is no node 9/)
     assert.equal(node.failures.length, 1, 'it is said once')
-    const leader = cluster.running.find((it) => it.node.host.placement?.serving)!
-    assert.deepEqual(leader.node.member.reports().refused, [
+    const leader = cluster.running.find((it) => it.node.store.placement?.serving)!
+    assert.deepEqual(leader.node.membership.placementService.reports().refused, [
       {
         node: 9,
         address: '127.0.0.1:7409',
@@ -54,7 +54,11 @@ describe('a node that placement does not take', () => {
     ])
     node.crash()
     await cluster.time.pass(20_000)
-    assert.deepEqual(leader.node.member.reports().refused, [], 'it has given up')
+    assert.deepEqual(
+      leader.node.membership.placementService.reports().refused,
+      [],
+      'it has given up',
+    )
     cluster.assertHealthy()
   })
 

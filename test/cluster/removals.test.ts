@@ -29,7 +29,7 @@ describe('a node of the placement group that is removed', () => {
   const members = (): number[] => [...view().placementNodes].sort((a, b) => a - b)
   const until = (isSo: () => boolean, what: string) => cluster.time.until(isSo, what, 300_000)
   const leader = (): number | undefined =>
-    cluster.running.find(({ node }) => node.host.placement?.serving === true)?.id
+    cluster.running.find(({ node }) => node.store.placement?.serving === true)?.id
 
   async function remove(id: number, lost = false): Promise<void> {
     const by = cluster.running.find((node) => node.id !== id)!.node

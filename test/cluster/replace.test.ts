@@ -43,7 +43,7 @@ describe('a replica that is replaced', () => {
     const remove = from === 0 ? 0 : replicaOn(onMap(), from)!.replica
     const { node } = cluster.running[0]!
     const reply = await cluster.settled(
-      node.placement.propose({
+      node.membership.placement.propose({
         kind: 'operator-add',
         at: node.clock.now(),
         shard,
@@ -58,7 +58,7 @@ describe('a replica that is replaced', () => {
 
   function operator(id: number): Operator | undefined {
     for (const { node } of cluster.running) {
-      const { placement } = node.host
+      const { placement } = node.store
       if (placement?.serving === true) return placement.machine.operator(id)
     }
     return undefined
@@ -69,7 +69,7 @@ describe('a replica that is replaced', () => {
   }
 
   function holds(node: NodeId): boolean {
-    return cluster.node(node).node.host.replica(shard) !== undefined
+    return cluster.node(node).node.store.replica(shard) !== undefined
   }
 
   for (const who of ['follower', 'leader'] as const) {
@@ -160,7 +160,7 @@ describe('a replica that is replaced', () => {
       operator: id,
       reason: 'no',
     } as const
-    await cluster.settled(node.placement.propose(cancel))
+    await cluster.settled(node.membership.placement.propose(cancel))
     await cluster.time.until(() => replicaOn(onMap(), free) === undefined, 'the learner is gone')
     await cluster.time.until(() => !holds(free), 'its replica is destroyed')
     assert.ok(replicaOn(onMap(), follower) !== undefined)
@@ -170,7 +170,7 @@ describe('a replica that is replaced', () => {
     const { free, follower, leader } = places()
     const operator = await replace(free, follower)
     await cluster.time.until(() => replicaOn(onMap(), free) !== undefined, 'a learner')
-    const placement = cluster.running.find(({ node }) => node.host.placement?.serving === true)!
+    const placement = cluster.running.find(({ node }) => node.store.placement?.serving === true)!
     for (const id of new Set([leader, nodeId(placement.id)])) {
       cluster.crash(id)
       await cluster.time.pass(2_000)
@@ -198,7 +198,7 @@ describe('the only replica of a shard', () => {
       reason: 'asked',
       timeoutMs: 0,
     } as const
-    await cluster.settled(node.placement.propose({ ...operator, at: node.clock.now() }))
+    await cluster.settled(node.membership.placement.propose({ ...operator, at: node.clock.now() }))
     const isThere = (): boolean => places().length === 1 && places()[0]!.node === to
     await cluster.time.until(isThere, `the replica is on node ${to}`, 60_000)
     cluster.assertHealthy()

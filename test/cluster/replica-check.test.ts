@@ -26,7 +26,7 @@ async function started(seed: number, settings: Settings = ON_REQUEST, nodes = 3)
   const cluster = await RigCluster.started({ nodes, seed, settings })
   const [{ node }] = cluster.running as [RigNode]
   const kept = await cluster.settled(
-    node.placement.propose({
+    node.membership.placement.propose({
       ...{ kind: 'alter-keyspace', name: 'default', id: 0, retentionMs: RETENTION_MS },
       ...{ policy: undefined, quotaBytes: undefined },
     }),
@@ -146,13 +146,13 @@ describe('a check of replicas', () => {
     await write(cluster, 10)
     const { node: leader } = cluster.leader(shard!)
     const via = cluster.running.find(({ id }) => id !== leader.id)!.id
-    leader.node.checks.answer({ shard: shard!, check: 0 })
+    leader.node.maintenance.checks.answer({ shard: shard!, check: 0 })
     const child = await splitShard(cluster, shard!)
     for (const one of [shard!, child]) {
       const report = await checked(cluster, one, via)
       assert.deepEqual([report.state, report.differences], ['done', []])
     }
-    cluster.leader(shard!).node.node.checks.answer({ shard: shard!, check: 0 })
+    cluster.leader(shard!).node.node.maintenance.checks.answer({ shard: shard!, check: 0 })
     await cluster.time.pass(700)
     const lost = cluster.leader(shard!).node.id
     cluster.crash(lost)
@@ -224,7 +224,7 @@ describe('a replica that differs', () => {
 
   async function problems(cluster: RigCluster, via: number): Promise<string[]> {
     const { node } = cluster.node(via)
-    const reports = await cluster.settled(node.placement.reports())
+    const reports = await cluster.settled(node.membership.placement.reports())
     const asked = { self: node.self, refusal: undefined, knowsMap: true, reports }
     // Simulated nodes exceed their memory.
     const found = clusterProblems(asked).filter(({ kind }) => kind !== 'memory')
@@ -245,22 +245,22 @@ describe('a replica that differs', () => {
       await quiet(cluster)
       const { node: leader } = cluster.leader(shard!)
       const wrong = cluster.running.find(({ id }) => (id === leader.id) === (who === 'leader'))!
-      const before = wrong.node.host.replica(shard!)!.replica
+      const before = wrong.node.store.replica(shard!)!.replica
       await loseRow(cluster, wrong.id)
       await checked(cluster, shard!)
-      const [found] = leader.node.checks.alarms()
+      const [found] = leader.node.maintenance.checks.alarms()
       const place = `shard ${shard!} on node ${wrong.id} differs from the others`
       assert(found!.text.includes(place), found!.text)
       assert.equal(leader.failures.length, 1, 'it is logged as an error, once')
       await cluster.time.until(
-        () => (wrong.node.host.replica(shard!)?.replica ?? before) > before,
+        () => (wrong.node.store.replica(shard!)?.replica ?? before) > before,
         'a new replica',
         120_000,
       )
-      const alarms = cluster.running.flatMap(({ node }) => node.checks.alarms())
+      const alarms = cluster.running.flatMap(({ node }) => node.maintenance.checks.alarms())
       assert.deepEqual(alarms, [], 'the new one is not blamed for the old one')
       await cluster.time.until(
-        () => cluster.running.every(({ node }) => node.checks.alarms().length === 0),
+        () => cluster.running.every(({ node }) => node.maintenance.checks.alarms().length === 0),
         'no alarm any more',
         120_000,
       )
@@ -286,13 +286,15 @@ describe('a replica that differs', () => {
     await cluster.time.pass(2_000)
     assert.deepEqual(await problems(cluster, other.id), ['replicas-differ 0'])
 
-    const heir = other.node.host.replica(shard!)!
+    const heir = other.node.store.replica(shard!)!
     leader.node.driver.replica(shard!)!.node.transferLeader(heir.replica)
     leader.node.driver.touch(shard!)
     await cluster.time.until(() => heir.serving, 'another leader')
     // Leadership goes back in the end, to where it is balanced.
     await cluster.time.pass(30_000)
-    const alarmed = cluster.running.filter(({ node }) => node.checks.alarms().length > 0)
+    const alarmed = cluster.running.filter(
+      ({ node }) => node.maintenance.checks.alarms().length > 0,
+    )
     assert.deepEqual(alarmed, [cluster.leader(shard!).node], 'only the leader keeps the alarm')
     assert.deepEqual(await problems(cluster, other.id), ['replicas-differ 0'])
     await plant(cluster, other.id, (batch) => batch.put(row.key, row.value))
@@ -311,7 +313,7 @@ describe('a replica that differs', () => {
     const report = await checked(cluster, shard!)
     assert.deepEqual(report.differences[0]!.nodes, [])
     assert.deepEqual(new Set(report.replicas.map(({ state }) => state)), new Set(['unclear']))
-    const alarms = cluster.running.flatMap(({ node }) => node.checks.alarms())
+    const alarms = cluster.running.flatMap(({ node }) => node.maintenance.checks.alarms())
     assert.equal(alarms.length, 1)
     assert.equal(alarms[0]!.node, 0)
     assert.match(alarms[0]!.text, /no majority says which one is right/)

@@ -13,7 +13,7 @@ describe('a replica that was removed from a node', () => {
     assert.ok(shard !== undefined)
     const leader = cluster.leader(shard).node.id
     const victim = cluster.running.find(({ id }) => id !== leader)!
-    const { replica } = victim.node.host.replica(shard)!
+    const { replica } = victim.node.store.replica(shard)!
 
     victim.node.driver.remove(shard)
     const removed = victim.directory.raftLog.drop(shard, replicaId(replica + 1))
@@ -23,8 +23,8 @@ describe('a replica that was removed from a node', () => {
     await cluster.ready()
     await cluster.time.pass(5_000)
 
-    assert.ok(victim.node.host.replica(cluster.shards[1]!) !== undefined, 'the others are back')
-    assert.equal(victim.node.host.replica(shard), undefined)
+    assert.ok(victim.node.store.replica(cluster.shards[1]!) !== undefined, 'the others are back')
+    assert.equal(victim.node.store.replica(shard), undefined)
     assert.equal(victim.directory.raftLog.findShard(shard), undefined)
     cluster.assertHealthy()
   })
@@ -44,7 +44,7 @@ describe('a node that lost its disk', () => {
         await cluster.time.pass(1)
         if (!wiped.isUp) continue
         for (const shard of shards) {
-          assert.equal(wiped.node.host.replica(shard), undefined)
+          assert.equal(wiped.node.store.replica(shard), undefined)
           assert.equal(wiped.directory.raftLog.findShard(shard), undefined)
         }
       }

@@ -49,7 +49,7 @@ describe('an exception while a request is served', () => {
           throw BUG
         },
       }
-      runInScope(scope, () => node.node.gateway.request(from, request))
+      runInScope(scope, () => node.node.requests.gateway.request(from, request))
     })
     return cluster.settled(failure)
   }
@@ -94,7 +94,7 @@ describe('an exception while a request is served', () => {
     const { name } = await send(leader, { transact: { then: keys.map(put) } })
     assert.equal(name, 'OUTCOME_UNKNOWN')
     for (const key of keys) assert.equal(await get(key), 'new')
-    assert.equal(leader.node.transactions.committing, 0)
+    assert.equal(leader.node.requests.transactions.committing, 0)
     cluster.assertHealthy()
   })
 

@@ -40,7 +40,7 @@ describe('a node that restarts', () => {
       await cluster.start(voter.id)
       const elected = () =>
         cluster.running.some(
-          ({ id, node }) => id !== old.id && node.host.replica(shard)?.serving === true,
+          ({ id, node }) => id !== old.id && node.store.replica(shard)?.serving === true,
         )
       while (!elected()) {
         await time.pass(1)

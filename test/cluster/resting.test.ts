@@ -17,7 +17,7 @@ describe('a node that rests', () => {
   afterEach(() => cluster.assertHealthy())
 
   const ledBy1 = (): number =>
-    cluster.shards.filter((s) => cluster.node(1).node.host.leads(s)).length
+    cluster.shards.filter((s) => cluster.node(1).node.store.leads(s)).length
 
   function rest(forMs: number, plan = false) {
     const request = new wire.RestNodeRequest({ node: 1, forMs, plan })
@@ -32,7 +32,7 @@ describe('a node that rests', () => {
     await cluster.time.until(() => ledBy1() === 0, 'no leader on node 1', 3_000)
     await cluster.time.pass(REST_MS / 2)
     assert.equal(ledBy1(), 0)
-    assert.equal(cluster.node(1).node.host.count, cluster.shards.length)
+    assert.equal(cluster.node(1).node.store.count, cluster.shards.length)
     await cluster.time.until(() => ledBy1() > 0, 'its share again', 60_000)
   })
 

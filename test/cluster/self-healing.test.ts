@@ -31,7 +31,9 @@ describe('a cluster that changes', () => {
     })
 
   async function propose(command: PlacementCommand): Promise<void> {
-    const reply = await cluster.settled(cluster.running[0]!.node.placement.propose(command))
+    const reply = await cluster.settled(
+      cluster.running[0]!.node.membership.placement.propose(command),
+    )
     assert.ok(reply.kind !== 'error', JSON.stringify(reply))
   }
 
@@ -57,7 +59,7 @@ describe('a cluster that changes', () => {
     await readAll()
     // What it comes back with is of no use any more.
     await cluster.start(4)
-    const old = (): number => cluster.node(4).node.host.count
+    const old = (): number => cluster.node(4).node.store.count
     await cluster.time.until(() => old() === countOn(4), 'old replicas are destroyed', SOON_MS)
   })
 
@@ -69,7 +71,7 @@ describe('a cluster that changes', () => {
       request: { kind: 'drain', node: nodeId(4) },
     })
     await cluster.time.until(() => countOn(4) === 0 && isWhole(), 'node 4 is empty', SOON_MS)
-    await cluster.time.until(() => cluster.node(4).node.host.count === 0, 'its disk, too', SOON_MS)
+    await cluster.time.until(() => cluster.node(4).node.store.count === 0, 'its disk, too', SOON_MS)
     await readAll()
     await propose({ kind: 'set-node-intent', node: nodeId(4), to: 'member' })
     await cluster.time.until(() => countOn(4) >= 5 && isWhole(), 'it has its share', 4 * SOON_MS)

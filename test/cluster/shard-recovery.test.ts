@@ -174,7 +174,7 @@ describe('a shard that has lost its majority', () => {
     const { node } = cluster.node(free.id)
     const remove = onMap(shard)!.replicas.find((place) => place.node === survivor)!.replica
     await cluster.settled(
-      node.placement.propose({
+      node.membership.placement.propose({
         ...{ kind: 'operator-add', at: node.clock.now(), shard, reason: 'asked', timeoutMs: 0 },
         request: { kind: 'replace', add: free.id, remove },
       }),
@@ -195,7 +195,7 @@ describe('a shard that has lost its majority', () => {
     const heir = await recovered()
     for (const node of lost) await cluster.start(node)
     const holds = (): boolean =>
-      cluster.running.some(({ node }) => node.host.replica(shard) !== undefined)
+      cluster.running.some(({ node }) => node.store.replica(shard) !== undefined)
     await cluster.time.until(() => !holds(), 'its replicas are destroyed', SOON_MS)
     for (const node of lost) {
       assert.equal(cluster.node(node).node.cluster.view.shards.byShard(shard), undefined)
@@ -215,23 +215,23 @@ describe('a shard that has lost its majority', () => {
         else cluster.node(node).time.resume()
       }
       const serves = (): boolean =>
-        lost.some((node) => cluster.node(node).node.host.replica(shard)?.serving === true)
+        lost.some((node) => cluster.node(node).node.store.replica(shard)?.serving === true)
       for (let looks = 0; looks < 200; looks++) {
         await cluster.time.pass(100)
         assert.equal(serves(), false, `an old replica serves after look ${looks}`)
       }
       cluster.network.heal()
       const holds = (): boolean =>
-        cluster.running.some(({ node }) => node.host.replica(shard) !== undefined)
+        cluster.running.some(({ node }) => node.store.replica(shard) !== undefined)
       await cluster.time.until(() => !holds(), 'its replicas are destroyed', SOON_MS)
     })
   }
 
   it('is not served by an old majority with the old placement leader after a pause', async () => {
-    const leads = (): boolean => cluster.node(lost[0]!).node.host.placement?.serving === true
-    const placement = cluster.running.find(({ node }) => node.host.placement?.serving === true)!
+    const leads = (): boolean => cluster.node(lost[0]!).node.store.placement?.serving === true
+    const placement = cluster.running.find(({ node }) => node.store.placement?.serving === true)!
     if (!leads()) {
-      placement.node.host.placement!.node.transferLeader(replicaId(lost[0]!))
+      placement.node.store.placement!.node.transferLeader(replicaId(lost[0]!))
       placement.node.driver.touch(PLACEMENT_SHARD)
     }
     await cluster.time.until(leads, 'placement is led by a node that will be lost', SOON_MS)
@@ -243,7 +243,7 @@ describe('a shard that has lost its majority', () => {
     await recovered()
     for (const node of lost) cluster.node(node).time.resume()
     const serves = (): boolean =>
-      lost.some((node) => cluster.node(node).node.host.replica(shard)?.serving === true)
+      lost.some((node) => cluster.node(node).node.store.replica(shard)?.serving === true)
     for (let looks = 0; looks < 200; looks++) {
       await cluster.time.pass(100)
       assert.equal(serves(), false, `an old replica serves after look ${looks}`)
@@ -259,7 +259,7 @@ describe('a shard that has lost its majority', () => {
       await cluster.start(survivor)
       await cluster.time.pass(delayMs)
     }
-    const leader = cluster.running.find(({ node }) => node.host.placement?.serving === true)
+    const leader = cluster.running.find(({ node }) => node.store.placement?.serving === true)
     if (leader !== undefined) {
       cluster.crash(leader.id)
       await cluster.time.pass(2_000)
@@ -334,7 +334,7 @@ describe('a shard that has lost its majority', () => {
     beforeEach(async () => {
       const shards = keysOfShards(cluster)
       other = [...shards].find(([id]) => id !== shard)![1]
-      const replica = cluster.node(survivor).node.host.replica(shard)!
+      const replica = cluster.node(survivor).node.store.replica(shard)!
       const end = replica.node.lastIndex
       // The survivor gets the prepare into its log, and never hears that it is committed.
       cluster.network.tap = ({ from, to, kind }) => {

@@ -46,8 +46,8 @@ async function stallTransfer({ cluster, leader, follower }: Lagging): Promise<vo
 }
 
 async function handOver({ cluster, shard, leader, third }: Lagging): Promise<void> {
-  const heir = third.node.host.replica(shard)!
-  leader.node.host.replica(shard)!.node.transferLeader(heir.replica)
+  const heir = third.node.store.replica(shard)!
+  leader.node.store.replica(shard)!.node.transferLeader(heir.replica)
   leader.node.driver.touch(shard)
   await cluster.time.until(() => heir.node.isLeader, 'the new leader')
 }

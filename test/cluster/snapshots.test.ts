@@ -134,7 +134,7 @@ describe('a follower far behind', () => {
     async function broken(seed: number, chunks: number) {
       const lagging = await laggingCluster(seed)
       const { cluster, leader, follower } = lagging
-      const asked = sinon.spy(leader.node.snapshots, 'send')
+      const asked = sinon.spy(leader.node.store.snapshots, 'send')
       let requests = 0
       cluster.network.tap = ({ kind, from }) =>
         kind === 'snapshot-chunk' && from === follower.id && ++requests === chunks + 1

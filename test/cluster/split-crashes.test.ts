@@ -46,7 +46,7 @@ describe('a crash around a split', () => {
         }
       }
       await write(0)
-      await cluster.time.until(() => cluster.node(1).node.host.replica(child) !== undefined, 'it')
+      await cluster.time.until(() => cluster.node(1).node.store.replica(child) !== undefined, 'it')
       const endMs = cluster.time.nowMs + 40 * round
       for (let value = 1; cluster.time.nowMs < endMs; value++) await write(value)
       cluster.crash(1)
@@ -76,7 +76,7 @@ describe('a crash around a split', () => {
       'the split applied',
     )
     await cluster.time.pass(1_000)
-    assert.equal(node.node.host.replica(child), undefined)
+    assert.equal(node.node.store.replica(child), undefined)
     cluster.crash(1)
     node.diskLatencyMs = () => 0.2
     await cluster.start(1)
@@ -92,12 +92,12 @@ describe('lists of garbage', () => {
   it('stay until the child of a child has copied them, too', async () => {
     const cluster = await filled(1, 155)
     const [shard] = cluster.shards
-    const { host } = cluster.node(1).node
-    const serves = (one: ShardId) => () => host.replica(one)?.serving === true
+    const { store } = cluster.node(1).node
+    const serves = (one: ShardId) => () => store.replica(one)?.serving === true
     const split = (parent: ShardId, child: ShardId, token: number): void => {
-      const { epoch } = host.replica(parent)!.descriptor
+      const { epoch } = store.replica(parent)!.descriptor
       const command = { kind: 'split', child, token, epoch, shares: [] } as const
-      host.submit(parent, {
+      store.submit(parent, {
         command,
         bytes: encodeCommand(command),
         log: false,
@@ -112,8 +112,8 @@ describe('lists of garbage', () => {
     await cluster.time.until(serves(child), 'the child')
     split(child, grandchild, 3 * 2 ** 30)
     await cluster.time.until(serves(grandchild), 'its child')
-    assert.deepEqual(host.replica(grandchild)!.machine.inherits, [child, shard])
-    const { garbage } = host.replica(shard!)!.machine
+    assert.deepEqual(store.replica(grandchild)!.machine.inherits, [child, shard])
+    const { garbage } = store.replica(shard!)!.machine
     garbage.listsCopied(child)
     assert(garbage.isKept)
     garbage.listsCopied(grandchild)
@@ -141,7 +141,7 @@ describe('a node', () => {
     await cluster.start(node.id)
     const before = node.directory.raftLog.shard(child).replica
     await cluster.time.until(
-      () => (node.node.host.replica(child)?.replica ?? before) > before,
+      () => (node.node.store.replica(child)?.replica ?? before) > before,
       'a replica with an id of its own',
       120_000,
     )
@@ -160,9 +160,9 @@ describe('a node', () => {
     await cluster.ready()
     const client = cluster.client(leader.id)
     for (const name of names) assert.equal(await cluster.settled(client.get(name)), name)
-    assert.equal(node.node.host.replica(expected), undefined)
+    assert.equal(node.node.store.replica(expected), undefined)
     await cluster.settled(node.node.driver.pump.caughtUp())
-    const { machine } = node.node.host.replica(shard!)!
+    const { machine } = node.node.store.replica(shard!)!
     const { range } = cluster.running[0]!.node.cluster.view.shards.byShard(expected)!
     for (const bounds of versionRangesOf(machine.segment, [DEFAULT_KEYSPACE], range)) {
       assert.deepEqual(await cluster.settled(node.directory.engine.iterate(bounds)), [])
@@ -189,10 +189,10 @@ describe('a node', () => {
       'the child on its map',
     )
     await cluster.time.pass(5_000)
-    assert.equal(node.node.host.replica(child), undefined)
+    assert.equal(node.node.store.replica(child), undefined)
     holdsBack = false
     for (const one of [shard!, child]) await cluster.assertEqualReplicas(one)
-    const segments = [shard!, child].map((one) => node.node.host.replica(one)!.machine.segment)
+    const segments = [shard!, child].map((one) => node.node.store.replica(one)!.machine.segment)
     assert.equal(segments[0], segments[1])
     cluster.assertHealthy()
   })
@@ -210,7 +210,7 @@ describe('a node', () => {
     await cluster.start(node.id)
     const shards = [shard!, child, grandchild]
     for (const one of shards) await cluster.assertEqualReplicas(one)
-    const segments = shards.map((one) => node.node.host.replica(one)!.machine.segment)
+    const segments = shards.map((one) => node.node.store.replica(one)!.machine.segment)
     assert.equal(new Set(segments).size, 1, 'all came by splits')
     cluster.assertHealthy()
   })

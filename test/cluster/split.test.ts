@@ -168,7 +168,7 @@ describe('a transaction', () => {
     await cluster.time.until(() => cut, 'the request on its way')
     await cluster.time.pass(50)
     const split = await cluster.settled(
-      other!.node.placement.propose({
+      other!.node.membership.placement.propose({
         kind: 'operator-add',
         at: other!.node.clock.now(),
         shard: shard!,
@@ -273,9 +273,9 @@ describe('garbage of both halves', () => {
     const { node } = cluster.node(1)
     const keep = { kind: 'alter-keyspace', name: 'default', id: 0, retentionMs: 10_000 } as const
     const changes = { transactionLifetimeMs: 1_000 }
-    await cluster.settled(node.placement.propose({ kind: 'set-settings', changes }))
+    await cluster.settled(node.membership.placement.propose({ kind: 'set-settings', changes }))
     await cluster.settled(
-      node.placement.propose({ ...keep, policy: undefined, quotaBytes: undefined }),
+      node.membership.placement.propose({ ...keep, policy: undefined, quotaBytes: undefined }),
     )
     for (let round = 0; round < 3; round++) {
       await cluster.settled(Promise.all(names.map((name) => client.put(name, `${round}`))))
@@ -284,7 +284,7 @@ describe('garbage of both halves', () => {
     await cluster.ready()
     const inherits = (): boolean =>
       cluster.running.some(
-        ({ node }) => (node.host.replica(child)?.machine.inherits.length ?? 1) > 0,
+        ({ node }) => (node.store.replica(child)?.machine.inherits.length ?? 1) > 0,
       )
     await cluster.time.until(() => !inherits(), 'copies of the lists')
     const historyOf = async (id: number): Promise<number> => {
@@ -413,7 +413,7 @@ describe('a follower that missed a split', () => {
     await cluster.settled(Promise.all(names.map((name) => client.put(name, name))))
     await cluster.start(follower.id)
     for (const one of [shard!, child]) await cluster.assertEqualReplicas(one)
-    const segmentOf = (one: ShardId) => follower.node.host.replica(one)!.machine.segment
+    const segmentOf = (one: ShardId) => follower.node.store.replica(one)!.machine.segment
     assert.equal(segmentOf(child), segmentOf(shard!))
     cluster.assertHealthy()
   })

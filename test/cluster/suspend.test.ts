@@ -25,9 +25,9 @@ describe('a suspended machine', () => {
 
   const others = (): RigNode[] => cluster.running.filter((node) => node !== leader)
   const terms = (): number[] =>
-    cluster.running.flatMap(({ node: { host } }) => [
-      host.replica(cluster.shards[0]!)!.node.term,
-      host.placement!.node.term,
+    cluster.running.flatMap(({ node: { store } }) => [
+      store.replica(cluster.shards[0]!)!.node.term,
+      store.placement!.node.term,
     ])
 
   /** The leader sleeps while the others overwrite the key, and is still cut off when it wakes. */
@@ -79,7 +79,10 @@ describe('a suspended machine', () => {
     await assert.rejects(read(recent), { code: 'NO_QUORUM' })
     await assert.rejects(read({ consistency: CONSISTENCY_SNAPSHOT }), { code: 'NO_QUORUM' })
     cluster.network.heal()
-    await cluster.time.until(() => leader.node.time.possibleLagMicros() === 0, 'an agreed time')
+    await cluster.time.until(
+      () => leader.node.peers.time.possibleLagMicros() === 0,
+      'an agreed time',
+    )
     assert.equal(await read(recent), 'new')
   })
 
@@ -96,27 +99,30 @@ describe('a suspended machine', () => {
     await cluster.time.pass(3_000)
     gateway.time.wake()
     await assert.rejects(scan(), { code: 'NO_QUORUM' })
-    await cluster.time.until(() => gateway.node.time.possibleLagMicros() === 0, 'an agreed time')
+    await cluster.time.until(
+      () => gateway.node.peers.time.possibleLagMicros() === 0,
+      'an agreed time',
+    )
     assert.equal(await scan(), 'new')
   })
 
   it('does not say as the old placement leader that its map is current', async () => {
     await start(3)
-    leader = cluster.running.find(({ node }) => node.host.placement!.serving)!
+    leader = cluster.running.find(({ node }) => node.store.placement!.serving)!
     await overwriteDuringSuspend()
-    const { registration } = others()[0]!.node
+    const { registration } = others()[0]!.node.membership
     const report: NodeHeartbeat = { ...registration.describe(), shards: [], full: false }
-    assert.equal(leader.node.member.heartbeat(report).notLeader, true)
+    assert.equal(leader.node.membership.placementService.heartbeat(report).notLeader, true)
   })
 
   it('acknowledges nothing with an old majority after a suspend long enough to be replaced', async () => {
     await start(5)
     const shard = cluster.shards[0]!
     // Together they are a majority of the shard, and none of the placement group.
-    const isVoter = ({ node }: RigNode): boolean => node.host.placement !== undefined
+    const isVoter = ({ node }: RigNode): boolean => node.store.placement !== undefined
     await cluster.time.until(() => cluster.running.every(isVoter), 'five placement members', 60_000)
     leader = cluster.leader(shard).node
-    const sleepers = [leader, others().find(({ node }) => node.host.replica(shard) !== undefined)!]
+    const sleepers = [leader, others().find(({ node }) => node.store.replica(shard) !== undefined)!]
     for (const { time } of sleepers) time.suspend()
     cluster.network.isolate(...sleepers.map(({ id }) => nodeId(id)))
     await cluster.time.pass(25_000)
@@ -129,7 +135,7 @@ describe('a suspended machine', () => {
     const results = Promise.allSettled([...early, late])
     const states = (await cluster.settled(results)).map(({ status }) => status)
     assert.deepEqual(states, ['rejected', 'rejected', 'rejected'])
-    const { node } = leader.node.host.replica(shard)!
+    const { node } = leader.node.store.replica(shard)!
     await cluster.time.until(() => !node.isLeader, 'the old leader steps down')
   })
 

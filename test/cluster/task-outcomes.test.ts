@@ -38,7 +38,7 @@ describe('the outcome of a move task', () => {
   }
 
   async function ended({ id }: Task): Promise<[state: string, note: string]> {
-    const { placement } = cluster.node(1).node.host
+    const { placement } = cluster.node(1).node.store
     const task = (): Task | undefined => placement!.machine.tasks().find((each) => each.id === id)
     await cluster.time.until(() => (task()?.state ?? 'running') !== 'running', 'the end', 120_000)
     return [task()!.state, task()!.note]

@@ -216,7 +216,7 @@ describe('the tasks of a cluster', () => {
     assert.ok(cluster.time.nowMs < 120_000, 'long before five minutes have passed')
     await cluster.time.pass(3_000)
     // What it reported last, such as a full disk, is no problem of the cluster any more.
-    const { nodes } = await settled(gateway(1).placement.reports())
+    const { nodes } = await settled(gateway(1).membership.placement.reports())
     assert.deepEqual(nodes.map(({ node }) => node).sort(), [1, 2, 3])
   })
 
@@ -226,7 +226,7 @@ describe('the tasks of a cluster', () => {
     const asker = [1, 2, 3, 4].find((id) => id !== before && id !== heir)!
     let hasLed = false
     cluster.network.tap = ({ kind, to }) => {
-      hasLed ||= cluster.node(heir).node.router.leaderOf(shard)?.node === heir
+      hasLed ||= cluster.node(heir).node.requests.router.leaderOf(shard)?.node === heir
       return kind === 'answer' && to === asker ? 'drop' : 'pass'
     }
     const request = new wire.TransferLeaderRequest({ shard, to: heir })

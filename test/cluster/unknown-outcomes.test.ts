@@ -64,7 +64,7 @@ describe('unary writes without ids', () => {
     const answer = new Promise<wire.Response.$Properties>((resolve) => {
       const respond = (_: number, response: wire.Response.$Properties): void => resolve(response)
       const from = { client: '', actor: '', peer: 'test', connected: true, respond }
-      cluster.node(1).node.gateway.request(from, request)
+      cluster.node(1).node.requests.gateway.request(from, request)
     })
     return cluster.settled(answer)
   }

@@ -141,7 +141,7 @@ class Upgrades {
         if (isUser !== undefined) assert.equal(known.includes(name), isUser, this.told.join('\n'))
       }
     }
-    const machines = cluster.running.map(({ node }) => node.host.placement!.machine)
+    const machines = cluster.running.map(({ node }) => node.store.placement!.machine)
     const indexes = (): number => new Set(machines.map(({ appliedIndex }) => appliedIndex)).size
     await cluster.time.until(() => indexes() === 1, 'placement at one index')
     const states = new Set(machines.map((machine) => machine.toSnapshot().toString()))

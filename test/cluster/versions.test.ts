@@ -26,7 +26,7 @@ async function reaches(cluster: RigCluster, version: number): Promise<void> {
 
 async function placementLeader(cluster: RigCluster): Promise<RigNode> {
   const leader = (): RigNode | undefined =>
-    cluster.running.find(({ node }) => node.host.placement?.serving === true)
+    cluster.running.find(({ node }) => node.store.placement?.serving === true)
   await cluster.time.until(() => leader() !== undefined, 'a leader of placement')
   return leader()!
 }
@@ -122,9 +122,9 @@ describe('a rolling upgrade', function () {
     const cluster = await RigCluster.started({ nodes: 3, seed: 15 })
     const { node } = await placementLeader(cluster)
     const heir = node === cluster.node(1).node ? 2 : 1
-    node.host.placement!.node.transferLeader(replicaId(heir))
+    node.store.placement!.node.transferLeader(replicaId(heir))
     node.driver.touch(PLACEMENT_SHARD)
-    const serves = (): boolean => cluster.node(heir).node.host.placement!.serving
+    const serves = (): boolean => cluster.node(heir).node.store.placement!.serving
     await cluster.time.until(serves, 'another leader')
     await finalize(cluster, heir)
     cluster.assertHealthy()
@@ -164,8 +164,8 @@ describe('a rolling upgrade', function () {
   it('is held though every node speaks a newer version in the moment in which a person asks', async () => {
     const cluster = await RigCluster.started({ nodes: 3, seed: 19 })
     const { node } = await placementLeader(cluster)
-    const replica = node.host.placement!
-    const reports = node.member.reports().nodes.map((report) => {
+    const replica = node.store.placement!
+    const reports = node.membership.placementService.reports().nodes.map((report) => {
       return { ...report, speaks: NEXT.speaks }
     })
     const held = { to: PRESENT, software: RELEASE.steps.at(-1)!.software, held: true, lives: [] }
@@ -235,7 +235,7 @@ describe('software that does not speak the version of the cluster', () => {
     const leader = await placementLeader(cluster)
     const victim = cluster.running.find((node) => node !== leader)!
     await cluster.time.until(
-      () => leader.node.member.reports().nodes.length === 3,
+      () => leader.node.membership.placementService.reports().nodes.length === 3,
       'the report of each node',
     )
     cluster.network.isolate(victim.id)
@@ -280,7 +280,7 @@ describe('what a node does not know', () => {
     const [[shard, key] = []] = keysOfShards(cluster)
     const { node: leader, replica } = cluster.leader(shard!)
     const others = cluster.all.filter((node) => node !== leader)
-    const before = others.map(({ node }) => node.host.replica(shard!)!.appliedIndex)
+    const before = others.map(({ node }) => node.store.replica(shard!)!.appliedIndex)
     // A bug: it does not ask which rules the others know.
     const { shardSettings } = leader.node.cluster
     leader.node.cluster.shardSettings = { ...shardSettings, evaluationVersion: 9 }
@@ -299,7 +299,7 @@ describe('what a node does not know', () => {
   it('stops it with advice in the log of placement, too', async () => {
     const cluster = await RigCluster.started({ nodes: 3, seed: 6, release: FIRST })
     const leader = await placementLeader(cluster)
-    const { placement } = leader.node.host
+    const { placement } = leader.node.store
     const command = { kind: 'set-cluster-version', to: 2, software: '', held: false, lives: [] }
     // A bug: it is logged though no node knows it.
     placement!.node.propose(Buffer.from(JSON.stringify({ version: 2, command })))
@@ -317,7 +317,7 @@ describe('what a node does not know', () => {
     await cluster.ready()
     const held = { to: 1, software: '0.1.0', held: true, lives: [] }
     const reply = await cluster.settled(
-      cluster.node(1).node.placement.propose({ kind: 'set-cluster-version', ...held }),
+      cluster.node(1).node.membership.placement.propose({ kind: 'set-cluster-version', ...held }),
     )
     assert(reply.kind === 'error' && reply.error === 'UNIMPLEMENTED', JSON.stringify(reply))
     await cluster.time.pass(5_000)
@@ -330,7 +330,9 @@ describe('what a node does not know', () => {
     const leader = await placementLeader(cluster)
     const command = { kind: 'from-the-future' }
     const { notLeader, reply } = await cluster.settled(
-      leader.node.member.propose(Buffer.from(JSON.stringify({ version: 2, command }))),
+      leader.node.membership.placementService.propose(
+        Buffer.from(JSON.stringify({ version: 2, command })),
+      ),
     )
     assert.equal(notLeader, false)
     assert.match(Buffer.from(reply).toString(), /"UNIMPLEMENTED".*runs here and does not know/)

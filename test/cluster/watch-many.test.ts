@@ -48,11 +48,11 @@ describe('many watches at one gateway', function () {
     )
 
   const watchedOf = (id: number): WatchedShards =>
-    (cluster.node(id).node.host as unknown as { watched: WatchedShards }).watched
+    (cluster.node(id).node.store as unknown as { watched: WatchedShards }).watched
   const atLeaders = (): number =>
     cluster.running.reduce((sum, { id }) => sum + watchedOf(id).watcherCount, 0)
   const watchesOf = (id: number): GatewayWatches =>
-    (cluster.node(id).node.gateway as unknown as { watches: GatewayWatches }).watches
+    (cluster.node(id).node.requests.gateway as unknown as { watches: GatewayWatches }).watches
   const atGateways = (): number =>
     cluster.running.reduce((sum, { id }) => sum + watchesOf(id).count, 0)
 

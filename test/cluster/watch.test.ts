@@ -214,7 +214,7 @@ describe('a watch', () => {
 
   it('leaves no request under way when its client is gone: a stop would wait for that one', async () => {
     const client = cluster.client(1)
-    const { gateway } = cluster.node(1).node
+    const { gateway } = cluster.node(1).node.requests
     const first = await cluster.settled(client.ask({ watch: { watch: 1 } }))
     const parked = client.answer({ watch: { watch: 1, token: first.watch!.token ?? null } })
     gateway.closed(client)

@@ -59,9 +59,9 @@ describe('one wrong clock', () => {
   /** Nothing that any node or shard would stamp by is ahead. */
   function assertUnharmed(): void {
     for (const { id, node } of cluster.running) {
-      if (!node.time.known) continue
+      if (!node.peers.time.known) continue
       near(node.clock.peek(), `the clock of node ${id}`)
-      for (const { shard, machine } of node.host.replicas()) {
+      for (const { shard, machine } of node.store.replicas()) {
         const latest = Math.max(machine.lastStamp, machine.ceiling)
         assert.ok(latest <= trueMicros() + BOUND + 100_000, `shard ${shard} on node ${id} is ahead`)
       }
@@ -88,7 +88,7 @@ describe('one wrong clock', () => {
       assert.equal(await alive('held'), keys.length)
       await assertTtlsEndInTime()
       assertUnharmed()
-      assert.deepEqual([...cluster.node(1).node.time.wrongNodes()], [3])
+      assert.deepEqual([...cluster.node(1).node.peers.time.wrongNodes()], [3])
     })
 
     it(`that jumps by ${off / SECOND} s on a node that leads is not stamped by, not once`, async () => {
@@ -200,20 +200,20 @@ describe('one wrong clock', () => {
     cluster.node(3).time.wallOffsetMicros = 200 * SECOND
     await cluster.start(3)
     await cluster.time.pass(2_000)
-    assert.ok(!cluster.node(3).node.time.known)
+    assert.ok(!cluster.node(3).node.peers.time.known)
     assert.ok(!cluster.node(3).node.ready)
     // Both are patient for as long, so that leaders are elected before anybody knows the time.
     cluster.crash(3)
     await cluster.start(3)
     await cluster.start(2)
     let leaders = 0
-    while (!cluster.node(2).node.time.known) {
+    while (!cluster.node(2).node.peers.time.known) {
       for (const { node } of cluster.running) {
-        if (node.time.known) continue
-        const replicas = [...node.host.replicas()]
+        if (node.peers.time.known) continue
+        const replicas = [...node.store.replicas()]
         leaders = Math.max(leaders, replicas.filter((one) => one.node.isLeader).length)
         assert.ok(replicas.every(({ serving }) => !serving))
-        assert.equal(node.clockJudgement.reading, 0, 'nothing is told of the time')
+        assert.equal(node.peers.clockReading, 0, 'nothing is told of the time')
       }
       await cluster.time.pass(20)
     }
@@ -250,8 +250,8 @@ describe('one wrong clock', () => {
     cluster.node(3).time.wallOffsetMicros = -200 * SECOND
     await cluster.start(1)
     await cluster.start(3)
-    await cluster.time.until(() => cluster.node(1).node.time.known, 'a guess')
-    assert.ok(cluster.node(1).node.time.guessed)
+    await cluster.time.until(() => cluster.node(1).node.peers.time.known, 'a guess')
+    assert.ok(cluster.node(1).node.peers.time.guessed)
     const seen: string[] = []
     const watched = (async () => {
       for await (const event of kv.watch({ prefix: 'after', from })) {
@@ -336,7 +336,7 @@ describe('one wrong clock', () => {
       await cluster.time.pass(500)
       if (step % 8 === 0) await putEverywhere(`step ${step}`)
     }
-    assert.deepEqual([...node.node.time.wrongNodes()], [node.id])
+    assert.deepEqual([...node.node.peers.time.wrongNodes()], [node.id])
     assertUnharmed()
     assert.equal(await alive('held'), keys.length)
   })

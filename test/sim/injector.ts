@@ -539,7 +539,7 @@ export class Injector {
     if (from === 'down') return
     if (at !== undefined && from !== undefined) {
       const command = { kind: 'set-node-liveness', node, from, to: 'down' } as const
-      at.node.placement.propose(command).catch(() => undefined)
+      at.node.membership.placement.propose(command).catch(() => undefined)
     }
     time.after(DECLARE_AGAIN_MS, () => this.declareDead(node))
   }
@@ -548,7 +548,7 @@ export class Injector {
 
   private transfer(shard: ShardId, to: number): void {
     const leader = this.leaderOf(shard)
-    const replica = leader?.node.host.replica(shard)
+    const replica = leader?.node.store.replica(shard)
     const target = replica?.descriptor.replicas.find(({ node }) => node === nodeId(to))
     if (leader === undefined || replica === undefined || target === undefined) return
     replica.node.transferLeader(target.replica)
@@ -599,12 +599,12 @@ export class Injector {
 
   /** Every node holds placement: the group becomes smaller for a while, then complete again. */
   private shrinkPlacement(
-    { node: { placement } }: RigNode,
+    { node: { membership } }: RigNode,
     node: NodeId,
     fault: Extract<Fault, { kind: 'replace' }>,
   ): void {
     const intent = { kind: 'set-node-intent', node, to: 'draining' } as const
-    placement.propose(intent).catch(() => undefined)
+    membership.placement.propose(intent).catch(() => undefined)
     this.killLeaderLater(PLACEMENT_SHARD, fault)
     this.later(fault.forMs, () => this.undrain(this.care(node)))
   }
@@ -702,7 +702,7 @@ export class Injector {
     shard: ShardId,
     asked: Pick<Extract<PlacementCommand, { kind: 'operator-add' }>, 'request' | 'timeoutMs'>,
   ): void {
-    node.placement
+    node.membership.placement
       .propose({ kind: 'operator-add', at: node.clock.now(), shard, reason: 'asked', ...asked })
       .catch(() => undefined)
   }

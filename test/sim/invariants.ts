@@ -163,7 +163,7 @@ export class Invariants {
   private checkOwners(): void {
     for (const { id, node } of this.cluster.running) {
       let end = 0
-      const ranges = [...node.host.replicas()].map(({ descriptor }) => descriptor.range)
+      const ranges = [...node.store.replicas()].map(({ descriptor }) => descriptor.range)
       for (const range of ranges.sort((a, b) => a.start - b.start)) {
         assert(range.start >= end, `node ${id}: two replicas own token ${range.start}`)
         end = range.end
@@ -173,8 +173,8 @@ export class Invariants {
 
   private leads(shard: ShardId, term: number, node: NodeId): void {
     const group = this.group(shard)
-    const { host } = this.cluster.node(node).node
-    const core = (shard === PLACEMENT_SHARD ? host.placement : host.replica(shard))?.node
+    const { store } = this.cluster.node(node).node
+    const core = (shard === PLACEMENT_SHARD ? store.placement : store.replica(shard))?.node
     // Only of the newest term: a message of an older one may have waited.
     const leading = core?.term === term && core.isLeader ? core : undefined
     const known = group.leaders.get(term)

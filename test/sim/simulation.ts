@@ -259,7 +259,7 @@ class Simulation implements World {
       await this.cluster.assertEqualReplicas(shard, QUIET_WITHIN_MS)
     } catch (error) {
       const texts = this.cluster.running.flatMap(({ id, node }) => {
-        const replica = node.host.replica(shard)
+        const replica = node.store.replica(shard)
         return replica === undefined ? [] : [`node ${id}:\n${stateText(replica.machine)}`]
       })
       throw new Error(`replicas of shard ${shard} differ:\n${differingLines(texts)}`, {
@@ -283,15 +283,18 @@ class Simulation implements World {
 
   private allFollowPlacement(): boolean {
     const { running } = this.cluster
-    const leader = running.find(({ node }) => node.host.placement?.serving === true)
-    return leader !== undefined && running.every(({ node }) => node.placement.leader === leader.id)
+    const leader = running.find(({ node }) => node.store.placement?.serving === true)
+    return (
+      leader !== undefined &&
+      running.every(({ node }) => node.membership.placement.leader === leader.id)
+    )
   }
 
   /** As the placement leader says; every node knows what came of it. */
   private workIsOver(): boolean {
     const { running } = this.cluster
-    const leader = running.find(({ node }) => node.host.placement?.serving === true)
-    const machine = leader?.node.host.placement?.machine
+    const leader = running.find(({ node }) => node.store.placement?.serving === true)
+    const machine = leader?.node.store.placement?.machine
     if (machine === undefined) return false
     const work = [...machine.operators(), ...machine.tasks()]
     if (work.some(({ state }) => state === 'running')) return false
@@ -312,8 +315,8 @@ class Simulation implements World {
   private membersAreSettled(): boolean {
     return this.cluster.running.every(({ id, node }) => {
       const { view } = node.cluster
-      const { placement } = node.host
-      const own = [...node.host.replicas(), ...(placement === undefined ? [] : [placement])]
+      const { placement } = node.store
+      const own = [...node.store.replicas(), ...(placement === undefined ? [] : [placement])]
       return own.every(({ shard, replica, descriptor }) => {
         const onMap = view.descriptorOf(shard)
         const place = onMap?.replicas.find((member) => member.node === id)
@@ -374,7 +377,7 @@ class Simulation implements World {
   /** How the cluster stands, for people. */
   private describe(): string {
     const { running } = this.cluster
-    const leader = running.find(({ node }) => node.host.placement?.serving === true)
+    const leader = running.find(({ node }) => node.store.placement?.serving === true)
     const endpoint = leader && this.cluster.network.nodeAt(leader.address)?.endpoint
     const answer = endpoint?.handlers?.work().reply
     const { tasks, operators } =
@@ -384,7 +387,7 @@ class Simulation implements World {
       ...tasks.filter(({ task }) => task.state === 'running'),
     ].map((one) => `  ${JSON.stringify(one)}`)
     const groups = running.map(({ id, node }) => {
-      const { placement } = node.host
+      const { placement } = node.store
       const { role, term, leader, commit, lastIndex } = placement?.node ?? {}
       const log = `${role} term ${term} leader ${leader} commit ${commit} last ${lastIndex}`
       const map = `map ${node.cluster.view.version} of ${placement?.machine.version}`
@@ -400,7 +403,7 @@ class Simulation implements World {
   private describeReplicas(): string {
     return this.cluster.running
       .flatMap(({ id, node }) =>
-        [...node.host.replicas()].map(({ shard, node: raft, serving, machine }) => {
+        [...node.store.replicas()].map(({ shard, node: raft, serving, machine }) => {
           const { role, term, leader, commit, lastIndex } = raft
           const locks = [...machine.preparedRecords()].map(shown).join('\n    ')
           const place = `term ${term} leader ${leader} commit ${commit} last ${lastIndex}`
@@ -412,12 +415,12 @@ class Simulation implements World {
   }
 
   private isLed(shard: ShardId): boolean {
-    return this.cluster.running.some(({ node }) => node.host.replica(shard)?.serving === true)
+    return this.cluster.running.some(({ node }) => node.store.replica(shard)?.serving === true)
   }
 
   private unlocked(shards: readonly ShardId[]): boolean {
     return this.cluster.running.every(({ node }) =>
-      shards.every((shard) => node.host.replica(shard)?.machine.locks.isEmpty ?? true),
+      shards.every((shard) => node.store.replica(shard)?.machine.locks.isEmpty ?? true),
     )
   }
 

@@ -48,9 +48,9 @@ export class ClientFactory {
       network: cluster.network,
       gatewayOf: (id, life) => {
         const node = cluster.node(id)
-        return node.isUp && node.time === life ? node.node.gateway : undefined
+        return node.isUp && node.time === life ? node.node.requests.gateway : undefined
       },
-      clockOf: (id) => cluster.node(id).node.clockJudgement.reading,
+      clockOf: (id) => cluster.node(id).node.peers.clockReading,
       sessions: new Set(),
     }
   }

@@ -5,7 +5,7 @@ import { systemClock } from '../../base/clock.ts'
 import { FatalError } from '../../base/errors.ts'
 import type { Config } from '../../config/config.ts'
 import { resolveConfig, settingsOfFlags, type Source } from '../../config/load.ts'
-import type { PlacementLeft } from '../../server/node/placement-recovery.ts'
+import type { PlacementLeft } from '../../server/store/placement-recovery.ts'
 import { recoverPlacement } from '../../server/process/placement-recovery.ts'
 
 export interface RecoverFlags {

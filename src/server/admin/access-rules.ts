@@ -12,7 +12,7 @@ import { proposeAgain } from './propose.ts'
 const HEARD_WITHIN_MS = 1000
 
 /** @throws RingKvError INVALID_ARGUMENT in an insecure cluster */
-export function rulesOf({ access }: Node): AccessRules {
+export function rulesOf({ requests: { access } }: Node): AccessRules {
   if (access.rules !== undefined) return access.rules
   throw new RingKvError(
     'INVALID_ARGUMENT',
@@ -38,11 +38,11 @@ export async function changeRules(
   const command = { kind: 'change-access', change, by } as const
   const reply = isAdmissionChange(change)
     ? await proposeAgain(node, command)
-    : await node.placement.propose(command)
+    : await node.membership.placement.propose(command)
   if (reply.kind === 'error') throw new RingKvError(reply.error, reply.message)
   if (reply.kind !== 'access')
     throw new RingKvError('INTERNAL', `unexpected placement reply ${reply.kind}`)
   const isHere = () => (node.cluster.view.access?.revision ?? 0) >= reply.revision
-  await node.placement.heard(isHere, HEARD_WITHIN_MS)
+  await node.membership.placement.heard(isHere, HEARD_WITHIN_MS)
   return reply
 }

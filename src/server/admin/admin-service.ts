@@ -86,7 +86,7 @@ export function adminService(
       options,
       node,
       async (request: In) => {
-        if (!isFounded()) await node.placement.heard(isFounded, FOUNDED_WITHIN_MS)
+        if (!isFounded()) await node.membership.placement.heard(isFounded, FOUNDED_WITHIN_MS)
         return await answer(request)
       },
       true,
@@ -217,7 +217,7 @@ function outOfTime(changes: boolean): RingKvError {
 }
 
 async function clusterStatus(node: Node): Promise<wire.StatusResponse.$Properties> {
-  const reports = await node.placement.reports()
+  const reports = await node.membership.placement.reports()
   const { view } = node.cluster
   const nodes = view.nodes().filter(({ intent }) => intent !== 'removed')
   let led = 0
@@ -248,17 +248,17 @@ async function clusterStatus(node: Node): Promise<wire.StatusResponse.$Propertie
     replicasWanted: reports.replicasWanted,
     problems: clusterProblems({
       self: node.self,
-      refusal: node.registration.refusal,
+      refusal: node.membership.registration.refusal,
       knowsMap: view.shards.size > 0,
       reports,
     }),
     underReplicated,
-    placementLeader: node.placement.leader ?? 0,
+    placementLeader: node.membership.placement.leader ?? 0,
     placementNodes: [...view.placementNodes],
     clock: node.clock.peek(),
     closedLagMs: node.measures.closedLagMs(),
-    wrongClocks: wrongClocks(node.time),
-    timeAgreed: node.time.confirmed,
+    wrongClocks: wrongClocks(node.peers.time),
+    timeAgreed: node.peers.time.confirmed,
     ...aheadOf(node),
     clockShiftMs: node.cluster.view.settings.clockShiftMs,
   }
@@ -276,13 +276,13 @@ function livenessOf(
   { notLeader }: ClusterReports,
 ): string {
   if (notLeader) {
-    return id === node.self || node.driver.hears(id) ? 'up' : 'unknown'
+    return id === node.self || node.peers.isLive(id) ? 'up' : 'unknown'
   }
-  return liveness === 'up' && node.driver.misses(id) ? 'suspect' : liveness
+  return liveness === 'up' && node.peers.isUnresponsive(id) ? 'suspect' : liveness
 }
 
 async function listNodes(node: Node): Promise<wire.NodeInfo.$Properties[]> {
-  const reports = await node.placement.reports()
+  const reports = await node.membership.placement.reports()
   const reported = new Map(reports.nodes.map((report) => [report.node, report]))
   const { view } = node.cluster
   const replicas = new Map<number, number>()
@@ -313,13 +313,13 @@ async function listNodes(node: Node): Promise<wire.NodeInfo.$Properties[]> {
       diskTotalBytes: report?.diskTotalBytes ?? 0,
       memoryBytes: report?.memoryBytes ?? 0,
       uptimeSeconds: report?.uptimeSeconds ?? 0,
-      ...clockOf(node.time, id),
+      ...clockOf(node.peers.time, id),
     }
   })
 }
 
 async function listShards(node: Node): Promise<wire.ShardInfo.$Properties[]> {
-  const reports = await node.placement.reports()
+  const reports = await node.membership.placement.reports()
   const sizes = new Map(reports.shards.map((size) => [size.shard, size.approximateBytes]))
   const { shards } = node.cluster.view
   return shards.overlapping({ start: 0, end: 2 ** 32 }).map((slot) => {
@@ -339,7 +339,7 @@ async function listShards(node: Node): Promise<wire.ShardInfo.$Properties[]> {
         node: place.node,
         learner: place.role === 'learner',
       })),
-      appliedIndex: node.host.replica(shard)?.appliedIndex ?? 0,
+      appliedIndex: node.store.replica(shard)?.appliedIndex ?? 0,
       approximateBytes: sizes.get(shard) ?? 0,
     }
   })

@@ -6,7 +6,7 @@
 import { RingKvError } from '../../base/errors.ts'
 import type { NodeId } from '../../base/ids.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
-import type { AgreedClock } from '../node/agreed-clock.ts'
+import type { AgreedClock } from '../peers/agreed-clock.ts'
 import type { Node } from '../node/node.ts'
 
 export function wrongClocks(time: AgreedClock): wire.ClockFinding.$Properties[] {
@@ -48,7 +48,7 @@ export async function adoptClock(
   node: Node,
   { apply }: wire.AdoptClockRequest,
 ): Promise<wire.AdoptClockResponse.$Properties> {
-  if (!node.time.confirmed) {
+  if (!node.peers.time.confirmed) {
     const message = 'no majority of nodes agrees on the time: synchronize their clocks first'
     throw new RingKvError('NO_QUORUM', message)
   }
@@ -58,7 +58,7 @@ export async function adoptClock(
   const newShiftMs = shiftMs + aheadMs
   if (apply) {
     const changes = { clockShiftMs: newShiftMs }
-    const reply = await node.placement.propose({ kind: 'set-settings', changes })
+    const reply = await node.membership.placement.propose({ kind: 'set-settings', changes })
     if (reply.kind === 'error') throw new RingKvError(reply.error, reply.message)
   }
   return { shard, aheadMs, shiftMs, newShiftMs, applied: apply }

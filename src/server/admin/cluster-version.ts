@@ -16,7 +16,7 @@ const REPORTED_WITHIN_MS = 3000
 const ASK_AGAIN_MS = 200
 
 export async function showVersion(node: Node): Promise<wire.VersionInfo.$Properties> {
-  return infoOf(node, await node.placement.reports())
+  return infoOf(node, await node.membership.placement.reports())
 }
 
 /**
@@ -48,7 +48,7 @@ export async function finalizeVersion(
       const present = view.clusterVersion
       return present.number >= to && present.held === hold
     }
-    await node.placement.heard(isKnown, HEARD_WITHIN_MS)
+    await node.membership.placement.heard(isKnown, HEARD_WITHIN_MS)
   }
   return { ...infoOf(node, reports), version: to, held: hold }
 }
@@ -59,11 +59,11 @@ export async function finalizeVersion(
  */
 async function reportsOfAll(node: Node): Promise<ClusterReports> {
   for (let waitedMs = 0; ; waitedMs += ASK_AGAIN_MS) {
-    const reports = await node.placement.reports()
+    const reports = await node.membership.placement.reports()
     const { holders } = versionOutlook(node.cluster.view, reports.nodes, node.environment.release)
     const isWhole = !reports.notLeader && holders.every(({ speaks }) => speaks !== undefined)
     if (isWhole || waitedMs >= REPORTED_WITHIN_MS) return reports
-    await node.placement.heard(() => false, ASK_AGAIN_MS)
+    await node.membership.placement.heard(() => false, ASK_AGAIN_MS)
   }
 }
 

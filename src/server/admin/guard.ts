@@ -57,7 +57,7 @@ export function guarded(
 }
 
 function guardedBy(node: Node, name: Name, handler: Handler, audit: Audit | undefined): Handler {
-  const { access } = node
+  const { access } = node.requests
   const { changes } = ADMIN_RIGHTS[name]
   return (call, callback) => {
     const identity = access.isSecure ? access.identify(shownBy(call)) : undefined
@@ -124,7 +124,8 @@ function refusalOf(
   identity: Identity | undefined,
   request: unknown,
 ): RingKvError | undefined {
-  const { access, cluster } = node
+  const { cluster } = node
+  const { access } = node.requests
   // The handler reports the decoding error.
   if (request instanceof UndecodableRequest) return undefined
   // `ADMIN_PERMISSIONS` pairs each RPC with a check of its request type.

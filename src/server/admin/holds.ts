@@ -45,7 +45,7 @@ export async function releaseHold(
 ): Promise<wire.ReleaseHoldResponse.$Properties> {
   if (id === 0)
     throw new RingKvError('INVALID_ARGUMENT', 'the id of the protected timestamp is required')
-  const reply = await node.placement.propose({
+  const reply = await node.membership.placement.propose({
     kind: 'release-hold',
     at: node.clock.now(),
     hold: id,
@@ -65,7 +65,7 @@ async function changeHold(
   node: Node,
   command: PlacementCommand,
 ): Promise<wire.HoldInfo.$Properties> {
-  const reply = await node.placement.propose(command)
+  const reply = await node.membership.placement.propose(command)
   if (reply.kind === 'hold') return holdInfo(node, reply.hold)
   if (reply.kind === 'error') throw new RingKvError(reply.error, reply.message)
   throw new RingKvError('INTERNAL', `unexpected placement reply ${reply.kind}`)

@@ -87,7 +87,8 @@ export class Invitations {
     request: wire.TakeInvitationRequest,
   ): Promise<wire.TakeInvitationResponse.$Properties> {
     const { node, taking } = this
-    const { access, clock } = node
+    const { clock } = node
+    const { access } = node.requests
     if (access.isSecure && !access.isReady) {
       throw new RingKvError(
         'NO_QUORUM',

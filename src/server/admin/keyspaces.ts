@@ -24,7 +24,7 @@ const HEARD_WITHIN_MS = 1000
 type Info = wire.KeyspaceInfo.$Properties
 
 export async function listKeyspaces(node: Node): Promise<Info[]> {
-  const totals = totalsOf(await node.placement.reports())
+  const totals = totalsOf(await node.membership.placement.reports())
   return node.cluster.view
     .keyspaces()
     .map((keyspace) => ({ ...keyspaceInfo(keyspace), ...totals.get(keyspace.id) }))
@@ -37,7 +37,7 @@ export async function showKeyspace(
 ): Promise<wire.ShowKeyspaceResponse.$Properties> {
   const keyspace = node.cluster.view.keyspaceNamed(name)
   if (keyspace === undefined) throw unknownKeyspace(node.cluster, name)
-  const reports = await node.placement.reports()
+  const reports = await node.membership.placement.reports()
   const shards = reports.shards.flatMap(({ shard, usage }) =>
     usage.filter((use) => use.keyspace === keyspace.id).map((use) => ({ shard, ...shownUse(use) })),
   )
@@ -95,7 +95,10 @@ export async function createKeyspace(
     quotaBytes: request.quotaBytes,
   })
   const { view } = node.cluster
-  await node.placement.heard(() => view.keyspace(keyspace.id) !== undefined, HEARD_WITHIN_MS)
+  await node.membership.placement.heard(
+    () => view.keyspace(keyspace.id) !== undefined,
+    HEARD_WITHIN_MS,
+  )
   return { ...keyspaceInfo(keyspace), existed }
 }
 
@@ -111,7 +114,7 @@ export async function alterKeyspace(node: Node, request: wire.AlterKeyspaceReque
   })
   const text = JSON.stringify(keyspace)
   const isKnown = () => JSON.stringify(node.cluster.view.keyspace(keyspace.id)) === text
-  await node.placement.heard(isKnown, HEARD_WITHIN_MS)
+  await node.membership.placement.heard(isKnown, HEARD_WITHIN_MS)
   return keyspaceInfo(keyspace)
 }
 
@@ -124,7 +127,10 @@ export async function dropKeyspace(node: Node, request: wire.DropKeyspaceRequest
     name,
     id: keyspaceId(request.id),
   })
-  await node.placement.heard(() => node.cluster.view.isDropped(keyspace.id), HEARD_WITHIN_MS)
+  await node.membership.placement.heard(
+    () => node.cluster.view.isDropped(keyspace.id),
+    HEARD_WITHIN_MS,
+  )
   return keyspaceInfo(keyspace)
 }
 
@@ -132,7 +138,7 @@ async function change(
   node: Node,
   command: PlacementCommand,
 ): Promise<{ readonly keyspace: Keyspace; readonly existed: boolean }> {
-  const reply = await node.placement.propose(command)
+  const reply = await node.membership.placement.propose(command)
   if (reply.kind === 'keyspace') return reply
   if (reply.kind === 'error') throw new RingKvError(reply.error, reply.message)
   throw new RingKvError('INTERNAL', `unexpected placement reply ${reply.kind}`)

@@ -22,7 +22,7 @@ export async function setMaintenance(
       'specify the labels of the nodes that are under maintenance',
     )
   }
-  const { maintenance } = await node.placement.work()
+  const { maintenance } = await node.membership.placement.work()
   const names = Object.keys(labels)
   const concerned =
     names.length === 0
@@ -45,7 +45,7 @@ export async function setMaintenance(
 
 /** @throws RingKvError NO_QUORUM */
 export async function listMaintenance(node: Node): Promise<wire.MaintenanceInfo.$Properties[]> {
-  const { maintenance } = await node.placement.work()
+  const { maintenance } = await node.membership.placement.work()
   return maintenance.map(({ labels, until }) => {
     return { labels: { ...labels }, until, nodes: nodesWith(node, labels) }
   })

@@ -79,8 +79,8 @@ export async function transferLeader(
 ): Promise<wire.TransferLeaderResponse.$Properties> {
   const [shard, heir] = [shardId(id), nodeId(to)]
   nodeNamed(node.cluster, heir)
-  const from = node.router.leaderOf(shard)?.node ?? 0
-  const untilMs = node.time.monotonicMs() + TRANSFER_WITHIN_MS
+  const from = node.requests.router.leaderOf(shard)?.node ?? 0
+  const untilMs = node.peers.time.monotonicMs() + TRANSFER_WITHIN_MS
   let mayHaveBegun = false
   for (;;) {
     const descriptor = shardNamed(node.cluster, shard)
@@ -92,7 +92,7 @@ export async function transferLeader(
     const response = answer === 'lost' ? undefined : answer
     if (response?.done === true) return { from }
     mayHaveBegun ||= answer === 'lost' || response?.note === TRANSFER_BEGUN
-    if (node.time.monotonicMs() >= untilMs) {
+    if (node.peers.time.monotonicMs() >= untilMs) {
       const why = response?.note ?? 'the shard has no reachable leader'
       if (mayHaveBegun) {
         const message = `the transfer of shard ${shard} to node ${to} is not confirmed, and may still finish: ${why}`
@@ -100,7 +100,7 @@ export async function transferLeader(
       }
       throw new RingKvError('NO_QUORUM', `node ${to} does not lead shard ${shard}: ${why}`)
     }
-    await node.placement.heard(() => false, ASK_EVERY_MS)
+    await node.membership.placement.heard(() => false, ASK_EVERY_MS)
   }
 }
 
@@ -114,7 +114,7 @@ async function askLeader(
   descriptor: Descriptor,
   heir: NodeId,
 ): Promise<MembersAnswer | 'lost' | undefined> {
-  const leader = node.router.leaderOf(shard)?.node
+  const leader = node.requests.router.leaderOf(shard)?.node
   if (leader === undefined) return undefined
   const { replica } = replicaOn(descriptor, heir)!
   const request = {
@@ -124,7 +124,7 @@ async function askLeader(
   } as const
   const answer =
     leader === node.self
-      ? node.host.changeMembers(request)
+      ? node.store.changeMembers(request)
       : await node.transport.changeMembers(leader, request).catch(() => undefined)
   if (answer === undefined) return 'lost'
   return answer.notLeader ? undefined : answer

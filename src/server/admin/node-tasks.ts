@@ -44,7 +44,7 @@ export async function drainNode(
   }
   // Placement takes a few seconds to notice a failure. Accept a node that the listings already show
   // as suspect.
-  if (lost && liveness === 'up' && !node.driver.misses(target)) {
+  if (lost && liveness === 'up' && !node.peers.isUnresponsive(target)) {
     throw new RingKvError('CONFLICT', `node ${id} is up, so its data is not lost: stop it first`)
   }
   refuseImpossible(target, held, input)
@@ -75,7 +75,7 @@ export async function undrainNode(
   const record = nodeNamed(node.cluster, target)
   const { intent } = record
   const rested = isResting(record, node.clock.peek())
-  const { tasks } = await node.placement.work()
+  const { tasks } = await node.membership.placement.work()
   const running = tasks.find(({ task: { state, request } }) => {
     return state === 'running' && 'node' in request && request.node === target
   })
@@ -154,7 +154,7 @@ function withoutMajority(held: readonly Descriptor[], { view }: RemovalInput): R
 }
 
 function heardIntent(
-  { placement, cluster }: Node,
+  { membership: { placement }, cluster }: Node,
   target: NodeId,
   isWanted: (intent: NodeIntent) => boolean,
 ): Promise<void> {

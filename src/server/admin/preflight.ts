@@ -31,7 +31,7 @@ const NAMED_MAX = 5
 
 /** @throws RingKvError NO_QUORUM if the placement group does not respond */
 export async function removalInput(node: Node): Promise<PlanningInput> {
-  const reports = await node.placement.reports()
+  const reports = await node.membership.placement.reports()
   if (reports.notLeader) {
     throw new RingKvError(
       'NO_QUORUM',

@@ -28,11 +28,11 @@ async function answered(node: Node, command: PlacementCommand): Promise<Placemen
   let unknownOutcome: RingKvError | undefined
   for (let tries = 1; ; tries++) {
     try {
-      return await node.placement.propose(command)
+      return await node.membership.placement.propose(command)
     } catch (error) {
       if (error instanceof RingKvError && error.code === 'OUTCOME_UNKNOWN') unknownOutcome = error
       if (tries === TRIES_MAX) throw unknownOutcome ?? error
-      await node.placement.heard(() => false, RETRY_MS)
+      await node.membership.placement.heard(() => false, RETRY_MS)
     }
   }
 }

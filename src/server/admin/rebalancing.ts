@@ -30,7 +30,7 @@ export class Rebalancing {
   async answer({ apply, by }: wire.RebalanceRequest): Promise<wire.RebalanceResponse.$Properties> {
     const { node } = this
     const input = await removalInput(node)
-    const work = await node.placement.work()
+    const work = await node.membership.placement.work()
     const earlier = work.tasks.findLast(({ task: { request } }) => {
       return apply !== '' && request.kind === 'move' && request.plan === apply
     })?.task

@@ -43,11 +43,11 @@ export async function changeSettings(
   })
   if (plan) return { changes }
   // Propose every requested value, not only those that differ: this node's view may be stale.
-  const reply = await node.placement.propose({ kind: 'set-settings', changes: values })
+  const reply = await node.membership.placement.propose({ kind: 'set-settings', changes: values })
   if (reply.kind === 'error') throw new RingKvError(reply.error, reply.message)
   const isKnown = (): boolean =>
     changes.every(({ name, to }) => node.cluster.view.settings[name] === to)
-  await node.placement.heard(isKnown, HEARD_WITHIN_MS)
+  await node.membership.placement.heard(isKnown, HEARD_WITHIN_MS)
   return { changes }
 }
 

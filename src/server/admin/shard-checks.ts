@@ -17,10 +17,10 @@ export async function checkShard(
   if (node.cluster.view.shards.byShard(shard) === undefined) {
     throw new RingKvError('NOT_FOUND', `there is no shard ${shard}`)
   }
-  const leader = node.router.leaderOf(shard)?.node
+  const leader = node.requests.router.leaderOf(shard)?.node
   if (leader === undefined) throw new RingKvError('NO_QUORUM', `shard ${shard} has no leader`)
   const request = { shard, check }
-  if (leader === node.self) return encodeReport(node.checks.answer(request))
+  if (leader === node.self) return encodeReport(node.maintenance.checks.answer(request))
   try {
     return encodeReport(await node.transport.checkReplicas(leader, request))
   } catch {

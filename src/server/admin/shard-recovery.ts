@@ -35,7 +35,7 @@ export async function recoverShard(
   if (refusal !== undefined || best === undefined) throw new RingKvError('CONFLICT', refusal!)
   // Keep a previously chosen replica as long as its node is reachable.
   const chosen = survivors.find(({ replica }) => replica === known?.replica) ?? best
-  const reply = await node.placement.propose({
+  const reply = await node.membership.placement.propose({
     kind: 'give-up-shard',
     at: node.clock.now(),
     shard,
@@ -44,7 +44,7 @@ export async function recoverShard(
   if (reply.kind === 'error') throw new RingKvError(reply.error, reply.message)
   if (reply.kind !== 'lost-shard')
     throw new RingKvError('INTERNAL', `unexpected placement reply ${reply.kind}`)
-  await node.placement.heard(() => view.lostShard(shard) !== undefined, HEARD_MS)
+  await node.membership.placement.heard(() => view.lostShard(shard) !== undefined, HEARD_MS)
   return { ...found, ...stateOf(reply.lost) }
 }
 
@@ -91,7 +91,7 @@ async function askReplicas(
 
 function survivorOn(node: Node, id: NodeId, shard: ShardId): Promise<Survivor | undefined> {
   return id === node.self
-    ? Promise.resolve(node.host.survivor(shard))
+    ? Promise.resolve(node.store.survivor(shard))
     : node.transport.survivor(id, shard)
 }
 

@@ -63,7 +63,7 @@ async function planOf(
   { shard, range, replicas }: Descriptor,
   token: number,
 ): Promise<wire.SplitShardResponse.$Properties> {
-  const { shards } = await node.placement.reports()
+  const { shards } = await node.membership.placement.reports()
   return {
     shard,
     start: range.start,

@@ -10,7 +10,7 @@ import { proposeTask } from './propose.ts'
 
 /** @throws RingKvError NO_QUORUM */
 export async function listTasks(node: Node): Promise<wire.TaskInfo.$Properties[]> {
-  const { tasks } = await node.placement.work()
+  const { tasks } = await node.membership.placement.work()
   return tasks.map(reportInfo)
 }
 
@@ -31,7 +31,7 @@ export async function cancelTask(
  * @throws RingKvError NO_QUORUM
  */
 export async function listEvents(node: Node): Promise<wire.EventInfo.$Properties[]> {
-  const { tasks, operators } = await node.placement.work()
+  const { tasks, operators } = await node.membership.placement.work()
   const events = [
     ...tasks.map(({ task: { id, state, note, by, endedAt, request } }) => {
       const text = taskText(request)

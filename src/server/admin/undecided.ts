@@ -55,7 +55,7 @@ async function findUndecided(
   const silent: ShardId[] = []
   for (const { shard, incarnation } of [...shards.descriptors()]) {
     if (incarnation === node.config.clusterId) continue
-    const answer = await leaderSays(node, shard, node.router.leaderOf(shard)?.node)
+    const answer = await leaderSays(node, shard, node.requests.router.leaderOf(shard)?.node)
     if (answer === undefined) silent.push(shard)
     else found.push(...answer)
   }
@@ -69,7 +69,7 @@ async function leaderSays(
 ): Promise<readonly UndecidedTransaction[] | undefined> {
   if (leader === undefined) return undefined
   if (leader === node.self) {
-    return node.host.leads(shard) ? node.host.survivor(shard)?.undecided : undefined
+    return node.store.leads(shard) ? node.store.survivor(shard)?.undecided : undefined
   }
   return node.transport.survivor(leader, shard).then(
     (answer) => answer?.undecided,
@@ -79,7 +79,7 @@ async function leaderSays(
 
 function submit(node: Node, token: number, command: Command): Promise<void> {
   return new Promise((resolve, reject) => {
-    node.router.send({
+    node.requests.router.send({
       ...{ token, command, read: undefined, resent: false, step: false },
       deadlineMs: node.environment.clock.monotonicMs() + DECIDE_WITHIN_MS,
       done: (result) => {

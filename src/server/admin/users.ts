@@ -37,7 +37,7 @@ export function login(
   { user, password }: wire.LoginRequest,
   from = '',
 ): Promise<wire.LoginResponse.$Properties> {
-  return node.access.login(user, password, from)
+  return node.requests.access.login(user, password, from)
 }
 
 /** @throws RingKvError UNAUTHENTICATED */
@@ -45,8 +45,8 @@ export function whoAmI(
   node: Node,
   identity: Identity | undefined,
 ): wire.WhoAmIResponse.$Properties {
-  if (!node.access.isSecure) return {}
-  const { user } = node.access.demandOf(identity).rights
+  if (!node.requests.access.isSecure) return {}
+  const { user } = node.requests.access.demandOf(identity).rights
   const roles = rulesOf(node).roles.filter(({ name }) => user.roles.includes(name))
   return {
     user: user.name,
@@ -64,7 +64,7 @@ export function listUsers(node: Node): UserInfo[] {
 /** @throws RingKvError ALREADY_EXISTS, NOT_FOUND for a role, INVALID_ARGUMENT */
 export async function addUser(node: Node, request: wire.AddUserRequest): Promise<UserInfo> {
   const { name, roles, password } = request
-  const hashed = await node.access.hashOf(password)
+  const hashed = await node.requests.access.hashOf(password)
   await change(node, request, { kind: 'add-user', name, roles, password: hashed })
   return userNamed(node, name)
 }
@@ -88,8 +88,10 @@ export async function setPassword(
 ): Promise<UserInfo> {
   const { name, password, oldPassword } = request
   const proven =
-    oldPassword === '' ? {} : { was: await node.access.provenHashOf(name, oldPassword, from) }
-  const hashed = await node.access.hashOf(password)
+    oldPassword === ''
+      ? {}
+      : { was: await node.requests.access.provenHashOf(name, oldPassword, from) }
+  const hashed = await node.requests.access.hashOf(password)
   await change(node, request, { kind: 'set-password', name, password: hashed, ...proven })
   return userNamed(node, name)
 }

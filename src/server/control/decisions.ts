@@ -17,7 +17,7 @@ import {
 import { endedTasks } from '../../placement/decide/task-work.ts'
 import type { PlacementMachine } from '../../placement/machine.ts'
 import type { LeaderHint } from '../cluster/leader-table.ts'
-import { isWell } from '../multiraft/peer-standings.ts'
+import { isWell } from '../peers/peer-standings.ts'
 import { LeaderSpread, type AskLeader } from './leader-spread.ts'
 import type { PlacementReplica } from './placement-replica.ts'
 

@@ -10,7 +10,7 @@
  */
 import type { NodeId, ReplicaId, ShardId } from '../../base/ids.ts'
 import { NONE, quorumVote } from '../../raft/index.ts'
-import type { PeerLiveness } from './peer-liveness.ts'
+import type { PeerLiveness } from '../peers/peer-liveness.ts'
 import type { Replica } from './raft-group.ts'
 
 /** A node with more replicas may be busy for long when they are all awake (docs/decisions/0046). */
@@ -18,7 +18,7 @@ export const MANY_REPLICAS = 1000
 
 interface SleepingGroup {
   readonly replica: Replica
-  readonly rest: { readonly asleep: boolean }
+  readonly hibernation: { readonly isHibernating: boolean }
 }
 
 interface AbsencesOptions<Group> {
@@ -94,7 +94,12 @@ export class Absences<Group extends SleepingGroup> {
     for (const group of this.options.groups.values()) {
       const { node } = group.replica
       // One that is awake has its own timeout. Among many, that may be stretched.
-      if (!(group.rest.asleep || this.hasMany) || node.isLeader || node.leader === NONE) continue
+      if (
+        !(group.hibernation.isHibernating || this.hasMany) ||
+        node.isLeader ||
+        node.leader === NONE
+      )
+        continue
       if (group.replica.nodeOf(node.leader) !== dead) continue
       const isHeir = node.id === this.heirOf(group)
       this.options.wake(group)
@@ -137,7 +142,7 @@ export class Absences<Group extends SleepingGroup> {
   private wakeFollowedBy(peer: NodeId): void {
     for (const group of this.options.groups.values()) {
       const { node } = group.replica
-      if (!group.rest.asleep || !node.isLeader) continue
+      if (!group.hibernation.isHibernating || !node.isLeader) continue
       for (const id of node.progress.keys()) {
         if (group.replica.nodeOf(id) === peer) this.options.wake(group)
       }

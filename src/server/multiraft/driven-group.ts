@@ -2,7 +2,7 @@
 import { LogWrites } from '../../raft/index.ts'
 import type { Entry, HardState, Message } from '../../raft/messages.ts'
 import type { ApplyTarget } from './apply-pump.ts'
-import { Rest, type HeartbeatGroup } from './heartbeats.ts'
+import { HibernationState, type HibernatingGroup } from './hibernation.ts'
 import type { Replica } from './raft-group.ts'
 
 /** Takes acknowledgements whose condition has come true. */
@@ -10,9 +10,9 @@ export interface Delivery {
   deliver(group: DrivenGroup, responses: readonly Message[]): void
 }
 
-export class DrivenGroup implements ApplyTarget, HeartbeatGroup {
+export class DrivenGroup implements ApplyTarget, HibernatingGroup {
   replica: Replica
-  readonly rest = new Rest()
+  readonly hibernation = new HibernationState()
   /** True while the group waits to be looked at in a turn. */
   touched = false
   removed = false
@@ -35,7 +35,7 @@ export class DrivenGroup implements ApplyTarget, HeartbeatGroup {
     return this.replica.state
   }
 
-  get isSettled(): boolean {
+  get isDrained(): boolean {
     return !this.touched && this.writesInFlight === 0 && this.behindSnapshot === undefined
   }
 

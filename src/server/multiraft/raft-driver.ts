@@ -9,76 +9,50 @@
  * durable (log-writer.ts).
  *
  * Heartbeats of all groups travel together, and groups that have nothing to do sleep
- * (heartbeats.ts): they cost nothing. Committed entries go to the apply pump (apply-pump.ts).
+ * (multiraft/raft-heartbeats.ts): they cost nothing. Committed entries go to the apply pump (apply-pump.ts).
  */
 import { assert } from '../../base/assert.ts'
 import { FatalError } from '../../base/errors.ts'
 import type { Clock, Scheduler } from '../../base/clock.ts'
 import { PLACEMENT_SHARD, type NodeId, type ReplicaId, type ShardId } from '../../base/ids.ts'
-import type {
-  ClockStamp,
-  NodeBeat,
-  RaftEnvelope,
-  Standing,
-  Transport,
-} from '../../net/peer/transport.ts'
+import type { RaftEnvelope, Standing, Transport } from '../../net/peer/transport.ts'
 import { APPEND_THREAD, APPLY_THREAD, type Message } from '../../raft/messages.ts'
 import type { Engine } from '../../storage/engine.ts'
+import type { Ticker } from '../context/ticker.ts'
+import type { PeerHeartbeats } from '../peers/peer-heartbeats.ts'
+import { isSameStanding, isWell } from '../peers/peer-standings.ts'
 import { ApplyPump } from './apply-pump.ts'
 import { DiskWatch } from './disk-watch.ts'
 import { DrivenGroup, type Delivery } from './driven-group.ts'
-import { ShardHeartbeats } from './heartbeats.ts'
-import type { LeaderNews } from './leader-news.ts'
+import { GroupTicker } from './group-ticker.ts'
+import { Hibernation } from './hibernation.ts'
 import { putLogMark } from './log-check.ts'
 import { LogWriter, type LogWriterOptions } from './log-writer.ts'
-import { isSameStanding, isWell, WELL, type PeerStandings } from './peer-standings.ts'
 import type { Replica } from './raft-group.ts'
+import { RaftHeartbeats } from './raft-heartbeats.ts'
 import { SnapshotInstalls, type SnapshotInstallsOptions } from './snapshot-installs.ts'
 
 export interface RaftDriverOptions extends LogWriterOptions, SnapshotInstallsOptions {
   readonly clock: Clock
   readonly scheduler: Scheduler
-  readonly transport: Pick<Transport, 'sendRaft' | 'sendBeat'>
+  readonly transport: Pick<Transport, 'sendRaft'>
   readonly engine: Engine
   readonly self: NodeId
-  /** Of this process. */
-  readonly bootId: string
-  /** Nodes that must hear that this one lives. */
-  readonly peers: () => Iterable<NodeId>
-  /** Calls `tick`, more rarely while `isCalm`. */
-  readonly ticker: Ticks
-  /** Ticks between heartbeats. */
-  readonly heartbeatTicks: number
-  /** A peer that is silent for so long is dead. */
+  readonly peerHeartbeats: PeerHeartbeats
+  readonly ticker: Pick<Ticker, 'catchUp' | 'hurry'>
+  /** The election timeout, in ticks. */
   readonly electionTicks: number
-  /** Heartbeats without anything to do after which a shard goes to sleep; 0 = never. */
-  readonly sleepAfterBeats: number
+  /** Idle heartbeat intervals after which a shard hibernates; 0 = never. */
+  readonly hibernateAfterIntervals: number
   readonly maxUnsealedBytes: number
   readonly engineWriteDelayMs: number
   readonly checkpointBytes: number
   /** A message for a replica that is not here (yet). */
   readonly unknownReplica: (from: NodeId, envelope: RaftEnvelope) => void
-  /** Of the shards led here, and of others; travels with the beats. */
-  readonly news: LeaderNews
   /** A snapshot is offered; the owner brings in its rows and then calls `step`. */
   readonly snapshotOffered: (from: NodeId, replica: Replica, message: Message) => void
-  /** Of placement, as this node knows it. */
-  readonly era: () => number
-  /** How late it is here, for this peer. */
-  readonly clockFor: (peer: NodeId) => ClockStamp
-  readonly clockHeard: (peer: NodeId, clock: ClockStamp) => void
   /** A snapshot was offered to a follower: the owner must report what became of it. */
   readonly snapshotSent: (replica: Replica, to: ReplicaId) => void
-}
-
-/** What the driver tells its ticker. */
-export interface Ticks {
-  /** Something has come from outside: the ticks before it are due. */
-  catchUp(): void
-  /** It is calm no more. */
-  hurry(): void
-  /** More ticks than before may be counted at once. */
-  relax(): void
 }
 
 /** A disk that has taken no write for so many election timeouts is no leader's. */
@@ -88,12 +62,12 @@ const ROUNDS_MAX = 4
 
 export class RaftDriver implements Delivery {
   readonly pump: ApplyPump
-  private readonly heartbeats: ShardHeartbeats<DrivenGroup>
+  private readonly hibernation: Hibernation<DrivenGroup>
+  private readonly groupTicker: GroupTicker<DrivenGroup>
+  private readonly heartbeats: RaftHeartbeats<DrivenGroup>
   private readonly disk: DiskWatch
   private readonly installs: SnapshotInstalls
   private readonly log: LogWriter
-  /** Of this node, as the others know it. */
-  private told: Standing = WELL
   /** Key-value shards elect nobody here. */
   private isPassive = false
   private readonly options: RaftDriverOptions
@@ -121,29 +95,29 @@ export class RaftDriver implements Delivery {
     })
     this.installs = new SnapshotInstalls(options, this.pump)
     this.log = new LogWriter(options, this.pump, this.installs, this.disk)
-    this.heartbeats = new ShardHeartbeats({
-      ...options,
-      groups: this.groups,
-      ready: (group) => this.touchGroup(group),
-      roused: () => options.ticker.hurry(),
-      settled: () => options.ticker.relax(),
-      unknownReplica: (from, envelope) => this.unknownReplica(from, envelope),
-      outdated: ({ replica }) => options.fatal(outdated(replica)),
-      unheard: (group) => {
+    const { self, clock, ticker, peerHeartbeats, hibernateAfterIntervals } = options
+    const { groups } = this
+    const ready = (group: DrivenGroup): void => this.touchGroup(group)
+    this.hibernation = new Hibernation({
+      ...{ self, groups, peerHeartbeats, ticker, hibernateAfterIntervals },
+      quorumLost: (group) => {
         group.replica.node.askForSuccessor()
         this.touchGroup(group)
       },
     })
-  }
-
-  /** How many ticks may be counted at once from now on. */
-  get ticksAtOnce(): number {
-    return this.heartbeats.ticksAtOnce
+    this.groupTicker = new GroupTicker(this.hibernation, ready)
+    this.heartbeats = new RaftHeartbeats({
+      ...{ self, clock, groups, peerHeartbeats, ready },
+      hibernation: this.hibernation,
+      unknownReplica: (from, envelope) => this.unknownReplica(from, envelope),
+      outdated: ({ replica }) => options.fatal(outdated(replica)),
+    })
+    peerHeartbeats.attach(this.heartbeats)
   }
 
   /** Replicas that are not asleep. */
   get awakeCount(): number {
-    return this.heartbeats.awakeCount
+    return this.hibernation.awake.size
   }
 
   add(replica: Replica): void {
@@ -152,11 +126,11 @@ export class RaftDriver implements Delivery {
     this.options.ticker.catchUp()
     const { hardState } = this.options.raftLog.shard(replica.shard).initialState()
     const group = new DrivenGroup(replica, this, hardState)
-    replica.node.setReluctant(!isWell(this.told))
+    replica.node.setReluctant(!isWell(this.options.peerHeartbeats.localHealth))
     if (this.isPassive) this.withdraw(replica, true)
     this.groups.set(replica.shard, group)
     this.pump.add(group)
-    this.heartbeats.add(group)
+    this.hibernation.add(group)
     this.touchGroup(group)
   }
 
@@ -174,7 +148,7 @@ export class RaftDriver implements Delivery {
       this.options.fatal(outdated(replica))
       return
     }
-    this.heartbeats.stir(group, message.from)
+    this.hibernation.noteActivity(group, message.from)
     replica.node.step(message, this.options.clock.monotonicMs())
     this.touchGroup(group)
   }
@@ -185,7 +159,8 @@ export class RaftDriver implements Delivery {
     group.removed = true
     this.groups.delete(shard)
     this.pump.remove(group)
-    this.heartbeats.remove(group)
+    this.hibernation.remove(group)
+    this.groupTicker.remove(group)
     group.replica.close()
   }
 
@@ -211,7 +186,7 @@ export class RaftDriver implements Delivery {
     const group = this.groups.get(shard)
     if (group === undefined) return
     this.options.ticker.catchUp()
-    this.heartbeats.stir(group)
+    this.hibernation.noteActivity(group)
     this.touchGroup(group)
   }
 
@@ -226,52 +201,22 @@ export class RaftDriver implements Delivery {
     return groups.filter(({ removed }) => !removed).map(({ replica }) => replica)
   }
 
-  /** Whether a peer that has been heard is not silent since. */
-  hears(peer: NodeId): boolean {
-    return this.heartbeats.hears(peer)
-  }
-
-  /** Whether what is sent to the peer arrives, and its answers come back. */
-  answers(peer: NodeId): boolean {
-    return this.heartbeats.answers(peer)
-  }
-
-  /** As `answers`, for who waits for the peer: from now on it is watched closely. */
-  reaches(peer: NodeId): boolean {
-    return this.heartbeats.reaches(peer)
-  }
-
-  /** Whether the peer has been silent for so long that people should know. */
-  misses(peer: NodeId): boolean {
-    return this.heartbeats.misses(peer)
-  }
-
   /** How many times its usual time a log write takes now. Call once a second. */
   takeSlowness(): number {
     return this.log.times.takeSlowness()
   }
 
-  /** Why other nodes should not lead. */
-  get standings(): PeerStandings {
-    return this.heartbeats.standings
-  }
-
-  /** Why this node should not lead. */
-  get standing(): Standing {
-    return this.told
-  }
-
   /**
-   * Tells the others, if it is news. A node that should not lead campaigns only where no other
-   * does.
+   * Updates this node's health flags, adding the driver's own disk stall detection. The replicas of
+   * an unhealthy node campaign only where no other replica does.
    */
-  setStanding(reasons: Omit<Standing, 'diskStalled'>): void {
-    const standing = { ...reasons, diskStalled: this.disk.isStalled }
-    if (isSameStanding(standing, this.told)) return
-    this.told = standing
-    const reluctant = !isWell(standing)
+  setHealth(reasons: Omit<Standing, 'diskStalled'>): void {
+    const { peerHeartbeats } = this.options
+    const flags = { ...reasons, diskStalled: this.disk.isStalled }
+    if (isSameStanding(flags, peerHeartbeats.localHealth)) return
+    const reluctant = !isWell(flags)
     for (const { replica } of this.groups.values()) replica.node.setReluctant(reluctant)
-    this.heartbeats.setStanding(standing)
+    peerHeartbeats.setLocalHealth(flags)
   }
 
   /** Replicas of key-value shards take no part in elections, or do again. */
@@ -293,19 +238,23 @@ export class RaftDriver implements Delivery {
     if (this.stopped) return
     this.options.ticker.catchUp()
     const now = this.options.clock.monotonicMs()
-    this.heartbeats.heard(from)
+    const { failureDetector, localHealth } = this.options.peerHeartbeats
+    failureDetector.heard(from)
     for (const envelope of envelopes) {
       const group = this.groups.get(envelope.shard)
       const { message } = envelope
       if (group === undefined || message.to !== group.replica.replica) {
         this.unknownReplica(from, envelope)
-      } else if (message.type === 'MsgTimeoutNow' && (this.disk.isStalled || this.told.stopping)) {
+      } else if (
+        message.type === 'MsgTimeoutNow' &&
+        (this.disk.isStalled || localHealth.stopping)
+      ) {
         // It could be elected, but not serve, or not for long.
       } else if (message.type === 'MsgSnap') {
         this.options.snapshotOffered(from, group.replica, message)
       } else {
         group.replica.heardFrom(message.from, from)
-        this.heartbeats.stir(group, message.from)
+        this.hibernation.noteActivity(group, message.from)
         // Errors are messages out of place (an unknown peer's answer): a lossy network makes those.
         group.replica.node.step(message, now)
         this.stepped(group)
@@ -313,17 +262,11 @@ export class RaftDriver implements Delivery {
     }
   }
 
-  /** Heartbeats of another node's shards, its answers, and that it lives. */
-  beat(from: NodeId, beat: NodeBeat): void {
-    if (this.stopped) return
-    this.options.ticker.catchUp()
-    this.heartbeats.received(from, beat)
-  }
-
-  tick(): void {
+  /** @param failed the peers that the failure detector reported in this tick */
+  tick(failed: readonly NodeId[]): void {
     if (this.stopped) return
     this.disk.tick()
-    this.heartbeats.tick(this.options.clock.monotonicMs())
+    this.groupTicker.tick(this.options.clock.monotonicMs(), failed)
   }
 
   /** No turn runs after this; what is in flight in the log still completes. */
@@ -400,7 +343,7 @@ export class RaftDriver implements Delivery {
       this.pump.run()
     }
     this.log.flush()
-    this.heartbeats.flush()
+    this.options.peerHeartbeats.outbox.flush()
     this.inTurn = false
     if (this.again) this.scheduleTurn()
   }
@@ -423,12 +366,12 @@ export class RaftDriver implements Delivery {
       }
       if (ready.readStates.length > 0) replica.readsConfirmed(ready.readStates)
     }
-    this.heartbeats.takeRound(group)
+    this.heartbeats.addReadRound(group)
   }
 
   private send(group: DrivenGroup, message: Message): void {
     if (message.type === 'MsgHeartbeatResp') {
-      this.heartbeats.answer(group, message)
+      this.heartbeats.addResponse(group, message)
       return
     }
     const to = group.replica.nodeOf(message.to)

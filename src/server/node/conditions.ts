@@ -1,66 +1,59 @@
-/** The conditions under which replicas work on this node, as its parts know them. */
+/** Implements `Conditions`, the node-wide state that replicas consult, on top of the subsystems. */
 import type { NodeId } from '../../base/ids.ts'
-import type { SuspendDetector } from '../../base/suspend-detector.ts'
-import type { Config } from '../../config/config.ts'
-import type { ClusterState } from '../cluster/cluster-state.ts'
 import type { ShardSettings } from '../cluster/shard-settings.ts'
-import type { PeerStandings } from '../multiraft/peer-standings.ts'
+import type { NodeContext } from '../context/node-context.ts'
+import type { Peers } from '../peers/peers.ts'
 import type { Conditions } from '../replica/conditions.ts'
-import type { DiskRoom } from '../replica/disk-room.ts'
-import type { AgreedClock } from './agreed-clock.ts'
+import type { LeaderFitness } from './leader-fitness.ts'
 
 /**
  * Longest wait for other nodes to confirm the time after a possible suspend. A shard must stay
- * available when its own majority is there and that of all nodes is not.
+ * available when its own majority is up and that of all nodes is not.
  */
 const TIME_WAIT_MS = 2_000
 
-export interface NodeConditionsOptions {
-  readonly self: NodeId
-  readonly config: Pick<Config, 'outcomesMax'>
-  readonly cluster: Pick<ClusterState, 'shardSettings'>
-  readonly time: Pick<AgreedClock, 'known' | 'guessed' | 'monotonicMs' | 'possibleLagMicros'>
-  readonly suspends: SuspendDetector
-  /** `MapTrust.isInDoubt`. */
+export interface NodeConditionsSources {
+  readonly peers: Pick<Peers, 'time' | 'suspends' | 'heartbeats' | 'isLive'>
+  readonly fitness: Pick<LeaderFitness, 'room' | 'mayLead'>
+  /** Whether the cached cluster map may be stale after a suspend of the machine. */
   readonly isMapInDoubt: () => boolean
-  readonly room: DiskRoom
-  readonly standings: PeerStandings
   readonly replicaCount: () => number
-  readonly lives: (node: NodeId) => boolean
-  readonly mayLead: (node: NodeId) => boolean
 }
 
 export class NodeConditions implements Conditions {
-  private readonly options: NodeConditionsOptions
-  /** The last step of the wall clock after which leaders may go on. */
+  private readonly context: NodeContext
+  private readonly sources: NodeConditionsSources
+  /** Monotonic time of the last wall clock step after which leaders were allowed to continue. */
   private checkedStepMs = -Infinity
 
-  constructor(options: NodeConditionsOptions) {
-    this.options = options
+  constructor(context: NodeContext, sources: NodeConditionsSources) {
+    this.context = context
+    this.sources = sources
   }
 
   get settings(): ShardSettings {
-    return this.options.cluster.shardSettings
+    return this.context.cluster.shardSettings
   }
 
   get isTimeKnown(): boolean {
-    return this.options.time.known
+    return this.sources.peers.time.known
   }
 
   get isTimeGuessed(): boolean {
-    return this.options.time.guessed
+    return this.sources.peers.time.guessed
   }
 
   get outcomeBytesMax(): number {
-    return this.options.config.outcomesMax / this.options.replicaCount()
+    return this.context.config.outcomesMax / this.sources.replicaCount()
   }
 
   get isAnyDiskShort(): boolean {
-    return this.options.room.isShort || !this.options.standings.areAllWell
+    const { fitness, peers } = this.sources
+    return fitness.room.isShort || !peers.heartbeats.health.areAllWell
   }
 
   get isDiskNearlyOut(): boolean {
-    return this.options.room.isNearlyOut
+    return this.sources.fitness.room.isNearlyOut
   }
 
   clockStepMs(): number {
@@ -68,7 +61,8 @@ export class NodeConditions implements Conditions {
   }
 
   isResuming(): boolean {
-    const { suspends, time, isMapInDoubt } = this.options
+    const { peers, isMapInDoubt } = this.sources
+    const { suspends, time } = peers
     const { lastStepMs } = suspends
     if (lastStepMs === this.checkedStepMs) return false
     const mayLag = time.possibleLagMicros() > 0
@@ -78,15 +72,16 @@ export class NodeConditions implements Conditions {
   }
 
   isDiskShort(node: NodeId): boolean {
-    const { self, room, standings } = this.options
-    return node === self ? room.isShort : standings.of(node).diskFull
+    const { fitness, peers } = this.sources
+    if (node === this.context.self) return fitness.room.isShort
+    return peers.heartbeats.health.of(node).diskFull
   }
 
   lives(node: NodeId): boolean {
-    return this.options.lives(node)
+    return this.sources.peers.isLive(node)
   }
 
   mayLead(node: NodeId): boolean {
-    return this.options.mayLead(node)
+    return this.sources.fitness.mayLead(node)
   }
 }

@@ -1,63 +1,55 @@
-/** What other nodes ask of this one, and which part of the node answers. */
-import type { HybridClock } from '../../base/hybrid-clock.ts'
+/** Dispatches each peer RPC to the subsystem that serves it. */
 import type { NodeHandlers } from '../../net/peer/transport.ts'
 import type { ClusterState } from '../cluster/cluster-state.ts'
-import type { RangeDigests } from '../check/range-digests.ts'
-import type { ReplicaChecks } from '../check/replica-checks.ts'
+import type { Maintenance } from '../maintenance/maintenance.ts'
+import type { ClusterMembership } from '../membership/cluster-membership.ts'
 import type { RaftDriver } from '../multiraft/raft-driver.ts'
-import type { ForwardAnswers } from '../routing/forward-answers.ts'
-import type { ShardRouter } from '../routing/shard-router.ts'
-import type { SnapshotSender } from '../snapshot/sender.ts'
-import type { ContactBook } from './contact-book.ts'
+import type { Peers } from '../peers/peers.ts'
+import type { Store } from '../store/store.ts'
 import type { LeaderFitness } from './leader-fitness.ts'
-import type { ReplicaHost } from './replica-host.ts'
-import type { Newcomers } from './newcomers.ts'
-import type { PlacementMember } from './placement-member.ts'
+import type { RequestPath } from './request-path.ts'
 
-export interface AnsweringParts {
-  readonly clock: HybridClock
+export interface Subsystems {
   readonly cluster: ClusterState
+  readonly peers: Peers
   readonly driver: RaftDriver
   readonly fitness: LeaderFitness
-  readonly router: ShardRouter
-  readonly forwardAnswers: ForwardAnswers
-  readonly snapshots: SnapshotSender
-  readonly member: PlacementMember
-  readonly host: ReplicaHost
-  readonly newcomers: Newcomers
-  readonly book: ContactBook
-  readonly digests: RangeDigests
-  readonly checks: ReplicaChecks
+  readonly store: Store
+  readonly requests: RequestPath
+  readonly maintenance: Maintenance
+  readonly membership: ClusterMembership
 }
 
-/** `parts` need not be complete yet: a handler looks its part up when a message comes. */
-export function nodeHandlers(parts: AnsweringParts): NodeHandlers {
+/** `node` may still be under construction: a handler resolves its subsystem when it is called. */
+export function nodeHandlers(node: Subsystems): NodeHandlers {
   return {
     clockReading: (reading) => {
-      parts.clock.mergeNear(reading, parts.cluster.limits.clockMaxAheadMicros)
+      node.peers.clock.mergeNear(reading, node.cluster.limits.clockMaxAheadMicros)
     },
-    raft: (from, envelopes) => parts.driver.receive(from, envelopes),
-    beat: (from, beat) => {
-      parts.driver.beat(from, beat)
-      parts.host.eraHeard(beat.era)
-      parts.fitness.standingHeard()
+    raft: (from, envelopes) => node.driver.receive(from, envelopes),
+    beat: (from, heartbeat) => {
+      node.peers.heartbeats.receive(from, heartbeat)
+      node.store.eraHeard(heartbeat.era)
+      node.fitness.standingHeard()
     },
-    peerLost: (peer) => parts.router.peerLost(peer),
-    forward: (_from, request, respond) => parts.forwardAnswers.answer(request, respond),
-    snapshot: (request) => parts.snapshots.send(request),
-    heartbeat: (heartbeat) => parts.member.heartbeat(heartbeat),
-    watchMap: (since, push, cancelled) => parts.member.watchMap(since, push, cancelled),
-    proposePlacement: (command) => parts.member.propose(command),
-    reports: () => parts.member.reports(),
-    work: () => parts.member.work(),
-    changeMembers: (request) => parts.host.changeMembers(request),
-    join: (request) => parts.newcomers.answer(request),
+    peerLost: (peer) => node.requests.router.peerLost(peer),
+    forward: (_from, request, respond) => node.requests.forwarded.answer(request, respond),
+    snapshot: (request) => node.store.snapshots.send(request),
+    heartbeat: (report) => node.membership.placementService.heartbeat(report),
+    watchMap: (since, push, cancelled) => {
+      return node.membership.placementService.watchMap(since, push, cancelled)
+    },
+    proposePlacement: (command) => node.membership.placementService.propose(command),
+    reports: () => node.membership.placementService.reports(),
+    work: () => node.membership.placementService.work(),
+    changeMembers: (request) => node.store.changeMembers(request),
+    join: (request) => node.membership.joins.answer(request),
     meet: (contacts) => {
-      parts.book.learn(contacts)
-      return parts.book.contacts
+      node.peers.addressBook.learn(contacts)
+      return node.peers.addressBook.contacts
     },
-    digest: (request) => parts.digests.answer(request),
-    checkReplicas: (request) => parts.checks.answer(request),
-    survivor: (shard) => parts.host.survivor(shard),
+    digest: (request) => node.maintenance.digests.answer(request),
+    checkReplicas: (request) => node.maintenance.checks.answer(request),
+    survivor: (shard) => node.store.survivor(shard),
   }
 }

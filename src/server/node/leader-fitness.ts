@@ -1,87 +1,79 @@
 /**
- * Which nodes should lead shards: this one, and the others as far as it hears from them. A node
- * should not lead while its disk is full or stalled, while its clock is wrong, while a person wants
- * it to rest, or when it is about to stop. It then gives its leaderships away (leader-handover.ts)
- * and tells the others why.
+ * Decides which nodes should lead shards, and evicts this node's leaders when it should not: while
+ * its disk is full or stalled, its clock is skewed, an administrator has asked for the eviction, or
+ * it is shutting down. Peers learn the reason from this node's health flags, and then do not
+ * transfer leaderships to it.
  */
 import type { NodeId } from '../../base/ids.ts'
-import { isWell } from '../multiraft/peer-standings.ts'
+import { isResting } from '../../placement/nodes.ts'
+import type { NodeContext } from '../context/node-context.ts'
+import { LeaderHandover } from '../multiraft/leader-handover.ts'
 import type { RaftDriver } from '../multiraft/raft-driver.ts'
+import { isWell } from '../peers/peer-standings.ts'
+import type { Peers } from '../peers/peers.ts'
 import { DiskRoom } from '../replica/disk-room.ts'
-import type { AgreedClock } from './agreed-clock.ts'
-import type { NodeLog, Resources } from './environment.ts'
-import { LeaderHandover } from './leader-handover.ts'
-
-export interface LeaderFitnessOptions {
-  readonly self: NodeId
-  readonly driver: RaftDriver
-  readonly time: AgreedClock
-  /** Bytes that must stay free on the data disk: `disk.reserve`. */
-  readonly diskReserve: number
-  readonly resources: () => Resources
-  /** Whether a person wants this node to lead nothing for a while. */
-  readonly rests: () => boolean
-  readonly log: NodeLog
-}
 
 export class LeaderFitness {
-  private readonly options: LeaderFitnessOptions
-  /** The data disk of this node. */
+  /** Free space on this node's data disk. */
   readonly room: DiskRoom
+  private readonly context: NodeContext
+  private readonly peers: Peers
+  private readonly driver: RaftDriver
   private readonly handover: LeaderHandover
   private stopping = false
 
-  constructor(options: LeaderFitnessOptions) {
-    const { self, driver, diskReserve } = options
-    this.options = options
-    this.room = new DiskRoom(diskReserve)
+  constructor(context: NodeContext, peers: Peers, driver: RaftDriver) {
+    const { self, config } = context
+    this.context = context
+    this.peers = peers
+    this.driver = driver
+    this.room = new DiskRoom(config.diskReserve)
     this.handover = new LeaderHandover({ driver, self, mayLead: (node) => this.mayLead(node) })
   }
 
-  /** Whether another node lives and should lead. */
+  /** Whether another node is live and healthy enough to lead. */
   mayLead(node: NodeId): boolean {
-    const { driver, time } = this.options
-    return driver.hears(node) && !time.isWrong(node) && isWell(driver.standings.of(node))
+    const { peers } = this
+    const isHealthy = isWell(peers.heartbeats.health.of(node))
+    return peers.isLive(node) && !peers.time.isWrong(node) && isHealthy
   }
 
-  /** Whether this node should lead. */
-  get isFit(): boolean {
-    return isWell(this.options.driver.standing) && !this.options.time.wrong
-  }
-
-  /** Looks at disk and clock. Call some times a second. */
+  /** Updates this node's health flags, and evicts its leaders if needed. Call a few times a second. */
   look(): void {
-    const { driver, resources, rests } = this.options
-    this.room.look(resources().diskFreeBytes)
+    const { self, cluster, environment } = this.context
+    const { heartbeats, time, clock } = this.peers
+    this.room.look(environment.resources().diskFreeBytes)
     const { isShort } = this.room
-    if (isShort !== driver.standing.diskFull) this.logRoom(isShort)
-    driver.setStanding({ stopping: this.stopping, diskFull: isShort, resting: rests() })
-    if (!this.isFit) this.giveAway()
+    if (isShort !== heartbeats.localHealth.diskFull) this.logDiskSpace(isShort)
+    const resting = isResting(cluster.view.node(self) ?? {}, clock.peek())
+    this.driver.setHealth({ stopping: this.stopping, diskFull: isShort, resting })
+    if (!isWell(heartbeats.localHealth) || time.wrong) this.giveAway()
   }
 
-  /** This node is about to stop. */
+  /** This node is about to shut down. */
   stop(): void {
     this.stopping = true
     this.look()
   }
 
-  /** Gives leaderships away. Returns how many shards are led here that another node could lead. */
+  /** Starts leadership transfers. Returns how many local leaders another node could replace. */
   giveAway(): number {
     return this.handover.giveAway()
   }
 
-  /** Another node has told its standing: it may have become unfit. */
+  /** A peer has sent its health flags. Aborts transfers to peers that have become unhealthy. */
   standingHeard(): void {
-    if (this.options.driver.standings.takeWorse()) this.handover.takeBack()
+    if (this.peers.heartbeats.health.takeWorse()) this.handover.takeBack()
   }
 
-  private logRoom(isShort: boolean): void {
-    const { diskReserve, resources, log } = this.options
+  private logDiskSpace(isShort: boolean): void {
+    const { resources, log } = this.context.environment
+    const { diskReserve } = this.context.config
     const fields = { diskFreeBytes: resources().diskFreeBytes, diskReserve }
     if (isShort) {
       const message =
-        'less is free on the data disk than its reserve: this node leads nothing that another node can lead, and takes no writes'
+        'free space on the data disk is below the reserve: this node transfers its leaderships and rejects writes'
       log('warn', message, fields)
-    } else log('info', 'enough is free on the data disk again', fields)
+    } else log('info', 'free space on the data disk is above the reserve again', fields)
   }
 }

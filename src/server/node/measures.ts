@@ -5,40 +5,36 @@
 import type { NodeId, ShardId } from '../../base/ids.ts'
 import type { KeyspaceMeasures, NodeMeasures } from '../../metrics/definitions.ts'
 import type { Descriptor } from '../../shard/descriptor.ts'
-import type { RaftLog } from '../../storage/raft-log.ts'
-import type { ClusterState } from '../cluster/cluster-state.ts'
-import type { RaftDriver } from '../multiraft/raft-driver.ts'
+import type { NodeContext } from '../context/node-context.ts'
+import type { Peers } from '../peers/peers.ts'
 import { leadershipOf, type Leadership } from '../routing/leadership.ts'
 import type { ShardRouter } from '../routing/shard-router.ts'
-import type { AgreedClock } from './agreed-clock.ts'
-import type { Resources } from './environment.ts'
-import type { ReplicaHost } from './replica-host.ts'
+import type { Store } from '../store/store.ts'
 
-export interface MeasuresOptions {
-  readonly self: NodeId
-  readonly time: AgreedClock
-  readonly cluster: ClusterState
-  readonly driver: RaftDriver
-  readonly host: ReplicaHost
+export interface MeasuresSources {
+  readonly peers: Pick<Peers, 'time' | 'isLive'>
+  readonly store: Store
   readonly router: ShardRouter
-  readonly raftLog: RaftLog
-  readonly resources: () => Resources
 }
 
 export class Measures {
-  private readonly options: MeasuresOptions
+  private readonly context: NodeContext
+  private readonly sources: MeasuresSources
 
-  constructor(options: MeasuresOptions) {
-    this.options = options
+  constructor(context: NodeContext, sources: MeasuresSources) {
+    this.context = context
+    this.sources = sources
   }
 
   ofNode(): NodeMeasures {
-    const { host, cluster, raftLog, resources } = this.options
+    const { store } = this.sources
+    const { cluster } = this.context
+    const { raftLog, resources } = this.context.environment
     let leaders = 0
     let locksHeld = 0
     let outcomeBytes = 0
     let replicas = 0
-    for (const { serving, machine } of host.replicas()) {
+    for (const { serving, machine } of store.replicas()) {
       replicas++
       if (serving) leaders++
       locksHeld += machine.locks.size
@@ -64,9 +60,10 @@ export class Measures {
 
   /** What each keyspace has in the shards that are led here. */
   ofKeyspaces(): KeyspaceMeasures[] {
-    const { host, cluster, time } = this.options
-    const led = [...host.replicas()].filter(({ serving }) => serving)
-    const uses = led.flatMap(({ machine }) => machine.liveUsage(time.wallMicros()).usage)
+    const { store, peers } = this.sources
+    const { cluster } = this.context
+    const led = [...store.replicas()].filter(({ serving }) => serving)
+    const uses = led.flatMap(({ machine }) => machine.liveUsage(peers.time.wallMicros()).usage)
     return cluster.view.keyspaces().map(({ id, name }) => {
       const own = uses.filter(({ keyspace }) => keyspace === id)
       const sum = (what: 'keys' | 'bytes' | 'historyBytes') =>
@@ -81,7 +78,8 @@ export class Measures {
    */
   closedLagMs(): number {
     let lag = 0
-    for (const replica of this.options.host.replicas()) lag = Math.max(lag, replica.closedLagMicros)
+    for (const replica of this.sources.store.replicas())
+      lag = Math.max(lag, replica.closedLagMicros)
     return Math.round(lag / 1000)
   }
 
@@ -90,11 +88,12 @@ export class Measures {
    * log is ahead, or the time is not known.
    */
   logsAhead(): { readonly shard: ShardId; readonly aheadMicros: number } | undefined {
-    const { time, host } = this.options
+    const { store } = this.sources
+    const { time } = this.sources.peers
     if (!time.known) return undefined
     const now = time.wallMicros()
     let most: { shard: ShardId; aheadMicros: number } | undefined
-    for (const { shard, machine } of host.replicas()) {
+    for (const { shard, machine } of store.replicas()) {
       const aheadMicros = Math.max(machine.lastStamp, machine.clockFloor, machine.ceiling) - now
       if (aheadMicros > (most?.aheadMicros ?? 0)) most = { shard, aheadMicros }
     }
@@ -103,9 +102,10 @@ export class Measures {
 
   /** Which node leads the shard, as far as this one can tell. */
   leadership(descriptor: Descriptor): Leadership {
-    const { self, driver, host, router } = this.options
-    const holds = (shard: ShardId) => host.replica(shard) !== undefined
-    const hears = (node: NodeId) => driver.hears(node)
-    return leadershipOf({ self, router, local: host, holds, hears }, descriptor)
+    const { self } = this.context
+    const { peers, store, router } = this.sources
+    const holds = (shard: ShardId) => store.replica(shard) !== undefined
+    const hears = (node: NodeId) => peers.isLive(node)
+    return leadershipOf({ self, router, local: store, holds, hears }, descriptor)
   }
 }

@@ -1,6 +1,6 @@
 /** How long the certificates in use are valid, for metrics, alarms and the log. */
 import type { Credentials } from '../../security/credentials.ts'
-import type { ProcessAlarm } from '../node/environment.ts'
+import type { ProcessAlarm } from '../context/environment.ts'
 
 const DAY_MS = 24 * 3600 * 1000
 /** From so long before its end on a certificate should be renewed. */

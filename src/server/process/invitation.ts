@@ -19,8 +19,8 @@ import {
   replaceSmallFile,
   type FileSystem,
 } from '../../storage/file-system.ts'
-import { StartCancelled } from '../node/admission.ts'
-import type { NodeLog } from '../node/environment.ts'
+import { StartCancelled } from '../membership/admission.ts'
+import type { NodeLog } from '../context/environment.ts'
 
 export interface InvitationOptions {
   readonly config: Config

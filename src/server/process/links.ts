@@ -12,7 +12,7 @@ import { RevokedSet } from '../../security/certificate-id.ts'
 import { readNodeCredentials } from '../../security/credentials.ts'
 import { RenewedCredentials } from '../../security/renewal.ts'
 import type { Audit } from '../admin/audit.ts'
-import type { NodeEnvironment, NodeLog, ProcessAlarm } from '../node/environment.ts'
+import type { NodeEnvironment, NodeLog, ProcessAlarm } from '../context/environment.ts'
 import { certificateAlarms, livesOf, type CertificateLife } from './certificate-watch.ts'
 
 const DAY_MS = 24 * 3600 * 1000

@@ -32,8 +32,8 @@ import { RaftLog } from '../../storage/raft-log.ts'
 import { openRocksEngine } from '../../storage/rocks-engine.ts'
 import type { Audit } from '../admin/audit.ts'
 import { adminService } from '../admin/admin-service.ts'
-import { admit } from '../node/admission.ts'
-import type { NodeEnvironment, NodeLog } from '../node/environment.ts'
+import { admit } from '../membership/admission.ts'
+import type { NodeEnvironment, NodeLog } from '../context/environment.ts'
 import { Node } from '../node/node.ts'
 import { auditNetEvent, openAuditLog, type AuditLog } from './audit-log.ts'
 import { DescriptorShortage, type Descriptors } from './descriptor-shortage.ts'
@@ -255,7 +255,7 @@ async function startIn(
     log,
     fatal,
   })
-  node.access.refusals.listen(({ user: subject, address, action, reason: target }) => {
+  node.requests.access.refusals.listen(({ user: subject, address, action, reason: target }) => {
     auditLog?.audit.denied({ subject, address, action, target })
   })
   const load = new OpenRequests()
@@ -300,7 +300,7 @@ async function startIn(
     resources.close()
     await http?.close()
     await node.stop()
-    node.hangUp()
+    node.disconnect()
     server.forceShutdown()
     links.close()
     await revoked.close()
@@ -379,11 +379,11 @@ interface ClientLoad extends Pick<Guests, 'limits' | 'untaken'> {
 function addClientServices(server: Server, node: Node, { audit, ...clients }: ClientLoad): void {
   const { environment } = node
   const time = { clock: systemClock, scheduler: systemScheduler }
-  const kv = kvService(node.gateway, {
+  const kv = kvService(node.requests.gateway, {
     ...time,
-    clockReading: () => node.clockJudgement.reading,
+    clockReading: () => node.peers.clockReading,
     log: (event) => logNetEvent(environment.log, event),
-    identify: node.access.isSecure ? node.access.identify : undefined,
+    identify: node.requests.access.isSecure ? node.requests.access.identify : undefined,
     ...clients,
   })
   server.addService(KV_SERVICE, kv)
@@ -404,7 +404,7 @@ async function startServing(
     return http
   } catch (error) {
     server.forceShutdown()
-    node.hangUp()
+    node.disconnect()
     await http?.close()
     throw error
   }

@@ -5,7 +5,7 @@ import { FatalError } from '../../base/errors.ts'
 import type { Config } from '../../config/config.ts'
 import { isDataDirectory } from '../../storage/data-directory.ts'
 import { nodeFileSystem } from '../../storage/node-files.ts'
-import { recoverPlacementIn, type PlacementLeft } from '../node/placement-recovery.ts'
+import { recoverPlacementIn, type PlacementLeft } from '../store/placement-recovery.ts'
 import { openDirectory } from './node-process.ts'
 
 /**

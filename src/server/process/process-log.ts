@@ -3,7 +3,7 @@ import { pino, type DestinationStream, type Logger } from 'pino'
 import { systemClock, systemScheduler } from '../../base/clock.ts'
 import type { Config } from '../../config/config.ts'
 import { errorCodeOf } from '../../storage/file-system.ts'
-import type { NodeLog, ProcessAlarm } from '../node/environment.ts'
+import type { NodeLog, ProcessAlarm } from '../context/environment.ts'
 import { fileOutput, type LogOutput } from './log-output.ts'
 import { LogSink, STALL_MS } from './log-sink.ts'
 

@@ -2,7 +2,7 @@
 import { statfs } from 'node:fs/promises'
 import { cpus } from 'node:os'
 import { systemScheduler, type Timer } from '../../base/clock.ts'
-import type { Resources } from '../node/environment.ts'
+import type { Resources } from '../context/environment.ts'
 import type { MemoryWatch } from './memory-limit.ts'
 
 const INTERVAL_MS = 1_000

@@ -22,6 +22,7 @@ import { ByteRate } from './byte-rate.ts'
 import { MovePace } from './move-pace.ts'
 import type { KvReplica } from '../replica/kv-replica.ts'
 import type { RaftDriver } from '../multiraft/raft-driver.ts'
+import type { Peers } from '../peers/peers.ts'
 import { SnapshotTransfer } from './transfer.ts'
 
 /**
@@ -64,6 +65,7 @@ export interface SnapshotSenderOptions {
   readonly self: NodeId
   readonly engine: Engine
   readonly driver: RaftDriver
+  readonly peers: Pick<Peers, 'isLive'>
   readonly clock: Clock
   readonly scheduler: Scheduler
   /** The most transfers at once. */
@@ -187,15 +189,15 @@ export class SnapshotSender {
   /** Whether the follower's node is silent. When it comes back, it may continue the transfer. */
   private isLost({ shard, to }: Offer): boolean {
     const place = this.options.replica(shard)?.nodeOf(to)
-    return place === undefined || !this.options.driver.hears(place)
+    return place === undefined || !this.options.peers.isLive(place)
   }
 
   /** Whether a voter of the shard is silent: the snapshot makes its loss good. */
   private isRepair(shard: ShardId): boolean {
-    const { driver, replica } = this.options
+    const { peers, replica } = this.options
     const { replicas = [] } = replica(shard)?.descriptor ?? {}
     return replicas.some(({ role, node }) => {
-      return isVoting(role) && node !== this.options.self && !driver.hears(node)
+      return isVoting(role) && node !== this.options.self && !peers.isLive(node)
     })
   }
 

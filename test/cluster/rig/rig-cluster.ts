@@ -124,7 +124,7 @@ export class RigCluster {
   /** The replica that leads the shard and serves. */
   leader(shard: ShardId): { readonly node: RigNode; readonly replica: KvReplica } {
     for (const node of this.running) {
-      const replica = node.node.host.replica(shard)
+      const replica = node.node.store.replica(shard)
       if (replica?.serving === true) return { node, replica }
     }
     assert.fail(`shard ${shard} has no leader`)
@@ -138,7 +138,7 @@ export class RigCluster {
     const node = this.node(id)
     return new RigClient(
       {
-        gateway: () => (node.isUp ? node.node.gateway : undefined),
+        gateway: () => (node.isUp ? node.node.requests.gateway : undefined),
         onDown: (lost) => node.onDown(lost),
         wallMicros: () => this.toldTime(node),
       },
@@ -152,7 +152,7 @@ export class RigCluster {
    */
   private toldTime(own: RigNode): number {
     for (const { node } of own.isUp ? [own, ...this.running] : this.running) {
-      if (node.time.known) return node.clock.peek()
+      if (node.peers.time.known) return node.clock.peek()
     }
     return own.time.wallMicros()
   }
@@ -167,7 +167,7 @@ export class RigCluster {
     const endMs = this.time.nowMs + (withinMs ?? EQUAL_WITHIN_MS)
     for (;;) {
       const indexes = (): (number | undefined)[] =>
-        this.hostsOf(shard).map(({ node }) => node.host.replica(shard)?.appliedIndex)
+        this.hostsOf(shard).map(({ node }) => node.store.replica(shard)?.appliedIndex)
       await this.time.until(
         () => indexes()[0] !== undefined && new Set(indexes()).size === 1,
         `replicas of shard ${shard} at one index`,
@@ -202,7 +202,7 @@ export class RigCluster {
   }
 
   private isLed(shard: ShardId): boolean {
-    return this.running.some(({ node }) => node.host.replica(shard)?.serving === true)
+    return this.running.some(({ node }) => node.store.replica(shard)?.serving === true)
   }
 }
 

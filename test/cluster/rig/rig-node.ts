@@ -14,15 +14,15 @@ import { RELEASE } from '../../../src/base/release.ts'
 import type { SeededRandom } from '../../../src/base/random.ts'
 import { tokenOf } from '../../../src/base/token.ts'
 import type { Config } from '../../../src/config/config.ts'
-import { admit } from '../../../src/server/node/admission.ts'
+import { admit } from '../../../src/server/membership/admission.ts'
 import {
   recoverPlacementIn,
   type PlacementLeft,
-} from '../../../src/server/node/placement-recovery.ts'
+} from '../../../src/server/store/placement-recovery.ts'
 import { Node } from '../../../src/server/node/node.ts'
 import type { Secrets } from '../../../src/security/secrets.ts'
 import { stateDigest, VersionsDigest, versionRanges } from '../../../src/shard/digest.ts'
-import { joinedEngine } from '../../../src/server/node/joined-engine.ts'
+import { joinedEngine } from '../../../src/server/context/joined-engine.ts'
 import type { EngineSnapshot, Row } from '../../../src/storage/engine.ts'
 import { assertPointersMatch } from '../../shard/pointers.ts'
 import { metaKey } from '../../../src/shard/rows/keys.ts'
@@ -255,7 +255,7 @@ export class RigNode {
    */
   async digest(shard: ShardId): Promise<string> {
     const { node, directory } = this
-    const { machine } = node.host.replica(shard)!
+    const { machine } = node.store.replica(shard)!
     await node.driver.pump.caughtUp()
     const state = stateDigest(machine)
     const [stored, whole] = [directory.engine.snapshot(), joinedEngine(directory.engine).snapshot()]

@@ -36,7 +36,7 @@ export async function beginSplit(
   const at = token ?? Math.floor((range.start + range.end) / 2)
   const propose = () =>
     cluster.settled(
-      node.placement.propose({
+      node.membership.placement.propose({
         kind: 'operator-add',
         at: node.clock.now(),
         shard,

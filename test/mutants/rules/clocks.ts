@@ -1,7 +1,7 @@
 /** Whose clock counts (design docs/design/05-transactions.md "Timestamps"; docs/decisions/0029). */
 import type { MutantGroup } from '../mutant.ts'
 
-const RULES = 'test/server/node/agreed-clock.test.ts'
+const RULES = 'test/server/peers/agreed-clock.test.ts'
 const CLUSTER = 'test/cluster/wrong-clock.test.ts'
 const RECOVERY = 'test/cluster/recovery-procedures.test.ts'
 
@@ -35,7 +35,7 @@ export const CLOCKS: MutantGroup = {
     {
       name: 'time-known-by-a-minority',
       rule: 'time is what more than half of all nodes agree on',
-      where: 'src/server/node/agreed-clock.ts',
+      where: 'src/server/peers/agreed-clock.ts',
       find: 'return agreeing.length * 2 > nodes ? agreeing : undefined',
       put: 'return agreeing.length * 2 > nodes - nodes ? agreeing : undefined',
       caughtBy: { tests: [RULES] },
@@ -43,7 +43,7 @@ export const CLOCKS: MutantGroup = {
     {
       name: 'wall-clock-believed-at-once',
       rule: 'between comparisons time goes by the monotonic clock: a jump is never stamped',
-      where: 'src/server/node/agreed-clock.ts',
+      where: 'src/server/peers/agreed-clock.ts',
       find: ': Math.floor(this.monotonicMs() * 1000 + this.base) + this.options.shiftMicros()',
       put: ': this.options.clock.wallMicros() + this.options.shiftMicros()',
       caughtBy: { tests: [RULES, CLUSTER] },
@@ -59,7 +59,7 @@ export const CLOCKS: MutantGroup = {
     {
       name: 'wrong-clock-goes-by-itself',
       rule: 'a node whose clock is wrong goes by the time of the majority',
-      where: 'src/server/node/agreed-clock.ts',
+      where: 'src/server/peers/agreed-clock.ts',
       find: "this.follow(this.isRight(own, middle) ? own : middle.base, 'agreed')",
       put: "this.follow(own, 'agreed')",
       caughtBy: { tests: [RULES, CLUSTER] },
@@ -67,7 +67,7 @@ export const CLOCKS: MutantGroup = {
     {
       name: 'guess-raises-the-time',
       rule: 'without any majority the least clock counts: what it stamps leaves no harm behind',
-      where: 'src/server/node/agreed-clock.ts',
+      where: 'src/server/peers/agreed-clock.ts',
       find: 'const least = Math.min(',
       put: 'const least = Math.max(',
       caughtBy: { tests: [RULES, CLUSTER] },
@@ -75,7 +75,7 @@ export const CLOCKS: MutantGroup = {
     {
       name: 'guess-of-a-lone-node',
       rule: 'a node that hears no other one does not guess the time',
-      where: 'src/server/node/agreed-clock.ts',
+      where: 'src/server/peers/agreed-clock.ts',
       find: 'samples.length > 1 ? 0 : ',
       put: 'samples.length > 0 ? 0 : ',
       caughtBy: { tests: [RULES, CLUSTER] },
@@ -83,7 +83,7 @@ export const CLOCKS: MutantGroup = {
     {
       name: 'lone-survivor-never-knows-the-time',
       rule: 'the only voter of placement uses its own clock when it reaches no other node',
-      where: 'src/server/node/own-clock.ts',
+      where: 'src/server/peers/own-clock.ts',
       find: 'return eraOf(view.placement) > 0 ? 0 : downAfterMs',
       put: 'return eraOf(view.placement) > 0 ? Infinity : downAfterMs',
       caughtBy: { tests: [RECOVERY] },
@@ -91,7 +91,7 @@ export const CLOCKS: MutantGroup = {
     {
       name: 'one-of-two-trusts-its-clock-at-once',
       rule: 'without a recovery, a lone node uses its own clock only when the other counts as lost',
-      where: 'src/server/node/own-clock.ts',
+      where: 'src/server/peers/own-clock.ts',
       find: '> 0 ? 0 : downAfterMs',
       put: '> 0 ? 0 : 0 * downAfterMs',
       caughtBy: { tests: [RECOVERY] },
@@ -107,7 +107,7 @@ export const CLOCKS: MutantGroup = {
     {
       name: 'guess-follows-who-is-left',
       rule: 'a guess never rises, also when the node with the least clock is gone',
-      where: 'src/server/node/agreed-clock.ts',
+      where: 'src/server/peers/agreed-clock.ts',
       find: 'Math.min(least, this.base ?? Infinity)',
       put: 'Math.min(least, Infinity)',
       caughtBy: { tests: [RULES] },
@@ -115,7 +115,7 @@ export const CLOCKS: MutantGroup = {
     {
       name: 'no-majority-and-a-new-guess',
       rule: 'where a majority is gone, time goes on from where it was last agreed on',
-      where: 'src/server/node/agreed-clock.ts',
+      where: 'src/server/peers/agreed-clock.ts',
       find: '} else if (!this.confirmed) this.guess(samples, told)',
       put: '} else this.guess(samples, told)',
       caughtBy: { tests: [RULES] },
@@ -131,7 +131,7 @@ export const CLOCKS: MutantGroup = {
     {
       name: 'time-told-before-it-is-known',
       rule: 'a node that does not know the time tells nobody any',
-      where: 'src/server/node/clock-judgement.ts',
+      where: 'src/server/peers/clock-judgement.ts',
       find: 'return time.known ? clock.peek() : timestamp(0)',
       put: 'return time.known ? clock.peek() : clock.now()',
       caughtBy: { tests: [CLUSTER] },
@@ -147,7 +147,7 @@ export const CLOCKS: MutantGroup = {
     {
       name: 'echo-of-an-earlier-process',
       rule: 'an echo counts only if this process has sent what is echoed',
-      where: 'src/server/node/agreed-clock.ts',
+      where: 'src/server/peers/agreed-clock.ts',
       find: '    if (!peer.asked.includes(stamp.echoMicros)) return\n',
       put: '',
       caughtBy: { tests: [RULES] },

@@ -181,7 +181,7 @@ export const CONSENSUS: MutantGroup = {
     {
       name: 'vote-right-after-restart',
       rule: 'a restarted node waits an election timeout before it votes or campaigns',
-      where: 'src/server/node/raft-core.ts',
+      where: 'src/server/store/raft-core.ts',
       find: 'voteAfterStartWait: existed,',
       put: 'voteAfterStartWait: false,',
       caughtBy: { tests: ['test/cluster/restart-votes.test.ts'] },
@@ -221,7 +221,7 @@ export const CONSENSUS: MutantGroup = {
     {
       name: 'lease-outlives-the-promise',
       rule: 'a lease ends before the promises do: election timeout − drift margin',
-      where: 'src/server/node/raft-core.ts',
+      where: 'src/server/store/raft-core.ts',
       find: 'leaseMarginMs: config.raftTick + config.raftLeaseDrift,',
       put: 'leaseMarginMs: config.raftTick - 5_000,',
       caughtBy: { tests: ['test/cluster/lease-ends.test.ts'] },
@@ -229,18 +229,18 @@ export const CONSENSUS: MutantGroup = {
     {
       name: 'silence-counted-before-it-passed',
       rule: 'a node that counts ticks late counts none that is not due: promises end by them',
-      where: 'src/server/node/ticker.ts',
+      where: 'src/server/context/ticker.ts',
       find: 'else if (due > 0) this.count(due,',
       put: 'else this.count(awaited,',
-      caughtBy: { tests: ['test/server/node/ticker.test.ts'] },
+      caughtBy: { tests: ['test/server/context/ticker.test.ts'] },
     },
     {
       name: 'next-beat-not-when-promised',
       rule: 'a beat says when the next one comes, and then it comes',
-      where: 'src/server/multiraft/near-peers.ts',
+      where: 'src/server/peers/near-peers.ts',
       find: 'return isExpected || isTurn',
       put: 'return isTurn',
-      caughtBy: { tests: ['test/server/multiraft/near-peers.test.ts'] },
+      caughtBy: { tests: ['test/server/peers/near-peers.test.ts'] },
     },
     {
       name: 'joint-commit-by-one-half',
@@ -285,7 +285,7 @@ export const CONSENSUS: MutantGroup = {
     {
       name: 'removed-replica-made-again',
       rule: 'replica ids are never reused: a removed replica is not made again',
-      where: 'src/server/node/births.ts',
+      where: 'src/server/store/births.ts',
       find: '      if (raftLog.smallestAcceptable(shard) > place.replica) continue\n',
       put: '',
       caughtBy: { tests: ['test/cluster/replica-ids.test.ts'] },
@@ -293,7 +293,7 @@ export const CONSENSUS: MutantGroup = {
     {
       name: 'wiped-founder-votes-again',
       rule: 'replica ids are never reused: a founder that lost its disk is refused before it can vote',
-      where: 'src/server/node/founding.ts',
+      where: 'src/server/membership/founding.ts',
       find: "if (answer.identity !== '' && answer.identity !== identity) {",
       put: "if (answer.identity !== '' && answer.identity === 'another') {",
       caughtBy: { tests: ['test/cluster/founding.test.ts'] },
@@ -317,7 +317,7 @@ export const CONSENSUS: MutantGroup = {
     {
       name: 'restarted-leader-not-noticed',
       rule: 'a new boot id is death: it wakes the sleeping shards which that node led',
-      where: 'src/server/multiraft/peer-liveness.ts',
+      where: 'src/server/peers/peer-liveness.ts',
       find: 'const restarted = known.bootId !== bootId',
       put: 'const restarted = false',
       caughtBy: { tests: ['test/cluster/hibernation.test.ts'] },
@@ -333,7 +333,7 @@ export const CONSENSUS: MutantGroup = {
     {
       name: 'told-to-sleep-while-behind',
       rule: 'a member that may lack entries is not asked to sleep',
-      where: 'src/server/multiraft/heartbeats.ts',
+      where: 'src/server/multiraft/raft-heartbeats.ts',
       find: ' && commit === node.lastIndex',
       put: '',
       caughtBy: { tests: ['test/server/multiraft/heartbeats.test.ts'] },

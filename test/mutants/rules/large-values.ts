@@ -2,7 +2,7 @@
 import type { MutantGroup } from '../mutant.ts'
 
 const ROWS = 'test/shard/rows/large-rows.test.ts'
-const JOINED = 'test/server/node/joined-engine.test.ts'
+const JOINED = 'test/server/context/joined-engine.test.ts'
 
 export const LARGE_VALUES_GROUP: MutantGroup = {
   title: 'Large values',
@@ -66,7 +66,7 @@ export const LARGE_VALUES_GROUP: MutantGroup = {
     {
       name: 'large-row-goes-under-a-get',
       rule: 'a get whose large row went meanwhile is made again',
-      where: 'src/server/node/joined-engine.ts',
+      where: 'src/server/context/joined-engine.ts',
       find: 'isWhole || again === undefined',
       put: 'true',
       caughtBy: { tests: [JOINED] },
@@ -74,7 +74,7 @@ export const LARGE_VALUES_GROUP: MutantGroup = {
     {
       name: 'large-row-goes-under-a-scan',
       rule: 'a scan whose large row went meanwhile is made again',
-      where: 'src/server/node/joined-engine.ts',
+      where: 'src/server/context/joined-engine.ts',
       find: '!isWhole && again !== undefined',
       put: 'false',
       caughtBy: { tests: [JOINED] },
@@ -82,7 +82,7 @@ export const LARGE_VALUES_GROUP: MutantGroup = {
     {
       name: 'unread-value-fills-a-page',
       rule: 'a page that is cut has its bytes, or a scan would take it for the last',
-      where: 'src/server/node/joined-engine.ts',
+      where: 'src/server/context/joined-engine.ts',
       find: 'neededTarget(row, range)?.bytes',
       put: 'targetOf(row.key, row.value)?.bytes',
       caughtBy: { tests: [JOINED] },

@@ -34,7 +34,7 @@ export const LOST_SHARDS: MutantGroup = {
     {
       name: 'old-majority-serves',
       rule: 'a node that was away for long elects no leader before it has a current map',
-      where: 'src/server/node/map-trust.ts',
+      where: 'src/server/membership/map-trust.ts',
       find: '    if (this.isAway(this.options.clock.monotonicMs())) this.set(false)\n',
       put: '',
       caughtBy: { tests: [CLUSTER] },
@@ -42,7 +42,7 @@ export const LOST_SHARDS: MutantGroup = {
     {
       name: 'paused-majority-serves',
       rule: 'a process that stood still for long was away, too',
-      where: 'src/server/node/map-trust.ts',
+      where: 'src/server/membership/map-trust.ts',
       find: '    if (hasPaused && this.isAway(nowMs)) this.set(false)\n',
       put: '',
       caughtBy: { tests: [CLUSTER] },
@@ -58,7 +58,7 @@ export const LOST_SHARDS: MutantGroup = {
     {
       name: 'heir-without-the-end-of-the-log',
       rule: 'an heir begins with the whole log of the surviving replica',
-      where: 'src/server/node/lost-shards.ts',
+      where: 'src/server/store/lost-shards.ts',
       find: 'if (replica.appliedIndex < node.lastIndex) {',
       put: 'if (replica.appliedIndex < node.commit) {',
       caughtBy: { tests: [CLUSTER] },

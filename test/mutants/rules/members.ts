@@ -3,7 +3,7 @@ import type { MutantGroup } from '../mutant.ts'
 
 const CHANGES = 'test/server/replica/member-changes.test.ts'
 const DESCRIPTOR = 'test/shard/membership.test.ts'
-const REMOVAL = 'test/server/node/replica-removal.test.ts'
+const REMOVAL = 'test/server/store/replica-removal.test.ts'
 const CLUSTER = 'test/cluster/replace.test.ts'
 const GROUP = 'test/cluster/placement-group.test.ts'
 
@@ -29,7 +29,7 @@ export const MEMBERS: MutantGroup = {
     {
       name: 'destroyed-unsettled',
       rule: 'a replica is destroyed only when every earlier membership is left for good',
-      where: 'src/server/node/replica-removal.ts',
+      where: 'src/server/store/replica-removal.ts',
       find: '    onMap.settled &&\n',
       put: '',
       caughtBy: { tests: [REMOVAL] },
@@ -37,7 +37,7 @@ export const MEMBERS: MutantGroup = {
     {
       name: 'destroyed-by-an-old-map',
       rule: 'a replica is destroyed only by a map that is as new as what it has applied',
-      where: 'src/server/node/replica-removal.ts',
+      where: 'src/server/store/replica-removal.ts',
       find: '    onMap.epoch.config >= descriptor.epoch.config &&\n',
       put: '',
       caughtBy: { tests: [REMOVAL] },
@@ -45,7 +45,7 @@ export const MEMBERS: MutantGroup = {
     {
       name: 'rows-deleted-before-the-log-says-so',
       rule: 'the log records that a replica is gone before its rows are deleted',
-      where: 'src/server/node/replica-removal.ts',
+      where: 'src/server/store/replica-removal.ts',
       find: '    await raftLog.drop(shard, replicaId(replica + 1))\n',
       put: '',
       caughtBy: { tests: [CLUSTER] },

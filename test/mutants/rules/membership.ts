@@ -15,10 +15,10 @@ export const MEMBERSHIP: MutantGroup = {
     {
       name: 'older-address-believed',
       rule: 'of two addresses of a node that of its newer life counts',
-      where: 'src/server/node/contact-book.ts',
+      where: 'src/server/peers/contact-book.ts',
       find: 'known.bootCounter >= news.bootCounter',
       put: 'known.address === news.address',
-      caughtBy: { tests: ['test/server/node/contact-book.test.ts'] },
+      caughtBy: { tests: ['test/server/peers/contact-book.test.ts'] },
     },
   ],
 }

@@ -43,7 +43,7 @@ export const PLACEMENT: MutantGroup = {
     {
       name: 'old-era-goes-on',
       rule: 'a placement replica of an earlier era takes part in nothing',
-      where: 'src/server/node/placement-host.ts',
+      where: 'src/server/store/placement-host.ts',
       find: 'if (placement === undefined || era <= eraOf(placement.descriptor)) return',
       put: 'if (placement === undefined || era >= 0) return',
       caughtBy: { tests: ['test/cluster/placement-recovery.test.ts'] },

@@ -261,7 +261,7 @@ export const READS_GROUP: MutantGroup = {
     {
       name: 'closed-complete-too-early',
       rule: 'what is closed is complete with the last entry that was proposed, not with what is committed',
-      where: 'src/server/multiraft/heartbeats.ts',
+      where: 'src/server/multiraft/raft-heartbeats.ts',
       find: 'closed === 0 ? 0 : node.lastIndex',
       put: 'closed === 0 ? 0 : commit',
       caughtBy: { tests: ['test/server/multiraft/heartbeats.test.ts'] },

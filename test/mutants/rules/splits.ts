@@ -149,7 +149,7 @@ export const SPLITS: MutantGroup = {
     {
       name: 'child-log-from-the-beginning',
       rule: "the child's log starts at the split's entry",
-      where: 'src/server/node/births.ts',
+      where: 'src/server/store/births.ts',
       find: 'const { shard, appliedIndex: index, appliedTerm: term } = machine',
       put: 'const { shard } = machine\n  const { index, term } = FOUNDING_POSITION',
       caughtBy: { tests: [CLUSTER] },
@@ -157,7 +157,7 @@ export const SPLITS: MutantGroup = {
     {
       name: 'child-acts-before-its-log-is-durable',
       rule: "the child's hard state is durable before it acts",
-      where: 'src/server/node/births.ts',
+      where: 'src/server/store/births.ts',
       find: '    await this.startLog(machine, id)\n    this.creating',
       put: '    void this.startLog(machine, id)\n    this.creating',
       caughtBy: { tests: [CLUSTER] },
@@ -165,7 +165,7 @@ export const SPLITS: MutantGroup = {
     {
       name: 'child-log-before-its-rows',
       rule: 'what the child begins with is durable before its log is: else a snapshot of the parent could leave a log without its state',
-      where: 'src/server/node/births.ts',
+      where: 'src/server/store/births.ts',
       find: '    await driver.pump.caughtUp()\n    await engine.flush()\n',
       put: '',
       caughtBy: { tests: [HOST] },
@@ -173,7 +173,7 @@ export const SPLITS: MutantGroup = {
     {
       name: 'removed-child-comes-back',
       rule: 'a replica that was removed is not made again by a split, as when that is replayed',
-      where: 'src/server/node/births.ts',
+      where: 'src/server/store/births.ts',
       find: '      raftLog.smallestAcceptable(shard) > place.replica\n    ) {',
       put: '      raftLog.smallestAcceptable(shard) < 0\n    ) {',
       caughtBy: { tests: [HOST] },
@@ -181,7 +181,7 @@ export const SPLITS: MutantGroup = {
     {
       name: 'child-before-its-parent-has-shrunk',
       rule: 'messages for a child wait until the replica here that owns its tokens has shrunk',
-      where: 'src/server/node/births.ts',
+      where: 'src/server/store/births.ts',
       find: ' || this.owns(descriptor.range)) return',
       put: ' || this.owns === undefined) return',
       caughtBy: { tests: [HOST] },
@@ -189,7 +189,7 @@ export const SPLITS: MutantGroup = {
     {
       name: 'child-of-a-child-that-is-being-made',
       rule: 'a replica that is being made owns its tokens already: messages for its children wait',
-      where: 'src/server/node/births.ts',
+      where: 'src/server/store/births.ts',
       find: '    for (const own of this.creating.values()) if (rangesOverlap(own, range)) return true\n',
       put: '',
       caughtBy: { tests: [HOST] },

@@ -23,7 +23,7 @@ export const STORAGE: MutantGroup = {
     {
       name: 'lost-log-end-not-noticed',
       rule: 'a log that ends before what was durable when the engine was written is no torn tail',
-      where: 'src/server/node/replica-host.ts',
+      where: 'src/server/store/store.ts',
       find: '    await checkLogEnd(engine, raftLog)\n',
       put: '',
       caughtBy: { tests: ['test/cluster/lost-log.test.ts'] },

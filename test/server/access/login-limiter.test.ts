@@ -120,7 +120,7 @@ describe('failed logins', () => {
     const settings = { tlsCa: 'ca.crt', tlsCert: 'node.crt', tlsKey: 'node.key' }
     const cluster = await RigCluster.started({ nodes: 1, settings })
     const { node } = cluster.node(1)
-    await cluster.time.until(() => node.access.isReady, 'the first user')
+    await cluster.time.until(() => node.requests.access.isReady, 'the first user')
     const user = { name: 'ada', roles: ['root'], password: 'correct horse' }
     await cluster.settled(addUser(node, new wire.AddUserRequest(user)))
     const change = new wire.SetPasswordRequest({ ...user, oldPassword: 'a guess' })
@@ -132,7 +132,11 @@ describe('failed logins', () => {
     await assert.rejects(setPassword(node, change, oneHost()), { code: 'OVERLOADED' })
     await assert.rejects(login(node, guess, oneHost()), { code: 'OVERLOADED' })
     const client = cluster.client(1)
-    client.identity = node.access.identify({ certificate: 'ada', untilMs: Infinity, token: '' })
+    client.identity = node.requests.access.identify({
+      certificate: 'ada',
+      untilMs: Infinity,
+      token: '',
+    })
     await cluster.settled(client.put('k', 'v'))
   })
 })

@@ -41,7 +41,7 @@ describe('the guard of the Admin service', () => {
   it('logs who changes a password, but not the password', async () => {
     const cluster = await RigCluster.started({ nodes: 1, settings: SETTINGS })
     const { node } = cluster.node(1)
-    await cluster.time.until(() => node.access.isReady, 'the first user')
+    await cluster.time.until(() => node.requests.access.isReady, 'the first user')
     const lines: string[] = []
     const done: Handler = (_call, callback) => callback(null)
     const handlers = { SetPassword: done } as unknown as Handlers<typeof ADMIN_SERVICE>
@@ -95,7 +95,7 @@ describe('the guard of the Admin service', () => {
     const { node } = cluster.node(1)
     const lines: string[] = []
     const audit = auditInto(lines)
-    node.access.refusals.listen(({ user: subject, address, action, reason: target }) => {
+    node.requests.access.refusals.listen(({ user: subject, address, action, reason: target }) => {
       audit.denied({ subject, address, action, target })
     })
     const failure = { code: 16, metadata: new Metadata() }
@@ -118,7 +118,7 @@ describe('the guard of the Admin service', () => {
     const { node } = cluster.node(1)
     const lines: string[] = []
     const audit = auditInto(lines)
-    node.access.refusals.listen(({ user: subject, address, action, reason: target }) => {
+    node.requests.access.refusals.listen(({ user: subject, address, action, reason: target }) => {
       audit.denied({ subject, address, action, target })
     })
     const limited = statusOfError(encodeError(new RingKvError('OVERLOADED', 'too many')))
@@ -136,7 +136,7 @@ describe('the guard of the Admin service', () => {
   it('passes the caller to placement, which rechecks the permission for changes to users', async () => {
     const cluster = await RigCluster.started({ nodes: 1, settings: SETTINGS })
     const { node } = cluster.node(1)
-    await cluster.time.until(() => node.access.isReady, 'the first user')
+    await cluster.time.until(() => node.requests.access.isReady, 'the first user')
     const proposed: (string | undefined)[] = []
     const request = new wire.AddUserRequest({ name: 'eve', roles: ['root'] })
     const placement = {

@@ -5,7 +5,7 @@ import { nodeId, type NodeId } from '../../../src/base/ids.ts'
 import type { NodeHeartbeat } from '../../../src/net/peer/transport.ts'
 import { Decisions } from '../../../src/server/control/decisions.ts'
 import type { PlacementReplica } from '../../../src/server/control/placement-replica.ts'
-import { WELL } from '../../../src/server/multiraft/peer-standings.ts'
+import { WELL } from '../../../src/server/peers/peer-standings.ts'
 import { started } from '../../placement/commands.ts'
 
 describe('the scheduling loop', () => {

@@ -20,7 +20,8 @@ import {
   type MessageType,
   type Snapshot,
 } from '../../../src/raft/messages.ts'
-import { LeaderNews } from '../../../src/server/multiraft/leader-news.ts'
+import { LeaderNews } from '../../../src/server/peers/leader-news.ts'
+import { PeerHeartbeats } from '../../../src/server/peers/peer-heartbeats.ts'
 import { RaftDriver } from '../../../src/server/multiraft/raft-driver.ts'
 import type { Replica } from '../../../src/server/multiraft/raft-group.ts'
 import type { ReplicatedState } from '../../../src/server/multiraft/replicated-state.ts'
@@ -181,34 +182,38 @@ export class DriverRig {
   }
 
   driverOver(raftLog: RaftLog): RaftDriver {
+    const ticker = { catchUp: () => undefined, hurry: () => undefined, relax: () => undefined }
     return new RaftDriver({
       clock: this.time,
       scheduler: this.time,
       transport: {
         sendRaft: (to, { message: { type, index } }) => this.sent.push(`${type} ${index} to ${to}`),
-        sendBeat: () => undefined,
       },
       raftLog,
       engine: new MemoryStore().open(),
       self: nodeId(1),
-      bootId: 'boot',
-      peers: () => [],
-      ticker: { catchUp: () => undefined, hurry: () => undefined, relax: () => undefined },
-      heartbeatTicks: 2,
+      ticker,
+      peerHeartbeats: new PeerHeartbeats({
+        transport: { sendBeat: () => undefined },
+        ticker,
+        bootId: 'boot',
+        peers: new Set(),
+        heartbeatTicks: 2,
+        electionTicks: 10,
+        clockSync: { stampFor: () => assert.fail('there is no peer'), heard: () => undefined },
+        announcements: new LeaderNews({ bootId: 'boot', told: () => undefined }),
+        recoveryEpoch: () => 0,
+      }),
       electionTicks: 10,
-      sleepAfterBeats: 0,
+      hibernateAfterIntervals: 0,
       maxUnsealedBytes: 1 << 20,
       engineWriteDelayMs: 10,
       checkpointBytes: 1 << 20,
       unknownReplica: this.unknownReplica,
-      era: () => 0,
-      news: new LeaderNews({ bootId: 'boot', told: () => undefined }),
       snapshotOffered: this.snapshotOffered,
       snapshotSegment: () => segment(9),
       installSnapshot: this.installSnapshot,
       snapshotSent: () => undefined,
-      clockFor: () => assert.fail('there is no peer'),
-      clockHeard: () => undefined,
       fatal: this.fatal,
     })
   }

@@ -3,8 +3,8 @@ import sinon from 'sinon'
 import { nodeId, PLACEMENT_SHARD, replicaId, shardId } from '../../../src/base/ids.ts'
 import type { HeartbeatColumns, NodeBeat } from '../../../src/net/peer/transport.ts'
 import { message } from '../../../src/raft/index.ts'
-import { FAR_PAUSE } from '../../../src/server/multiraft/near-peers.ts'
-import { WELL } from '../../../src/server/multiraft/peer-standings.ts'
+import { FAR_PAUSE } from '../../../src/server/peers/near-peers.ts'
+import { WELL } from '../../../src/server/peers/peer-standings.ts'
 import { ELECTION_TICKS } from '../../raft/test-replica.ts'
 import { HEARTBEAT_TICKS, onTheirWay, SLEEP_AFTER_BEATS, SleepyCluster } from './sleepy-node.ts'
 import type { SentBeat } from './sleepy-node.ts'
@@ -75,12 +75,12 @@ function nextBeats(cluster: SleepyCluster): SentBeat[] {
 describe('heartbeats of the shards of a node', () => {
   it('leave with the last of the ticks that are counted at once, wherever those begin', () => {
     const cluster = sleeping()
-    const { heartbeats } = cluster.node(1)
+    const { peerHeartbeats } = cluster.node(1)
     cluster.run(ELECTION_TICKS)
     for (let before = 0; before < FAR_PAUSE * HEARTBEAT_TICKS; before++) {
       cluster.run(before)
       const beats: number[] = []
-      for (let ticks = heartbeats.ticksAtOnce; ticks > 0; ticks--) {
+      for (let ticks = peerHeartbeats.ticksAtOnce; ticks > 0; ticks--) {
         cluster.tick()
         beats.push(cluster.beats.length)
       }
@@ -93,13 +93,13 @@ describe('heartbeats of the shards of a node', () => {
       cluster.exchange()
     }
     cluster.node(1).touch()
-    assert.equal(heartbeats.ticksAtOnce, 1)
+    assert.equal(peerHeartbeats.ticksAtOnce, 1)
   })
 
   it('take the wake of a leader that beats, where nothing else goes on', () => {
     const cluster = sleeping()
     cluster.run(ELECTION_TICKS)
-    const { heartbeats } = cluster.node(2)
+    const { peerHeartbeats } = cluster.node(2)
     const { term, commit } = cluster.node(1).group().raft.node
     const asks = one(1, 2, term, 1_000, true, commit)
     for (let before = 0; before < FAR_PAUSE * HEARTBEAT_TICKS; before++) {
@@ -113,21 +113,25 @@ describe('heartbeats of the shards of a node', () => {
       assert.equal(toLeader!.beat.answers.shards.length, 1, 'one beat brings the answer, too')
       assert.deepEqual([toLeader!.beat.pause, toOther!.beat.pause], [FAR_PAUSE, FAR_PAUSE])
       assert.deepEqual(more, [])
-      assert.equal(heartbeats.ticksAtOnce, FAR_PAUSE * HEARTBEAT_TICKS + 1, 'after the next one')
+      assert.equal(
+        peerHeartbeats.ticksAtOnce,
+        FAR_PAUSE * HEARTBEAT_TICKS + 1,
+        'after the next one',
+      )
     }
   })
 
   it('of placement keep their pace when an old leader beats as well', () => {
     const cluster = sleeping()
     cluster.run(ELECTION_TICKS)
-    const { groups, heartbeats } = cluster.node(1)
+    const { groups, peerHeartbeats } = cluster.node(1)
     groups.set(PLACEMENT_SHARD, groups.get(shardId(1))!)
-    const before = heartbeats.ticksAtOnce
+    const before = peerHeartbeats.ticksAtOnce
     cluster.deliver({
       ...{ from: nodeId(2), to: nodeId(1) },
       beat: beat('2.1', { heartbeats: one(2, 1, 0, 1_000, true), pause: FAR_PAUSE }),
     })
-    assert.ok(heartbeats.ticksAtOnce <= before)
+    assert.ok(peerHeartbeats.ticksAtOnce <= before)
   })
 
   it('tell of a leader that hears no quorum any more, once, asleep or awake', () => {
@@ -218,17 +222,17 @@ describe('heartbeats of the shards of a node', () => {
   it('that name more than a replica has tell that it lost what it had acknowledged', () => {
     const node = led().node(2)
     const heartbeats = { ...one(1, 2, 1, 4, false, 5), shards: [shardId(1)] }
-    node.heartbeats.received(nodeId(1), beat('1.1', { heartbeats }))
+    node.peerHeartbeats.receive(nodeId(1), beat('1.1', { heartbeats }))
     assert.deepEqual(node.outdated, [1])
   })
 
   it('for replicas that are not here go to the owner, as the messages that they are', () => {
     const cluster = led()
     const stranger = { ...one(9, 7, 3, 4, false, 5), shards: [shardId(1)] }
-    cluster.node(2).heartbeats.received(nodeId(1), beat('1.1', { heartbeats: stranger }))
+    cluster.node(2).peerHeartbeats.receive(nodeId(1), beat('1.1', { heartbeats: stranger }))
     cluster
       .node(2)
-      .heartbeats.received(
+      .peerHeartbeats.receive(
         nodeId(1),
         beat('1.1', { answers: { ...stranger, shards: [shardId(44)] } }),
       )
@@ -265,9 +269,11 @@ describe('a shard with nothing to do', () => {
   it('sleeps everywhere, the leader last, and is not ticked any more', () => {
     const cluster = led()
     let followersSlept = 0
-    for (let ticks = 0; cluster.node(1).heartbeats.awakeCount > 0; ticks++) {
+    for (let ticks = 0; cluster.node(1).hibernation.awake.size > 0; ticks++) {
       assert.ok(ticks < 40)
-      followersSlept = [2, 3].filter((id) => cluster.node(id).group().rest.asleep).length
+      followersSlept = [2, 3].filter(
+        (id) => cluster.node(id).group().hibernation.isHibernating,
+      ).length
       cluster.run()
     }
     assert.equal(followersSlept, 2)
@@ -275,7 +281,7 @@ describe('a shard with nothing to do', () => {
     cluster.run(100)
     for (const id of [1, 2, 3]) {
       sinon.assert.notCalled(cluster.node(id).group().ticked)
-      assert.equal(cluster.node(id).heartbeats.awakeCount, 0)
+      assert.equal(cluster.node(id).hibernation.awake.size, 0)
     }
     assert.equal(cluster.node(1).group().raft.node.term, 1)
   })
@@ -283,25 +289,27 @@ describe('a shard with nothing to do', () => {
   it('is left alone for a while first', () => {
     const cluster = led()
     cluster.run(HEARTBEAT_TICKS * SLEEP_AFTER_BEATS)
-    for (const id of [1, 2, 3]) assert.equal(cluster.node(id).group().rest.asleep, false)
+    for (const id of [1, 2, 3])
+      assert.equal(cluster.node(id).group().hibernation.isHibernating, false)
   })
 
   it('never sleeps where that is switched off', () => {
     const cluster = new SleepyCluster(1, 0)
     cluster.elect()
     cluster.run(500)
-    for (const id of [1, 2, 3]) assert.equal(cluster.node(id).heartbeats.awakeCount, 1)
+    for (const id of [1, 2, 3]) assert.equal(cluster.node(id).hibernation.awake.size, 1)
   })
 
   for (const [what, disturb] of [
     ['the replica has business of its own', (group) => (group.mayRest = false)],
-    ['something is under way in the log', (group) => (group.isSettled = false)],
+    ['something is under way in the log', (group) => (group.isDrained = false)],
   ] as [string, (group: ReturnType<ReturnType<SleepyCluster['node']>['group']>) => void][]) {
     it(`does not sleep while ${what}`, () => {
       const cluster = led()
       disturb(cluster.node(1).group())
       for (let beats = 0; beats < 4; beats++) cluster.run(HEARTBEAT_TICKS)
-      for (const id of [1, 2, 3]) assert.equal(cluster.node(id).group().rest.asleep, false)
+      for (const id of [1, 2, 3])
+        assert.equal(cluster.node(id).group().hibernation.isHibernating, false)
     })
   }
 
@@ -328,12 +336,12 @@ describe('a shard with nothing to do', () => {
     const leader = cluster.node(1).group()
     leader.raft.node.propose(Buffer.from('missed'))
     cluster.node(1).touch()
-    for (let tick = 0; !leader.rest.asleep; tick++) {
+    for (let tick = 0; !leader.hibernation.isHibernating; tick++) {
       assert.ok(tick < 100)
       cluster.tick()
       cluster.exchange((sent) => sent.from === 3 || (sent.to === 3 && 'envelope' in sent))
     }
-    assert.equal(cluster.node(3).group().rest.asleep, false)
+    assert.equal(cluster.node(3).group().hibernation.isHibernating, false)
   })
 
   it('begins its quiet time anew with everything that happens', () => {
@@ -342,7 +350,8 @@ describe('a shard with nothing to do', () => {
       cluster.run(HEARTBEAT_TICKS * SLEEP_AFTER_BEATS)
       cluster.node(1).touch()
     }
-    for (const id of [1, 2, 3]) assert.equal(cluster.node(id).group().rest.asleep, false)
+    for (const id of [1, 2, 3])
+      assert.equal(cluster.node(id).group().hibernation.isHibernating, false)
   })
 })
 
@@ -355,8 +364,8 @@ describe('words about sleep', () => {
         (sent) => 'beat' in sent && sent.to === 3 && sent.beat.heartbeats.asleep.includes(true),
       )
     }
-    assert.equal(cluster.node(2).group().rest.asleep, true)
-    assert.equal(cluster.node(1).group().rest.asleep, false)
+    assert.equal(cluster.node(2).group().hibernation.isHibernating, true)
+    assert.equal(cluster.node(1).group().hibernation.isHibernating, false)
     cluster.untilAsleep()
   })
 
@@ -366,8 +375,8 @@ describe('words about sleep', () => {
       cluster.tick()
       cluster.exchange((sent) => 'beat' in sent && sent.beat.answers.asleep.includes(true))
     }
-    assert.equal(cluster.node(2).group().rest.asleep, true)
-    assert.equal(cluster.node(1).group().rest.asleep, false)
+    assert.equal(cluster.node(2).group().hibernation.isHibernating, true)
+    assert.equal(cluster.node(1).group().hibernation.isHibernating, false)
     cluster.untilAsleep()
   })
 
@@ -383,7 +392,8 @@ describe('words about sleep', () => {
     }
     assert.ok(copies.length >= 2)
     for (const copy of copies) cluster.deliver(copy)
-    for (const id of [1, 2, 3]) assert.equal(cluster.node(id).group().rest.asleep, true)
+    for (const id of [1, 2, 3])
+      assert.equal(cluster.node(id).group().hibernation.isHibernating, true)
   })
 
   it('of an earlier time do not count when the leader asks again', () => {
@@ -411,26 +421,30 @@ describe('words about sleep', () => {
       )
       cluster.deliver(old[0]!)
     }
-    assert.equal(cluster.node(3).group().rest.asleep, false)
-    assert.equal(cluster.node(1).group().rest.asleep, false)
+    assert.equal(cluster.node(3).group().hibernation.isHibernating, false)
+    assert.equal(cluster.node(1).group().hibernation.isHibernating, false)
   })
 
   it('are taken back by a follower that wakes before the leader sleeps', () => {
     const cluster = led()
-    while (!cluster.node(2).group().rest.asleep) cluster.run()
-    assert.equal(cluster.node(1).group().rest.asleep, false)
+    while (!cluster.node(2).group().hibernation.isHibernating) cluster.run()
+    assert.equal(cluster.node(1).group().hibernation.isHibernating, false)
     cluster.node(2).touch()
     cluster.exchange()
     cluster.run(HEARTBEAT_TICKS)
-    assert.equal(cluster.node(1).group().rest.asleep, false, 'it counts its quiet beats anew')
+    assert.equal(
+      cluster.node(1).group().hibernation.isHibernating,
+      false,
+      'it counts its quiet beats anew',
+    )
     cluster.untilAsleep()
   })
 
   it('are not for who lacks an entry, whoever says them', () => {
     const cluster = led()
     const heartbeats = one(1, 2, 1, 99, true, 0)
-    cluster.node(2).heartbeats.received(nodeId(1), beat('1.1', { heartbeats }))
-    assert.equal(cluster.node(2).group().rest.asleep, false)
+    cluster.node(2).peerHeartbeats.receive(nodeId(1), beat('1.1', { heartbeats }))
+    assert.equal(cluster.node(2).group().hibernation.isHibernating, false)
     const [answer] = cluster.beats
     assert.deepEqual(answer!.beat.answers.asleep, [false])
   })
@@ -438,8 +452,8 @@ describe('words about sleep', () => {
   it('are not for who follows another leader', () => {
     const cluster = led()
     const heartbeats = one(3, 2, 1, 99, true, 1)
-    cluster.node(2).heartbeats.received(nodeId(3), beat('3.1', { heartbeats }))
-    assert.equal(cluster.node(2).group().rest.asleep, false)
+    cluster.node(2).peerHeartbeats.receive(nodeId(3), beat('3.1', { heartbeats }))
+    assert.equal(cluster.node(2).group().hibernation.isHibernating, false)
   })
 })
 
@@ -449,7 +463,7 @@ describe('a sleeping shard', () => {
     cluster.node(1).group().raft.node.propose(Buffer.from('x'))
     cluster.node(1).touch()
     cluster.exchange()
-    for (const id of [1, 2, 3]) assert.equal(cluster.node(id).heartbeats.awakeCount, 1)
+    for (const id of [1, 2, 3]) assert.equal(cluster.node(id).hibernation.awake.size, 1)
     cluster.run(HEARTBEAT_TICKS)
     for (const id of [1, 2, 3]) assert.equal(cluster.node(id).group().raft.applied.length, 2)
     cluster.untilAsleep()
@@ -458,12 +472,12 @@ describe('a sleeping shard', () => {
   it('wakes at a follower that is asked, which tells its leader', () => {
     const cluster = sleeping()
     cluster.node(2).touch()
-    assert.equal(cluster.node(2).group().rest.asleep, false)
+    assert.equal(cluster.node(2).group().hibernation.isHibernating, false)
     cluster.exchange()
-    assert.equal(cluster.node(1).group().rest.asleep, false)
-    assert.equal(cluster.node(3).group().rest.asleep, true, 'it has not heard yet')
+    assert.equal(cluster.node(1).group().hibernation.isHibernating, false)
+    assert.equal(cluster.node(3).group().hibernation.isHibernating, true, 'it has not heard yet')
     cluster.run(HEARTBEAT_TICKS)
-    assert.equal(cluster.node(3).group().rest.asleep, false)
+    assert.equal(cluster.node(3).group().hibernation.isHibernating, false)
     assert.equal(cluster.node(1).group().raft.node.term, 1)
   })
 
@@ -494,9 +508,9 @@ describe('a sleeping shard', () => {
     cluster.node(2).receive(nodeId(3), { shard: shardId(1), message: request })
     assert.deepEqual(onTheirWay(cluster, 'MsgVoteResp'), [])
     assert.equal(cluster.node(2).group().raft.node.term, 1)
-    assert.equal(cluster.node(2).group().rest.asleep, false)
+    assert.equal(cluster.node(2).group().hibernation.isHibernating, false)
     cluster.exchange()
-    assert.equal(cluster.node(1).group().rest.asleep, false)
+    assert.equal(cluster.node(1).group().hibernation.isHibernating, false)
   })
 
   it('has no lease, and its leader earns one with the first round', () => {
@@ -522,10 +536,10 @@ describe('a node', () => {
     cluster.untilAsleep()
     cluster.deaf.add(nodeId(1))
     cluster.run(ELECTION_TICKS - 1)
-    assert.equal(cluster.node(2).heartbeats.awakeCount, 0, 'not yet')
+    assert.equal(cluster.node(2).hibernation.awake.size, 0, 'not yet')
     cluster.run(2)
-    assert.equal(cluster.node(2).group(1).rest.asleep, false)
-    assert.equal(cluster.node(2).group(3).rest.asleep, true)
+    assert.equal(cluster.node(2).group(1).hibernation.isHibernating, false)
+    assert.equal(cluster.node(2).group(3).hibernation.isHibernating, true)
     cluster.run(3)
     const leaders = [2, 3].filter((id) => cluster.node(id).group(1).raft.node.isLeader)
     assert.equal(leaders.length, 1)
@@ -546,7 +560,7 @@ describe('a node', () => {
     const cluster = sleeping(2)
     cluster.restart(1)
     cluster.run(HEARTBEAT_TICKS)
-    for (const id of [2, 3]) assert.equal(cluster.node(id).heartbeats.awakeCount, 2)
+    for (const id of [2, 3]) assert.equal(cluster.node(id).hibernation.awake.size, 2)
     cluster.run(ELECTION_TICKS + 2)
     assert.ok([2, 3].some((id) => cluster.node(id).group(1).raft.node.isLeader))
   })
@@ -566,7 +580,7 @@ describe('a node', () => {
     cluster.run(20 * ELECTION_TICKS)
     cluster.deaf.delete(nodeId(2))
     cluster.run(3 * ELECTION_TICKS)
-    assert.equal(cluster.node(2).group().rest.asleep, true)
+    assert.equal(cluster.node(2).group().hibernation.isHibernating, true)
     assert.equal(cluster.node(1).group().raft.node.term, 1)
   })
 
@@ -576,7 +590,7 @@ describe('a node', () => {
       cluster.tick()
       cluster.exchange(({ from, to }) => from === 1 && to === 2)
     }
-    assert.equal(cluster.node(2).group().rest.asleep, false)
+    assert.equal(cluster.node(2).group().hibernation.isHibernating, false)
     assert.equal(cluster.node(1).group().raft.node.isLeader, true)
     assert.equal(cluster.node(1).group().raft.node.term, 1)
     cluster.untilAsleep()
@@ -585,10 +599,10 @@ describe('a node', () => {
   it('that removes a group forgets it', () => {
     const cluster = led()
     const node = cluster.node(1)
-    node.heartbeats.remove(node.group())
+    node.remove()
     node.groups.clear()
     cluster.run(10)
-    assert.equal(node.heartbeats.awakeCount, 0)
+    assert.equal(node.hibernation.awake.size, 0)
     assert.ok(node.unknown.length === 0)
   })
 })

@@ -12,13 +12,16 @@ import {
 } from '../../../src/base/ids.ts'
 import type { NodeBeat, RaftEnvelope } from '../../../src/net/peer/transport.ts'
 import type { Message, RaftConfig } from '../../../src/raft/index.ts'
-import { LeaderNews } from '../../../src/server/multiraft/leader-news.ts'
+import { LeaderNews } from '../../../src/server/peers/leader-news.ts'
 import type { Replica } from '../../../src/server/multiraft/raft-group.ts'
+import { GroupTicker } from '../../../src/server/multiraft/group-ticker.ts'
 import {
-  Rest,
-  ShardHeartbeats,
-  type HeartbeatGroup,
-} from '../../../src/server/multiraft/heartbeats.ts'
+  Hibernation,
+  HibernationState,
+  type HibernatingGroup,
+} from '../../../src/server/multiraft/hibernation.ts'
+import { RaftHeartbeats } from '../../../src/server/multiraft/raft-heartbeats.ts'
+import { PeerHeartbeats } from '../../../src/server/peers/peer-heartbeats.ts'
 import { conf, ELECTION_TICKS, TestReplica, TICK_MS } from '../../raft/test-replica.ts'
 
 export const HEARTBEAT_TICKS = 2
@@ -32,9 +35,9 @@ const CONFIG: Partial<RaftConfig> = {
   readMode: 'lease',
 }
 
-export interface SleepyGroup extends HeartbeatGroup {
+export interface SleepyGroup extends HibernatingGroup {
   readonly raft: TestReplica
-  isSettled: boolean
+  isDrained: boolean
   /** What the replica above says. */
   mayRest: boolean
   readonly ticked: sinon.SinonSpy<[number], void>
@@ -60,7 +63,8 @@ export interface SentMessage {
 export class SleepyNode {
   readonly id: NodeId
   readonly groups = new Map<ShardId, SleepyGroup>()
-  readonly heartbeats: ShardHeartbeats<SleepyGroup>
+  readonly peerHeartbeats: PeerHeartbeats
+  readonly hibernation: Hibernation<SleepyGroup>
   readonly unknown: RaftEnvelope[] = []
   /** Shards whose leader here hears no quorum. */
   readonly unheard: ShardId[] = []
@@ -69,6 +73,8 @@ export class SleepyNode {
   readonly news: LeaderNews
   /** What news brought: by whom which shard is led, in which term. */
   readonly told: [NodeId, ShardId, number][] = []
+  private readonly heartbeats: RaftHeartbeats<SleepyGroup>
+  private readonly groupTicker: GroupTicker<SleepyGroup>
   private readonly cluster: SleepyCluster
   /** There may be thousands, which go with the node. */
   private readonly fakes = sinon.createSandbox()
@@ -80,36 +86,45 @@ export class SleepyNode {
       shards.forEach((shard, at) => this.told.push([by, shard, terms[at]!]))
     }
     this.news = new LeaderNews({ bootId, told })
-    this.heartbeats = new ShardHeartbeats<SleepyGroup>({
-      clock: { monotonicMs: () => cluster.nowMs, wallMicros: () => 0 },
-      transport: {
-        sendBeat: (to, beat) => cluster.beats.push({ from: this.id, to, beat }),
-      },
-      self: this.id,
+    const { groups, id: self } = this
+    const ticker = { catchUp: () => undefined, hurry: () => undefined, relax: () => undefined }
+    const ready = (group: SleepyGroup): void => this.drain(group)
+    const peerHeartbeats = new PeerHeartbeats({
+      transport: { sendBeat: (to, beat) => cluster.beats.push({ from: self, to, beat }) },
+      ticker,
       bootId,
-      peers: () => cluster.ids.filter((other) => other !== this.id),
+      peers: new Set(cluster.ids.filter((other) => other !== self)),
       heartbeatTicks: HEARTBEAT_TICKS,
       electionTicks: ELECTION_TICKS,
-      sleepAfterBeats: cluster.sleepAfterBeats,
-      groups: this.groups,
-      ready: (group) => this.drain(group),
-      roused: () => undefined,
-      settled: () => undefined,
-      era: () => 0,
-      clockFor: () => ({
-        wallMicros: 0,
-        agreedMicros: 0,
-        confirmed: false,
-        sentMicros: 0,
-        echoMicros: 0,
-        heldMicros: 0,
-      }),
-      clockHeard: () => undefined,
+      clockSync: {
+        stampFor: () => ({
+          wallMicros: 0,
+          agreedMicros: 0,
+          confirmed: false,
+          sentMicros: 0,
+          echoMicros: 0,
+          heldMicros: 0,
+        }),
+        heard: () => undefined,
+      },
+      announcements: this.news,
+      recoveryEpoch: () => 0,
+    })
+    this.peerHeartbeats = peerHeartbeats
+    this.hibernation = new Hibernation<SleepyGroup>({
+      ...{ self, groups, peerHeartbeats, ticker },
+      hibernateAfterIntervals: cluster.sleepAfterBeats,
+      quorumLost: (group) => this.unheard.push(group.replica.shard),
+    })
+    this.groupTicker = new GroupTicker(this.hibernation, ready)
+    this.heartbeats = new RaftHeartbeats<SleepyGroup>({
+      ...{ self, groups, peerHeartbeats, ready },
+      clock: { monotonicMs: () => cluster.nowMs, wallMicros: () => 0 },
+      hibernation: this.hibernation,
       unknownReplica: (_from, envelope) => this.unknown.push(envelope),
       outdated: (group) => this.outdated.push(group.replica.shard),
-      unheard: (group) => this.unheard.push(group.replica.shard),
-      news: this.news,
     })
+    peerHeartbeats.attach(this.heartbeats)
     for (let shard = 1; shard <= cluster.shards; shard++) {
       this.host(shardId(shard), before?.group(shard).raft)
     }
@@ -123,33 +138,40 @@ export class SleepyNode {
   drain({ raft, replica }: SleepyGroup): void {
     raft.nowMs = this.cluster.nowMs
     for (const message of raft.drain()) {
-      if (message.type === 'MsgHeartbeatResp') this.heartbeats.answer(this.of(replica), message)
+      if (message.type === 'MsgHeartbeatResp')
+        this.heartbeats.addResponse(this.of(replica), message)
       else {
         const envelope = { shard: replica.shard, message }
         this.cluster.messages.push({ from: this.id, to: nodeId(message.to), envelope })
       }
     }
-    this.heartbeats.takeRound(this.of(replica))
-    this.heartbeats.flush()
+    this.heartbeats.addReadRound(this.of(replica))
+    this.peerHeartbeats.outbox.flush()
   }
 
   tick(): void {
     for (const { raft } of this.groups.values()) raft.nowMs = this.cluster.nowMs
-    this.heartbeats.tick(this.cluster.nowMs)
+    this.groupTicker.tick(this.cluster.nowMs, this.peerHeartbeats.failureDetector.tick())
+    this.peerHeartbeats.tick()
   }
 
   receive(from: NodeId, { shard, message }: RaftEnvelope): void {
     const group = this.groups.get(shard)!
-    this.heartbeats.heard(from)
-    this.heartbeats.stir(group, message.from)
+    this.peerHeartbeats.failureDetector.heard(from)
+    this.hibernation.noteActivity(group, message.from)
     group.raft.node.step(message, this.cluster.nowMs)
     this.drain(group)
   }
 
   /** A caller on this node asks for something. */
   touch(shard = 1): void {
-    this.heartbeats.stir(this.group(shard))
+    this.hibernation.noteActivity(this.group(shard))
     this.drain(this.group(shard))
+  }
+
+  remove(shard = 1): void {
+    this.hibernation.remove(this.group(shard))
+    this.groupTicker.remove(this.group(shard))
   }
 
   private of({ shard }: Replica): SleepyGroup {
@@ -170,8 +192,8 @@ export class SleepyNode {
     const closed: sinon.SinonSpy<[number, number], void> = this.fakes.fake()
     const group: SleepyGroup = {
       raft,
-      rest: new Rest(),
-      isSettled: true,
+      hibernation: new HibernationState(),
+      isDrained: true,
       mayRest: true,
       ticked,
       closes: 0,
@@ -188,7 +210,7 @@ export class SleepyNode {
       } as unknown as Replica,
     }
     this.groups.set(shard, group)
-    this.heartbeats.add(group)
+    this.hibernation.add(group)
   }
 }
 
@@ -257,13 +279,13 @@ export class SleepyCluster {
   }
 
   deliver({ from, to, beat }: SentBeat): void {
-    this.node(to).heartbeats.received(from, beat)
+    this.node(to).peerHeartbeats.receive(from, beat)
   }
 
   /** Ticks until every replica that is heard sleeps. */
   untilAsleep(): void {
     for (let ticks = 0; ticks < 100; ticks++) {
-      if (this.ids.every((id) => this.deaf.has(id) || this.node(id).heartbeats.awakeCount === 0)) {
+      if (this.ids.every((id) => this.deaf.has(id) || this.node(id).hibernation.awake.size === 0)) {
         return
       }
       this.run()

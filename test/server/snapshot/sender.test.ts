@@ -31,12 +31,12 @@ async function offering() {
     pump: { caughtUp: () => Promise.resolve() },
     replica: () => ({ node }),
     touch: () => undefined,
-    hears: () => true,
     takeSlowness: () => 1,
   }
   const replica = { machine, nodeOf: () => nodeId(2), descriptor: machine.descriptor }
   const sender = new SnapshotSender({
     ...{ self: nodeId(1), engine, clock, scheduler: clock, concurrentMax: 1, bytesPerSecond: 0 },
+    peers: { isLive: () => true },
     lateMs: () => 0,
     firstIndexOf: () => 1,
     driver: driver as unknown as SnapshotSenderOptions['driver'],

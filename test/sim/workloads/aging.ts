@@ -187,7 +187,7 @@ export class Aging implements Workload {
     const node = running.length === 0 ? undefined : choose(this.world.random, running)
     const gone = new Promise<undefined>((resolve) => node?.onDown(() => resolve(undefined)))
     try {
-      return await Promise.race([gone, node?.node.placement.propose(command)])
+      return await Promise.race([gone, node?.node.membership.placement.propose(command)])
     } catch {
       return undefined
     }

@@ -116,7 +116,7 @@ export class Stale implements Workload {
    */
   private earliestClock(): number {
     const { all, running } = this.world.cluster
-    const agreed = running.map(({ node }) => node.time).filter(({ known }) => known)
+    const agreed = running.map(({ node }) => node.peers.time).filter(({ known }) => known)
     return Math.min(...[...all.map(({ time }) => time), ...agreed].map((time) => time.wallMicros()))
   }
 }

@@ -1,0 +1,26 @@
+/**
+ * The dependencies that all subsystems of a node share. A subsystem receives this context and the
+ * subsystems below it, and reports upward through one listener interface.
+ */
+import type { NodeId } from '../../base/ids.ts'
+import type { NodeConfig } from '../../config/config.ts'
+import type { Transport } from '../../net/peer/transport.ts'
+import type { Engine } from '../../storage/engine.ts'
+import type { ClusterState } from '../cluster/cluster-state.ts'
+import type { NodeEnvironment } from './environment.ts'
+import type { Lateness } from './lateness.ts'
+import type { Ticker } from './ticker.ts'
+
+export interface NodeContext {
+  readonly self: NodeId
+  readonly config: NodeConfig
+  readonly environment: NodeEnvironment
+  /** This node's cached copy of the cluster map. */
+  readonly cluster: ClusterState
+  /** The storage engine, with large values resolved on read. `environment.engine` is the raw one. */
+  readonly engine: Engine
+  readonly transport: Transport
+  readonly ticker: Ticker
+  /** Event loop lag, measured by the ticker. */
+  readonly lateness: Lateness
+}

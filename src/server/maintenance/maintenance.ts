@@ -1,0 +1,86 @@
+/**
+ * The maintenance subsystem: background work on the data of local replicas. It runs MVCC garbage
+ * collection, compacts the ranges that collection has emptied, purges dropped keyspaces, estimates
+ * shard sizes and checks that replicas are consistent. No request waits for any of it.
+ */
+import type { ShardId } from '../../base/ids.ts'
+import { RangeDigests } from '../check/range-digests.ts'
+import { ReplicaChecks } from '../check/replica-checks.ts'
+import type { NodeContext } from '../context/node-context.ts'
+import type { RaftDriver } from '../multiraft/raft-driver.ts'
+import type { Peers } from '../peers/peers.ts'
+import type { KvReplica } from '../replica/kv-replica.ts'
+import type { ShardRouter } from '../routing/shard-router.ts'
+import type { Store } from '../store/store.ts'
+import { Compactions } from './compactions.ts'
+import { GarbageKeeper } from './garbage-keeper.ts'
+import { KeyspacePurge } from './keyspace-purge.ts'
+import { ShardSizes } from './shard-sizes.ts'
+
+export interface MaintenanceDependencies {
+  readonly peers: Pick<Peers, 'clock' | 'time'>
+  readonly driver: Pick<RaftDriver, 'unsealed'>
+  readonly store: Pick<Store, 'replica' | 'replicas'>
+  readonly router: Pick<ShardRouter, 'leaderOf'>
+}
+
+export class Maintenance {
+  readonly sizes: ShardSizes
+  readonly gc: GarbageKeeper
+  /** Computes digests of local data for the consistency checks of any leader. */
+  readonly digests: RangeDigests
+  readonly checks: ReplicaChecks
+  private readonly store: MaintenanceDependencies['store']
+  private readonly compactions: Compactions
+  private readonly purge: KeyspacePurge
+
+  constructor(context: NodeContext, { peers, driver, store, router }: MaintenanceDependencies) {
+    const { self, config, cluster, engine, transport } = context
+    const { clock, scheduler, log, fatal } = context.environment
+    const replicaOf = (shard: ShardId): KvReplica | undefined => store.replica(shard)
+    const replicas = (): IterableIterator<KvReplica> => store.replicas()
+    this.store = store
+    this.sizes = new ShardSizes(engine, replicaOf)
+    this.gc = new GarbageKeeper({
+      ...{ engine, scheduler, replicaOf, fatal },
+      clock: peers.clock,
+      monotonic: peers.time,
+      settings: () => cluster.shardSettings,
+      holds: () => cluster.view.holds,
+      unsealed: (shard) => driver.unsealed(shard),
+    })
+    this.compactions = new Compactions({ clock, engine, replicas, fatal })
+    this.purge = new KeyspacePurge(cluster.view, replicas)
+    this.digests = new RangeDigests({ engine, clock, scheduler, fatal })
+    this.checks = new ReplicaChecks({
+      ...{ self, clock, scheduler, transport, replicas, replicaOf, fatal },
+      now: () => peers.clock.peek(),
+      everyMs: config.replicaCheckEvery,
+      settings: () => cluster.shardSettings,
+      digests: this.digests,
+      leaderOf: (shard) => router.leaderOf(shard)?.node,
+      alarm: (message, fields) => log('error', message, fields),
+    })
+  }
+
+  /** The shard's changes are in an engine batch, so it may have new garbage and a new size. */
+  shardWritten(shard: ShardId): void {
+    const replica = this.store.replica(shard)
+    if (replica === undefined) return
+    this.gc.note(replica)
+    if (replica.serving) this.sizes.note(replica)
+  }
+
+  /** Call once a second. */
+  tick(): void {
+    this.gc.tick()
+    this.compactions.tick()
+    this.checks.tick()
+    this.purge.tick()
+  }
+
+  stop(): void {
+    this.gc.close()
+    this.compactions.close()
+  }
+}

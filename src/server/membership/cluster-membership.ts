@@ -1,0 +1,261 @@
+/**
+ * The membership subsystem: this node's relationship with the placement group. It bootstraps a new
+ * cluster, admits joining nodes, registers this node through periodic status reports, follows the
+ * cluster map, and gives the other subsystems a client for placement commands. On a node that holds
+ * a placement replica, it also serves the placement RPCs.
+ */
+import { nodeId, type NodeId } from '../../base/ids.ts'
+import type { HeartbeatAnswer } from '../../net/peer/transport.ts'
+import type { LeaderHint } from '../cluster/leader-table.ts'
+import { MapFeed, MapPublisher } from '../cluster/map-feed.ts'
+import { PlacementSearch } from '../cluster/placement-search.ts'
+import type { NodeContext } from '../context/node-context.ts'
+import type { Maintenance } from '../maintenance/maintenance.ts'
+import type { RaftDriver } from '../multiraft/raft-driver.ts'
+import type { Peers } from '../peers/peers.ts'
+import type { ShardRouter } from '../routing/shard-router.ts'
+import { foundingNodes } from '../store/placement-host.ts'
+import type { Store } from '../store/store.ts'
+import { Founding } from './founding.ts'
+import { MapTrust } from './map-trust.ts'
+import { Newcomers } from './newcomers.ts'
+import { PlacementDoor } from './placement-door.ts'
+import { PlacementMember } from './placement-member.ts'
+import { processAlarms } from './process-alarms.ts'
+import { Registration } from './registration.ts'
+import { Heartbeats } from './reports.ts'
+import { ShardLoads } from './shard-loads.ts'
+import { SpokenVersion } from './spoken-version.ts'
+
+export interface MembershipDependencies {
+  readonly peers: Peers
+  readonly driver: Pick<RaftDriver, 'setPassive'>
+  readonly store: Store
+  readonly router: ShardRouter
+  readonly maintenance: Pick<Maintenance, 'sizes' | 'gc' | 'checks'>
+}
+
+export class ClusterMembership {
+  /** Sends commands and queries to the placement leader, wherever it is. */
+  readonly placement: PlacementDoor
+  /** Serves placement RPCs from the local placement replica. */
+  readonly placementService: PlacementMember
+  readonly joins: Newcomers
+  readonly registration: Registration
+  readonly statusReporter: Heartbeats
+  readonly mapFreshness: MapTrust
+  private readonly context: NodeContext
+  private readonly dependencies: MembershipDependencies
+  /** The initial members of the placement group; empty on a node that joined later. */
+  private readonly initialMembers: readonly NodeId[]
+  private readonly publisher: MapPublisher
+  private readonly feed: MapFeed
+  private readonly versionGuard: SpokenVersion
+  private readonly bootstrapper: Founding
+
+  constructor(context: NodeContext, dependencies: MembershipDependencies) {
+    const { self, config, environment, cluster, transport } = context
+    const { clock, scheduler, release, secrets, log, fatal } = environment
+    const { peers, store, router } = dependencies
+    this.context = context
+    this.dependencies = dependencies
+    this.initialMembers = foundingNodes(config)
+    this.publisher = new MapPublisher(cluster, () => this.placementService.leaderHints())
+    this.placementService = new PlacementMember({
+      ...{ self, config, store, router, transport, cluster, peers, release, secrets, log },
+      publisher: this.publisher,
+      hinted: (hints) => this.applyLeaderHints(hints),
+      lastLeader: () => this.statusReporter.confirmedLeader,
+    })
+    this.placement = new PlacementDoor({
+      ...{ self, store, cluster, transport, clock, scheduler, peers },
+      members: () => this.placementNodes,
+      member: this.placementService,
+      lastLeader: () => this.statusReporter.placementLeader,
+    })
+    this.versionGuard = new SpokenVersion({
+      ...{ release, scheduler, fatal },
+      present: () => (cluster.view.version === 0 ? undefined : cluster.view.clusterVersion),
+      keep: environment.keepVersion,
+    })
+    this.joins = new Newcomers({
+      ...{ self, cluster, transport, scheduler, peers },
+      clusterId: config.clusterId,
+      placement: this.placement,
+    })
+    this.mapFreshness = this.createMapFreshness()
+    this.feed = this.createMapFeed()
+    this.registration = this.createRegistration()
+    this.statusReporter = this.createStatusReporter()
+    this.bootstrapper = this.createBootstrapper()
+  }
+
+  /** The nodes that hold the placement group, as far as this node knows. */
+  get placementNodes(): readonly NodeId[] {
+    const mapped = this.context.cluster.view.placementNodes
+    const stored = this.dependencies.peers.addressBook.contacts.placement
+    return [mapped, stored, this.initialMembers].find((nodes) => nodes.length > 0) ?? []
+  }
+
+  /** Bootstraps the cluster if that is still to do, and starts following the map and reporting. */
+  async start(): Promise<void> {
+    const { peers, store } = this.dependencies
+    if (!this.mustBootstrap) this.feed.tick()
+    else if (this.context.config.members.length === 1) await store.foundPlacement()
+    else this.bootstrapper.start()
+    // A node without peers is a majority by itself, and knows cluster time at once.
+    peers.time.judge()
+    this.statusReporter.start()
+  }
+
+  /** Call once a second. */
+  tick(): void {
+    this.placementService.tick()
+    if (!this.mustBootstrap) this.feed.tick()
+  }
+
+  /**
+   * Checks the changed map against this node. Ends the process if it does not support the cluster
+   * version, or if another data directory is registered under its node id.
+   * @returns false in the second case
+   */
+  mapChanged(): boolean {
+    const { self, cluster, environment } = this.context
+    this.versionGuard.mapChanged()
+    const registered = cluster.view.node(self)?.identity ?? ''
+    if (registered === '' || registered === environment.identity) return true
+    environment.fatal(this.registration.foreignDirectory())
+    return false
+  }
+
+  stop(): void {
+    this.statusReporter.close()
+    this.bootstrapper.close()
+    this.placement.close()
+    this.feed.close()
+  }
+
+  /** An initial member that has been in the placement group before must not bootstrap again. */
+  private get mustBootstrap(): boolean {
+    const { placement, hasLeftPlacement } = this.dependencies.store
+    const isInitial = this.initialMembers.includes(this.context.self)
+    return placement === undefined && isInitial && !hasLeftPlacement
+  }
+
+  /**
+   * The placement leader reports which nodes lead which shards. This matters on a node that has just
+   * started; later, the shard leaders' own announcements arrive first.
+   */
+  private applyLeaderHints(hints: readonly LeaderHint[]): void {
+    const { router } = this.dependencies
+    for (const { shard, leader, term } of hints) router.leaderFound(shard, leader, term)
+    this.publisher.hinted(hints)
+  }
+
+  private placementResponded(response: HeartbeatAnswer, ageMs: number): void {
+    this.feed.leaderHas(response.mapVersion)
+    const isCurrent = this.context.cluster.view.version >= response.mapVersion
+    if (isCurrent) this.dependencies.maintenance.gc.holdsKnown(ageMs, response.wallMicros)
+    if (response.refusal === undefined) this.mapFreshness.heard(isCurrent, ageMs)
+  }
+
+  private createMapFreshness(): MapTrust {
+    const { config, environment } = this.context
+    const { peers, driver } = this.dependencies
+    return new MapTrust({
+      clock: environment.clock,
+      downAfterMs: config.nodeDownAfter,
+      keptMs: environment.contacts.currentAtMs,
+      keep: (atMs) => peers.addressBook.mapWasCurrent(atMs),
+      changed: (isCurrent) => {
+        driver.setPassive(!isCurrent)
+        const message = isCurrent
+          ? 'the cluster map is current; local replicas take part in elections again'
+          : 'this node was offline; local replicas stay out of elections until its cluster map is current'
+        environment.log('info', message, {})
+      },
+    })
+  }
+
+  private createMapFeed(): MapFeed {
+    const { self, cluster, transport, environment } = this.context
+    const { peers, store } = this.dependencies
+    const sources = new PlacementSearch(
+      () => this.placementNodes.filter((node) => node !== self),
+      () => [...peers.nodes],
+    )
+    return new MapFeed({
+      cluster,
+      transport,
+      clock: environment.clock,
+      scheduler: environment.scheduler,
+      nextSource: () => sources.next(),
+      isMember: (node) => this.placementNodes.includes(node),
+      isOwnSource: () => (store.placement?.machine.version ?? -1) >= cluster.view.version,
+      hinted: (hints) => this.applyLeaderHints(hints),
+    })
+  }
+
+  private createRegistration(): Registration {
+    const { self, config, cluster, environment } = this.context
+    const { identity, bootId, bootCounter, release, clock, resources, log, fatal } = environment
+    const { peers, store, maintenance } = this.dependencies
+    return new Registration({
+      ...{ self, config, identity, bootId, bootCounter, release, clock, resources, log, fatal },
+      peerHeartbeats: peers.heartbeats,
+      mapVersion: () => cluster.view.version,
+      alarms: () => [
+        ...maintenance.checks.alarms(),
+        ...store.alarms(),
+        ...processAlarms(environment, self),
+      ],
+    })
+  }
+
+  private createStatusReporter(): Heartbeats {
+    const { self, cluster, transport } = this.context
+    const { clock, scheduler } = this.context.environment
+    const { peers, store, maintenance } = this.dependencies
+    const candidates = new PlacementSearch(
+      () => this.placementNodes,
+      () => [...peers.nodes],
+    )
+    return new Heartbeats({
+      ...{ self, clock, scheduler, transport },
+      nextCandidate: () => candidates.next(),
+      knownLeader: () => store.placement?.leaderNode,
+      ownAnswer: (report) => this.placementService.heartbeat(report),
+      replicas: () => store.replicas(),
+      changedReplicas: () => store.takeChanged(),
+      now: () => peers.clock.peek(),
+      replicaOf: (shard) => store.replica(shard),
+      isFounded: () => cluster.view.shards.size > 0,
+      sizes: maintenance.sizes,
+      loads: new ShardLoads(clock),
+      describe: () => this.registration.describe(),
+      heard: (response, roundTripMs) => this.placementResponded(response, roundTripMs),
+      refused: (rejection) => this.registration.answered(rejection),
+    })
+  }
+
+  private createBootstrapper(): Founding {
+    const { self, config, transport } = this.context
+    const { identity, scheduler, log, fatal } = this.context.environment
+    const { initialMembers, registration } = this
+    // If the placement group starts with one member, only the other nodes can recognize that one.
+    const consulted =
+      initialMembers.length > 1 ? initialMembers : config.members.map(({ node }) => nodeId(node))
+    return new Founding({
+      others: consulted.filter((node) => node !== self),
+      identity,
+      scheduler,
+      ask: (node) =>
+        transport.heartbeat(node, { ...registration.describe(), shards: [], full: false }),
+      free: () => void this.dependencies.store.foundPlacement().catch(fatal),
+      foreign: () => fatal(registration.foreignDirectory()),
+      waitingFor: (missing) => {
+        log('warn', 'waiting for all initial members to start before bootstrapping', { missing })
+      },
+    })
+  }
+}

@@ -1,0 +1,123 @@
+/** What a member answers to a node that wants to join: see admission.ts for the other side. */
+import type { Scheduler } from '../../base/clock.ts'
+import { NO_CONTACTS } from '../../base/contacts.ts'
+import { RingKvError, type ErrorCode } from '../../base/errors.ts'
+import type { NodeId } from '../../base/ids.ts'
+import { rangeProblem } from '../../base/release.ts'
+import { PROTOCOL, protocolProblem } from '../../base/version.ts'
+import type { JoinAnswer, JoinRequest, Transport } from '../../net/peer/transport.ts'
+import type { ClusterState } from '../cluster/cluster-state.ts'
+import type { Peers } from '../peers/peers.ts'
+import type { PlacementDoor } from './placement-door.ts'
+import { ADDRESS_UNREACHABLE } from './refusals.ts'
+
+/** Well below the timeout of the join request, so that the joining node learns the reason. */
+const PROBE_TIMEOUT_MS = 2_000
+
+export interface NewcomersOptions {
+  readonly self: NodeId
+  readonly clusterId: string
+  readonly cluster: ClusterState
+  readonly placement: Pick<PlacementDoor, 'propose'>
+  readonly transport: Pick<Transport, 'meet'>
+  readonly scheduler: Scheduler
+  readonly peers: Pick<Peers, 'clock' | 'addressBook' | 'isReachable'>
+}
+
+export class Newcomers {
+  private readonly options: NewcomersOptions
+
+  constructor(options: NewcomersOptions) {
+    this.options = options
+  }
+
+  /** Does not reject. A repeated request gets the same node id. */
+  async answer(request: JoinRequest): Promise<JoinAnswer> {
+    const { clusterId, peers } = this.options
+    const problem = this.problemOf(request)
+    if (problem !== undefined) return problem
+    if (request.listening) {
+      const { rpc } = request.addresses
+      const failure = await this.probe(rpc)
+      if (failure !== undefined) {
+        const message = `node ${this.options.self} cannot reach it at its advertised address ${rpc} (${failure}): correct --advertise, or open the firewall for that address`
+        return refused(ADDRESS_UNREACHABLE, message)
+      }
+    }
+    try {
+      const node = request.node === 0 ? await this.register(request) : request.node
+      return typeof node === 'number'
+        ? { kind: 'member', clusterId, node, contacts: peers.addressBook.contacts }
+        : node
+    } catch (error) {
+      // It asks again: whatever was logged is found by the identity of its directory.
+      const { code, message } =
+        error instanceof RingKvError ? error : new RingKvError('INTERNAL', String(error))
+      return refused(code, message)
+    }
+  }
+
+  private problemOf({ clusterId, protocol, speaks, identity, addresses }: JoinRequest) {
+    const own = this.options.clusterId
+    if (clusterId !== '' && clusterId !== own) {
+      return refused('UNAUTHENTICATED', `this is cluster ${own}, not ${clusterId}`)
+    }
+    if (protocol !== PROTOCOL) return refused('UNIMPLEMENTED', protocolProblem(protocol))
+    const { self, cluster, peers } = this.options
+    const unspoken = rangeProblem(speaks, cluster.view.clusterVersion)
+    if (unspoken !== undefined) return refused('UNIMPLEMENTED', unspoken)
+    const holder = cluster.view.nodes().find((node) => {
+      const isOther = node.identity !== identity && node.intent !== 'removed'
+      return (
+        isOther &&
+        node.addresses.rpc === addresses.rpc &&
+        (node.id === self || peers.isReachable(node.id))
+      )
+    })
+    if (holder === undefined) return undefined
+    // This passes if that node has just died, as when its machine joins anew.
+    const where = `node ${holder.id} is at ${addresses.rpc}`
+    return refused('NO_QUORUM', `${where}: give this node an address of its own`)
+  }
+
+  /** Why the joining node does not respond at this address; undefined = it does. */
+  private probe(address: string): Promise<string | undefined> {
+    const { transport, scheduler } = this.options
+    return new Promise((resolve) => {
+      const timer = scheduler.after(PROBE_TIMEOUT_MS, () => {
+        resolve(`no response within ${PROBE_TIMEOUT_MS} ms`)
+      })
+      const dial = async (): Promise<string | undefined> => {
+        const { nodes } = await transport.meet(address, NO_CONTACTS)
+        return nodes.length === 0 ? undefined : 'another node of this cluster responds there'
+      }
+      void dial()
+        .catch((error: unknown) => (error instanceof Error ? error.message : String(error)))
+        .then(resolve)
+        .finally(() => timer.cancel())
+    })
+  }
+
+  private async register(request: JoinRequest): Promise<NodeId | JoinAnswer> {
+    const { identity, boot, speaks, addresses, labels, capacity, version, node } = request
+    const { peers, placement } = this.options
+    const profile = { addresses, labels, capacity, version }
+    const reply = await placement.propose({
+      kind: 'register-node',
+      at: peers.clock.now(),
+      identity,
+      node: node as NodeId,
+      boot,
+      speaks,
+      ...profile,
+    })
+    if (reply.kind === 'node') return reply.node.id
+    return reply.kind === 'error'
+      ? refused(reply.error, reply.message)
+      : refused('INTERNAL', `placement answered ${reply.kind}`)
+  }
+}
+
+function refused(error: ErrorCode, message: string): JoinAnswer {
+  return { kind: 'refused', refusal: { error, message } }
+}

@@ -1,0 +1,164 @@
+/**
+ * How this node reaches the placement group. Commands and questions go to its leader, wherever that
+ * is. The answer to a command comes from the leader; what the command changed comes with the map, a
+ * moment later: `heard` waits for that.
+ */
+import type { Clock, Scheduler } from '../../base/clock.ts'
+import { RingKvError } from '../../base/errors.ts'
+import type { NodeId } from '../../base/ids.ts'
+import { RefusedByPeer, type ClusterReports, type Transport } from '../../net/peer/transport.ts'
+import {
+  decodeReply,
+  encodeCommand,
+  type PlacementCommand,
+  type PlacementReply,
+} from '../../placement/command.ts'
+import { decodeWork, type PlacementWork } from '../../placement/work.ts'
+import type { ClusterState } from '../cluster/cluster-state.ts'
+import type { PlacementMember } from './placement-member.ts'
+import type { Peers } from '../peers/peers.ts'
+import type { Store } from '../store/store.ts'
+
+/** So long a command waits for placement to have a leader. */
+const ELECTION_MS = 2_000
+const PAUSE_MS = 50
+/** How long a placement leader may take to report. */
+const REPORTS_WITHIN_MS = 1_000
+
+export interface PlacementDoorOptions {
+  readonly self: NodeId
+  /** The nodes that hold the placement group; empty = none is known. */
+  readonly members: () => readonly NodeId[]
+  readonly store: Store
+  readonly member: PlacementMember
+  readonly cluster: ClusterState
+  readonly transport: Transport
+  readonly clock: Clock
+  readonly scheduler: Scheduler
+  /** The placement leader that answered the last heartbeat. */
+  readonly lastLeader: () => NodeId | undefined
+  readonly peers: Pick<Peers, 'isReachable'>
+}
+
+export class PlacementDoor {
+  private readonly options: PlacementDoorOptions
+  private closed = false
+
+  constructor(options: PlacementDoorOptions) {
+    this.options = options
+  }
+
+  /** The node that leads placement, as far as this one knows. */
+  get leader(): NodeId | undefined {
+    const { store, lastLeader } = this.options
+    return store.placement?.leaderNode ?? lastLeader()
+  }
+
+  /** Commands that wait for a leader fail at their next try. */
+  close(): void {
+    this.closed = true
+  }
+
+  /**
+   * Brings a command to the placement leader, and waits for an election if there is none.
+   * @throws RingKvError NO_QUORUM if no leader took the command; OUTCOME_UNKNOWN if it was sent
+   *   and no response came
+   */
+  propose(command: PlacementCommand): Promise<PlacementReply> {
+    return this.fromLeader(() => this.tryOnce(command))
+  }
+
+  /**
+   * What placement has to do and has done lately.
+   * @throws RingKvError NO_QUORUM
+   */
+  async work(): Promise<PlacementWork> {
+    const { self, member, transport } = this.options
+    return this.fromLeader(async () => {
+      const own = member.work()
+      const { leader } = this
+      if (!own.notLeader) return decodeWork(own.reply)
+      if (leader === undefined || leader === self) return undefined
+      const answer = await transport.work(leader).catch(() => own)
+      return answer.notLeader ? undefined : decodeWork(answer.reply)
+    })
+  }
+
+  /** Tries until there is an answer, for as long as an election may take. */
+  private async fromLeader<Answer>(ask: () => Promise<Answer | undefined>): Promise<Answer> {
+    const { clock, scheduler } = this.options
+    const untilMs = clock.monotonicMs() + ELECTION_MS
+    for (;;) {
+      const answer = await ask()
+      if (answer !== undefined) return answer
+      if (this.closed || clock.monotonicMs() >= untilMs) throw noLeader()
+      await new Promise<void>((resolve) => scheduler.after(PAUSE_MS, resolve))
+    }
+  }
+
+  /** Undefined: the node that was asked does not lead placement, and has not logged the command. */
+  private async tryOnce(command: PlacementCommand): Promise<PlacementReply | undefined> {
+    const { self, members, store, transport, peers } = this.options
+    const { placement } = store
+    if (placement?.serving === true) {
+      const reply = await placement.propose(command)
+      if (reply !== undefined) return reply
+    }
+    const leader = this.leader ?? members()[0]
+    // What a dead node is told may be lost: the next leader will be known in a moment.
+    if (leader === self || leader === undefined || !peers.isReachable(leader)) return undefined
+    const answer = await transport
+      .proposePlacement(leader, encodeCommand(command))
+      .catch((error: unknown) => {
+        throw error instanceof RefusedByPeer ? noLeader() : noResponse(leader)
+      })
+    return answer.notLeader ? undefined : decodeReply(answer.reply)
+  }
+
+  /** Resolves when `condition` holds of this node's cluster state, or when the time is up. */
+  heard(condition: () => boolean, withinMs: number): Promise<void> {
+    if (condition()) return Promise.resolve()
+    const { cluster, scheduler } = this.options
+    return new Promise((resolve) => {
+      const done = (): void => {
+        stop()
+        timer.cancel()
+        resolve()
+      }
+      const stop = cluster.onChange(() => {
+        if (condition()) done()
+      })
+      const timer = scheduler.after(withinMs, done)
+    })
+  }
+
+  /**
+   * What nodes and shards last reported to the placement leader. Where that does not answer in
+   * time, the result is empty and has `notLeader` set.
+   */
+  async reports(): Promise<ClusterReports> {
+    const { self, member, transport, scheduler } = this.options
+    const own = member.reports()
+    const { leader } = this
+    if (!own.notLeader || leader === undefined || leader === self) return own
+    const late = new Promise<ClusterReports>((resolve) => {
+      scheduler.after(REPORTS_WITHIN_MS, () => resolve(own))
+    })
+    return Promise.race([transport.reports(leader).catch(() => own), late])
+  }
+}
+
+function noLeader(): RingKvError {
+  return new RingKvError(
+    'NO_QUORUM',
+    'the placement group has no reachable leader; try again in a moment',
+  )
+}
+
+/** The leader died or is slow: it may have logged the command, or may still receive it. */
+function noResponse(leader: NodeId): RingKvError {
+  return new RingKvError(
+    'OUTCOME_UNKNOWN',
+    `node ${leader}, the placement leader, did not respond. The change may still happen: check before you repeat it`,
+  )
+}

@@ -1,0 +1,13 @@
+/** What the process of a node complains about, as placement and people are told. */
+import { PLACEMENT_SHARD, type NodeId } from '../../base/ids.ts'
+import type { ReplicaAlarm } from '../../net/peer/check-codec.ts'
+import type { NodeEnvironment } from '../context/environment.ts'
+
+export function processAlarms(
+  { alarms }: Pick<NodeEnvironment, 'alarms'>,
+  node: NodeId,
+): readonly ReplicaAlarm[] {
+  return (alarms?.() ?? []).map(({ kind, text }) => {
+    return { shard: PLACEMENT_SHARD, node, kind, text: `node ${node}: ${text}` }
+  })
+}

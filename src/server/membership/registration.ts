@@ -1,0 +1,107 @@
+/**
+ * What this node tells the cluster of itself, and whether the cluster takes it
+ * (docs/design/06-placement.md "Liveness and routing").
+ */
+import type { Clock } from '../../base/clock.ts'
+import { FatalError } from '../../base/errors.ts'
+import type { NodeId } from '../../base/ids.ts'
+import type { Release } from '../../base/release.ts'
+import { PROTOCOL, VERSION } from '../../base/version.ts'
+import type { Config } from '../../config/config.ts'
+import type { NodeHeartbeat, NodeRefusal } from '../../net/peer/transport.ts'
+import type { PeerHeartbeats } from '../peers/peer-heartbeats.ts'
+import type { NodeLog, Resources } from '../context/environment.ts'
+import { finalForMember } from './refusals.ts'
+
+const REPEAT_LOG_MS = 600_000
+
+export interface RegistrationOptions {
+  readonly self: NodeId
+  readonly config: Config
+  /** Names the data directory. */
+  readonly identity: string
+  readonly bootId: string
+  readonly bootCounter: number
+  readonly release: Release
+  readonly clock: Clock
+  readonly peerHeartbeats: Pick<PeerHeartbeats, 'localHealth'>
+  readonly resources: () => Resources
+  readonly alarms: () => NodeHeartbeat['alarms']
+  readonly mapVersion: () => number
+  readonly log: NodeLog
+  readonly fatal: (error: FatalError) => void
+}
+
+export class Registration {
+  private readonly options: RegistrationOptions
+  private readonly startedMs: number
+  private known: { readonly reason: string; readonly loggedMs: number } | undefined
+
+  constructor(options: RegistrationOptions) {
+    this.options = options
+    this.startedMs = options.clock.monotonicMs()
+  }
+
+  /** A heartbeat without its shards. */
+  describe(): Omit<NodeHeartbeat, 'shards' | 'full'> {
+    const { self, config, identity, bootId, bootCounter, clock } = this.options
+    const { peerHeartbeats, resources, alarms, release } = this.options
+    return {
+      node: self,
+      identity,
+      address: config.advertise,
+      httpAddress: config.http,
+      labels: config.labels,
+      capacity: config.capacity,
+      version: VERSION,
+      bootId,
+      bootCounter,
+      protocol: PROTOCOL,
+      speaks: release.speaks,
+      uptimeSeconds: Math.floor((clock.monotonicMs() - this.startedMs) / 1000),
+      ...resources(),
+      diskReserveBytes: config.diskReserve,
+      memoryLimitBytes: config.memory,
+      standing: peerHeartbeats.localHealth,
+      alarms: alarms(),
+      mapVersion: this.options.mapVersion(),
+    }
+  }
+
+  /** Why the cluster does not take this node; undefined = it does, or has not answered yet. */
+  get refusal(): string | undefined {
+    return this.known?.reason
+  }
+
+  /**
+   * The cluster has answered. A refusal that can pass is logged when it is new, and then rarely.
+   * Any other one ends the process.
+   */
+  answered(refusal: NodeRefusal | undefined): void {
+    const { log, clock, fatal } = this.options
+    const nowMs = clock.monotonicMs()
+    const before = this.known
+    if (refusal === undefined) {
+      this.known = undefined
+      if (before !== undefined) log('info', 'the cluster takes this node now', {})
+      return
+    }
+    const { message: reason } = refusal
+    const failure = finalForMember(refusal)
+    if (failure !== undefined) {
+      fatal(failure)
+      return
+    }
+    const isDue = before?.reason !== reason || nowMs - before.loggedMs >= REPEAT_LOG_MS
+    this.known = { reason, loggedMs: isDue ? nowMs : before.loggedMs }
+    if (isDue) log('error', `the cluster does not take this node: ${reason}`, {})
+  }
+
+  /** The cluster knows this node id with another data directory. */
+  foreignDirectory(): FatalError {
+    return new FatalError(
+      'data-directory-foreign',
+      `node ${this.options.self} of this cluster is another data directory: a node that lost its disk must join as a new node`,
+    )
+  }
+}

@@ -1,0 +1,94 @@
+/**
+ * The request path of a node. The gateway accepts client requests and checks permissions, the
+ * transaction runner coordinates multi-shard work, and the router delivers each request to its
+ * shard's leader, locally or by forwarding it to a peer.
+ */
+import { AccessControl } from '../access/access-control.ts'
+import type { NodeContext } from '../context/node-context.ts'
+import { Gateway } from '../gateway/gateway.ts'
+import { RouteFeed } from '../gateway/route-feed.ts'
+import { TransactionRunner } from '../gateway/transaction-runner.ts'
+import type { Peers } from '../peers/peers.ts'
+import { ForwardAnswers } from '../routing/forward-answers.ts'
+import { ShardRouter } from '../routing/shard-router.ts'
+import type { Store } from '../store/store.ts'
+
+export class RequestPath {
+  readonly router: ShardRouter
+  /** Serves the requests that peers forward to this node. */
+  readonly forwarded: ForwardAnswers
+  readonly transactions: TransactionRunner
+  readonly access: AccessControl
+  /** Pushes routing updates to SDK clients. */
+  readonly routes: RouteFeed
+  readonly gateway: Gateway
+
+  constructor(context: NodeContext, peers: Peers, store: Store) {
+    const { self, config, environment, cluster, transport } = context
+    const { clock, scheduler, random, log } = environment
+    const { time } = peers
+    const router = new ShardRouter({
+      ...{ self, clock, scheduler, random, transport, cluster },
+      local: store,
+      leaderChanged: (shard) => this.routes.leaderChanged(shard),
+      reaches: (node) => peers.monitor(node),
+    })
+    this.router = router
+    this.forwarded = new ForwardAnswers({
+      ...{ self, clock, scheduler, transport },
+      shards: store,
+      leaderOf: (shard) => router.leaderOf(shard),
+      reaches: (node) => peers.isReachable(node),
+    })
+    this.transactions = new TransactionRunner({
+      ...{ clock, scheduler, random, router },
+      contradiction: (message) => log('error', message),
+    })
+    this.access = new AccessControl({
+      cluster,
+      clusterId: config.clusterId,
+      nowMs: () => clock.wallMicros() / 1000,
+      secrets: environment.secrets,
+      certificates: environment.certificates,
+      changed: (users) => this.gateway.rightsChanged(users),
+    })
+    this.routes = new RouteFeed(cluster, router, scheduler)
+    this.gateway = new Gateway(
+      {
+        cluster,
+        router,
+        access: this.access,
+        transactions: this.transactions,
+        commits: store.commits,
+        clock: peers.clock,
+        possibleLagMicros: () => time.possibleLagMicros(),
+        timeKnown: () => time.known,
+        timeGuessed: () => time.guessed,
+        monotonic: time,
+        requestTimeoutMs: config.requestTimeout,
+        requestsMax: config.requestsMax,
+        clusterId: config.clusterId,
+        clientId: environment.gatewayId,
+        onBug: (error) => log('error', 'a request failed with an internal error', { error }),
+      },
+      this.routes,
+    )
+  }
+
+  /** Call once a second. */
+  tick(): void {
+    this.gateway.tick()
+  }
+
+  /** Stops taking requests. Those in flight can still be routed until `stop`. */
+  stopAccepting(): void {
+    this.routes.close()
+    this.transactions.close()
+    this.gateway.close()
+  }
+
+  stop(): void {
+    this.router.close()
+    this.forwarded.close()
+  }
+}

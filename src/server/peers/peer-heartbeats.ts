@@ -1,0 +1,197 @@
+/**
+ * Sends and receives peer heartbeats: one message per peer and heartbeat interval, however many
+ * shards the two nodes share. Each part of the message has its own consumer:
+ *
+ * - the boot id and the arrival itself feed the failure detector;
+ * - the clock sample feeds clock synchronization;
+ * - the health flags say whether the sender should lead shards;
+ * - leader announcements update the routing table;
+ * - the coalesced Raft heartbeats go to the `RaftPayload`.
+ *
+ * Idle peers get a heartbeat only every few intervals, so that a large or idle cluster stays cheap.
+ */
+import type { NodeId } from '../../base/ids.ts'
+import type { NodeBeat, Standing, Transport } from '../../net/peer/transport.ts'
+import type { Ticker } from '../context/ticker.ts'
+import type { AgreedClock } from './agreed-clock.ts'
+import { BeatOutbox } from './beat-outbox.ts'
+import type { LeaderNews } from './leader-news.ts'
+import { NearPeers } from './near-peers.ts'
+import { PeerLiveness } from './peer-liveness.ts'
+import { PeerStandings } from './peer-standings.ts'
+
+/** The Raft layer, whose coalesced heartbeats travel inside peer heartbeats. */
+export interface RaftPayload {
+  /** Whether no Raft group on this node needs a heartbeat at every interval. */
+  readonly isIdle: boolean
+  /** Whether this node leads the placement group, whose heartbeats set the pace of idle nodes. */
+  readonly leadsPlacement: boolean
+  /**
+   * Nodes with a replica of a group that is active here.
+   * @param peerCount the search may end once more nodes than this are found
+   */
+  activeNodes(peerCount: number): ReadonlySet<NodeId>
+  /** Called at the start of each heartbeat interval. */
+  beginInterval(): void
+  /** Adds this interval's Raft heartbeats to the outbox. */
+  addHeartbeats(): void
+  /** @param hasRestarted whether the sender's boot id differs from that of its last heartbeat */
+  receive(from: NodeId, heartbeat: NodeBeat, hasRestarted: boolean): void
+}
+
+export interface PeerHeartbeatsOptions {
+  readonly transport: Pick<Transport, 'sendBeat'>
+  readonly ticker: Pick<Ticker, 'catchUp' | 'hurry' | 'relax'>
+  readonly bootId: string
+  readonly peers: ReadonlySet<NodeId>
+  /** Ticks per heartbeat interval. */
+  readonly heartbeatTicks: number
+  /** Ticks of silence after which a peer counts as failed. */
+  readonly electionTicks: number
+  readonly clockSync: Pick<AgreedClock, 'stampFor' | 'heard'>
+  readonly announcements: LeaderNews
+  /** The recovery epoch of the placement group, as this node knows it. */
+  readonly recoveryEpoch: () => number
+}
+
+export class PeerHeartbeats {
+  readonly failureDetector: PeerLiveness
+  /** The health flags that peers have reported. */
+  readonly health = new PeerStandings()
+  readonly outbox: BeatOutbox
+  private readonly options: PeerHeartbeatsOptions
+  private readonly schedule = new NearPeers()
+  private raft!: RaftPayload
+  private ticksToInterval: number
+  private isStopped = false
+
+  constructor(options: PeerHeartbeatsOptions) {
+    this.options = options
+    this.ticksToInterval = options.heartbeatTicks
+    this.failureDetector = new PeerLiveness(options.electionTicks)
+    this.outbox = new BeatOutbox(options.transport, options.bootId, options.recoveryEpoch)
+  }
+
+  /** Registers the Raft layer. Must be called before the first tick or message. */
+  attach(raft: RaftPayload): void {
+    this.raft = raft
+  }
+
+  /**
+   * How many ticks the ticker may coalesce: while the node is idle, those up to the next heartbeat.
+   * Later ticks would count as silence of peers that have had no time to respond.
+   */
+  get ticksAtOnce(): number {
+    if (!this.isIdle) return 1
+    return (this.schedule.intervalsToFar - 1) * this.options.heartbeatTicks + this.ticksToInterval
+  }
+
+  /** Whether this is one of the intervals in which idle peers get their heartbeat. */
+  get isIdleInterval(): boolean {
+    return this.schedule.isFarInterval
+  }
+
+  /** The health flags that this node reports. */
+  get localHealth(): Standing {
+    return this.outbox.standing
+  }
+
+  /** Changes this node's health flags, and sends them to all peers at once. */
+  setLocalHealth(flags: Standing): void {
+    this.outbox.flush()
+    this.outbox.standing = flags
+    for (const peer of this.options.peers) this.outbox.to(peer)
+    this.outbox.flush()
+  }
+
+  /** Exchanges heartbeats with the peer at the full rate for a while, to detect a failure early. */
+  monitor(peer: NodeId): void {
+    this.schedule.attend(peer)
+    this.options.ticker.hurry()
+  }
+
+  /** Sends what is due. Call once per tick, after the Raft groups have ticked. */
+  tick(): void {
+    if (this.isStopped) return
+    const isDue = --this.ticksToInterval === 0
+    if (isDue) {
+      this.ticksToInterval = this.options.heartbeatTicks
+      this.raft.beginInterval()
+      this.addPeerHeartbeats()
+      this.raft.addHeartbeats()
+    }
+    if (this.options.announcements.takeFresh() || isDue) this.addAnnouncements()
+    this.outbox.flush()
+  }
+
+  receive(from: NodeId, heartbeat: NodeBeat): void {
+    if (this.isStopped) return
+    const { ticker, clockSync, announcements } = this.options
+    const { failureDetector, raft } = this
+    const { clock, pause, close } = heartbeat
+    ticker.catchUp()
+    if (clock !== undefined) clockSync.heard(from, clock)
+    this.health.heard(from, heartbeat.standing)
+    const hasRestarted = failureDetector.beat(from, heartbeat.bootId)
+    if (clock !== undefined) failureDetector.echoed(from, clock.echoMicros)
+    if (pause > 0) {
+      failureDetector.pauses(from, this.extraTicks(pause))
+      this.schedule.heard(from, close)
+      // From now on the peer counts each interval without a heartbeat as silence.
+      if (close) ticker.hurry()
+    }
+    raft.receive(from, heartbeat, hasRestarted)
+    if (announcements.received(from, heartbeat)) this.outbox.to(from).news = announcements.to(from)
+    const hasRaftHeartbeats = heartbeat.heartbeats.shards.length > 0
+    if (hasRaftHeartbeats && this.isIdle && !raft.leadsPlacement) this.alignWithPlacement()
+    this.outbox.flush()
+  }
+
+  stop(): void {
+    this.isStopped = true
+  }
+
+  private get isIdle(): boolean {
+    return this.raft.isIdle && this.schedule.isCalm && this.failureDetector.isCalm
+  }
+
+  /**
+   * An idle node sends its heartbeats when those of the placement leader arrive, which saves a
+   * process wakeup. Its own timer is set one tick later than the leader's, as a fallback.
+   */
+  private alignWithPlacement(): void {
+    this.schedule.skipToFar()
+    this.addPeerHeartbeats()
+    this.ticksToInterval = this.options.heartbeatTicks + 1
+    this.options.ticker.relax()
+  }
+
+  private addPeerHeartbeats(): void {
+    const { peers, clockSync } = this.options
+    const { schedule, failureDetector, outbox } = this
+    schedule.beginInterval(peers.size, this.raft.activeNodes(peers.size))
+    for (const peer of peers) {
+      const isMonitored = schedule.isClose(peer)
+      const intervals = schedule.pauseOf(peer)
+      failureDetector.watch(peer, isMonitored, this.extraTicks(intervals))
+      if (!schedule.takeDue(peer)) continue
+      const heartbeat = outbox.to(peer)
+      heartbeat.clock = clockSync.stampFor(peer)
+      heartbeat.pause = intervals
+      heartbeat.close = isMonitored
+    }
+  }
+
+  private addAnnouncements(): void {
+    const { announcements, peers } = this.options
+    for (const peer of peers) {
+      const pending = this.failureDetector.isAlive(peer) ? announcements.to(peer) : undefined
+      if (pending !== undefined) this.outbox.to(peer).news = pending
+    }
+  }
+
+  /** Additional ticks of silence allowed to a node that sends a heartbeat every `intervals`. */
+  private extraTicks(intervals: number): number {
+    return 2 * (intervals - 1) * this.options.heartbeatTicks
+  }
+}

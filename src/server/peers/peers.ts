@@ -1,0 +1,185 @@
+/**
+ * The peers subsystem: what this node knows about the other nodes. It tracks their addresses,
+ * detects their failures, synchronizes the clock with them, and exchanges health flags and leader
+ * announcements. It depends on no other subsystem, so it works while no shard has a leader.
+ */
+import { HybridClock } from '../../base/hybrid-clock.ts'
+import { nodeId, type NodeId, type ShardId, type Timestamp } from '../../base/ids.ts'
+import { SuspendDetector } from '../../base/suspend-detector.ts'
+import { eraOf } from '../../placement/era.ts'
+import { placementNodesOf, type MapDelta } from '../../placement/view.ts'
+import type { NodeContext } from '../context/node-context.ts'
+import { raftTicks } from '../context/raft-ticks.ts'
+import { AgreedClock } from './agreed-clock.ts'
+import { ClockJudgement } from './clock-judgement.ts'
+import { ContactBook } from './contact-book.ts'
+import { LeaderNews } from './leader-news.ts'
+import { Meetings } from './meetings.ts'
+import { ownClockAfterMs } from './own-clock.ts'
+import { PeerHeartbeats } from './peer-heartbeats.ts'
+
+export interface PeersListener {
+  /** Cluster time is known for the first time since the start. */
+  timeKnown(): void
+  /** Cluster time became known or jumped, or the local wall clock became skewed or correct. */
+  timeChanged(): void
+  /** `leader` has announced that it leads `shards` in the corresponding `terms`. */
+  leadersAnnounced(leader: NodeId, shards: readonly ShardId[], terms: readonly number[]): void
+  /** A peer that was reachable no longer is. */
+  peerUnreachable(peer: NodeId): void
+}
+
+export class Peers {
+  readonly addressBook: ContactBook
+  /** Cluster time: the wall clock time that a majority of nodes agrees on. */
+  readonly time: AgreedClock
+  /** The hybrid logical clock, driven by cluster time. */
+  readonly clock: HybridClock
+  readonly suspends: SuspendDetector
+  readonly announcements: LeaderNews
+  readonly heartbeats: PeerHeartbeats
+  private readonly context: NodeContext
+  private readonly listener: PeersListener
+  private readonly clockMonitor: ClockJudgement
+  private readonly discovery: Meetings
+  private readonly known = new Set<NodeId>()
+  /** Peers that were reachable at the last check. */
+  private reachable: ReadonlySet<NodeId> = new Set()
+
+  constructor(context: NodeContext, listener: PeersListener) {
+    const { self, config, environment, cluster, transport, ticker } = context
+    const { bootId, bootCounter, contacts: stored, log, fatal } = environment
+    this.context = context
+    this.listener = listener
+    this.addressBook = new ContactBook({
+      self: { node: self, address: config.advertise, bootCounter },
+      stored,
+      keep: environment.keepContacts,
+      found: (node, address) => this.add(node, address),
+      isRemoved: (node) => this.isRemoved(node),
+    })
+    this.discovery = new Meetings({
+      address: config.advertise,
+      hints: config.join,
+      stored,
+      book: this.addressBook,
+      transport,
+      peers: this,
+      fatal,
+    })
+    const time = new AgreedClock({
+      clock: environment.clock,
+      self,
+      others: () => this.known,
+      boundMicros: () => cluster.limits.clockMaxAheadMicros,
+      shiftMicros: () => cluster.view.settings.clockShiftMs * 1000,
+      aloneAfterMs: () => ownClockAfterMs(cluster.view, self, config.nodeDownAfter),
+      changed: () => this.clockMonitor.changed(),
+    })
+    this.time = time
+    this.clock = new HybridClock(time)
+    this.suspends = new SuspendDetector(environment.clock)
+    this.clockMonitor = new ClockJudgement({ self, time, clock: this.clock, listener, log })
+    this.announcements = new LeaderNews({
+      bootId,
+      told: (leader, shards, terms) => listener.leadersAnnounced(leader, shards, terms),
+    })
+    this.heartbeats = new PeerHeartbeats({
+      ...raftTicks(config),
+      transport,
+      ticker,
+      bootId,
+      peers: this.known,
+      clockSync: time,
+      announcements: this.announcements,
+      recoveryEpoch: () => eraOf(cluster.view.placement),
+    })
+  }
+
+  /** All other nodes that this one knows, including those that are down. */
+  get nodes(): ReadonlySet<NodeId> {
+    return this.known
+  }
+
+  /** The hybrid clock reading for outgoing frames; 0 while cluster time is unknown. */
+  get clockReading(): Timestamp {
+    return this.clockMonitor.reading
+  }
+
+  /** Whether, at the last check, this node and the peers it reaches were no majority. */
+  get isInMinority(): boolean {
+    return (this.reachable.size + 1) * 2 <= this.known.size + 1
+  }
+
+  /** Whether messages from the peer have arrived within the election timeout. */
+  isLive(peer: NodeId): boolean {
+    return this.heartbeats.failureDetector.isAlive(peer)
+  }
+
+  /** Whether the link to the peer works in both directions. */
+  isReachable(peer: NodeId): boolean {
+    return this.heartbeats.failureDetector.answers(peer)
+  }
+
+  /** Whether the peer has been silent for several election timeouts: long enough to report it. */
+  isUnresponsive(peer: NodeId): boolean {
+    return this.heartbeats.failureDetector.misses(peer)
+  }
+
+  /** Like `isReachable`, and raises the heartbeat rate, because a request waits for the peer. */
+  monitor(peer: NodeId): boolean {
+    this.heartbeats.monitor(peer)
+    return this.isReachable(peer)
+  }
+
+  /** Connects to the stored and the configured addresses. */
+  start(): void {
+    for (const { node, address } of this.addressBook.contacts.nodes) this.add(node, address)
+    // The configured addresses are added last and tried first: they are newer than the stored ones.
+    for (const { node, address } of this.context.config.members) this.add(nodeId(node), address)
+  }
+
+  /** Reports the peers that have become unreachable since the last call. */
+  checkReachability(): void {
+    const before = this.reachable
+    this.reachable = new Set([...this.known].filter((peer) => this.isReachable(peer)))
+    for (const peer of before) if (!this.reachable.has(peer)) this.listener.peerUnreachable(peer)
+  }
+
+  /** Call once a second. */
+  tick(): void {
+    this.discovery.tick()
+  }
+
+  /** Learns new addresses from the cluster map, and forgets removed nodes. */
+  mapChanged(delta: MapDelta): void {
+    const { addressBook } = this
+    if (delta.placement !== undefined) addressBook.placementIs(placementNodesOf(delta.placement))
+    const nodes = delta.nodes.map(({ id, addresses, boot }) => {
+      return { node: id, address: addresses.rpc, bootCounter: boot.counter }
+    })
+    addressBook.learn({ placement: [], nodes })
+    for (const { id, intent } of delta.nodes) if (intent === 'removed') this.remove(id)
+  }
+
+  stop(): void {
+    this.heartbeats.stop()
+  }
+
+  private add(node: NodeId, address: string): void {
+    // The list of initial members, which every start reads, still names removed nodes.
+    if (node === this.context.self || this.isRemoved(node)) return
+    this.known.add(node)
+    this.context.transport.setPeer(node, address)
+  }
+
+  private remove(node: NodeId): void {
+    this.known.delete(node)
+    this.context.transport.peerRemoved?.(node)
+    this.addressBook.forget(node)
+  }
+
+  private isRemoved(node: NodeId): boolean {
+    return this.context.cluster.view.node(node)?.intent === 'removed'
+  }
+}

@@ -1,0 +1,60 @@
+/** The Raft core of a replica, by the settings of this node. */
+import type { ReplicaId } from '../../base/ids.ts'
+import type { SeededRandom } from '../../base/random.ts'
+import type { TraceSink } from '../../base/trace.ts'
+import type { Config } from '../../config/config.ts'
+import { RawNode, type LogStorage } from '../../raft/index.ts'
+import { raftTicks } from '../context/raft-ticks.ts'
+
+/** Two elections, each a pre-vote and a vote. */
+const SHORT_CAMPAIGNS = 4
+
+export interface RaftCoreOptions {
+  readonly config: Config
+  readonly random: SeededRandom
+  readonly trace: TraceSink
+}
+
+export interface CoreParts {
+  readonly id: ReplicaId
+  readonly log: LogStorage
+  /** Index of the last entry that its state machine has applied. */
+  readonly applied: number
+  /** It may have voted in an earlier life of the process. */
+  readonly existed: boolean
+}
+
+export function newRaftCore(
+  { config, random, trace }: RaftCoreOptions,
+  { id, log, applied, existed }: CoreParts,
+): RawNode {
+  return new RawNode(
+    {
+      id,
+      ...raftTicks(config),
+      preVote: true,
+      checkQuorum: true,
+      readMode: config.reads,
+      asyncStorageWrites: true,
+      maxMessageBytes: config.raftMaxMessage,
+      maxInflightMessages: config.raftMaxInflightMessages,
+      maxInflightBytes: config.raftMaxInflight,
+      maxUncommittedBytes: config.raftMaxUncommitted,
+      maxCommittedBytesPerReady: config.raftMaxInflight,
+      lazyCommitNotice: true,
+      coalescedHeartbeats: true,
+      stepDownOnRemoval: true,
+      compareCommits: true,
+      shortCampaigns: SHORT_CAMPAIGNS,
+      requestVotesAtOnce: false,
+      disableConfChangeValidation: false,
+      applied,
+      electionTimeoutMs: config.raftElection,
+      leaseMarginMs: config.raftTick + config.raftLeaseDrift,
+      voteAfterStartWait: existed,
+      random: random.fork(),
+      trace,
+    },
+    log,
+  )
+}

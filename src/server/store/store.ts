@@ -1,0 +1,295 @@
+/**
+ * The store subsystem: the replicas of this node and their lifecycle. It restores them at startup,
+ * creates them for bootstrap, splits and moves, sends and installs their snapshots, and destroys
+ * them. It also owns what they share: the cache budget and the truncation of the Raft log.
+ */
+import {
+  PLACEMENT_SHARD,
+  type NodeId,
+  type ReplicaId,
+  type Segment,
+  type ShardId,
+  type Timestamp,
+} from '../../base/ids.ts'
+import { stepAt } from '../../base/release.ts'
+import { silentTrace } from '../../base/trace.ts'
+import type { ReplicaAlarm } from '../../net/peer/check-codec.ts'
+import type { RaftEnvelope } from '../../net/peer/transport.ts'
+import type { PlacementCommand } from '../../placement/command.ts'
+import type { Message, Snapshot } from '../../raft/index.ts'
+import type { Descriptor } from '../../shard/descriptor.ts'
+import { metaBounds } from '../../shard/rows/keys.ts'
+import { HeadCacheBudget } from '../../shard/state/head-cache-budget.ts'
+import { scanPages, type Row } from '../../storage/engine.ts'
+import type { NodeContext } from '../context/node-context.ts'
+import type { PlacementReplica } from '../control/placement-replica.ts'
+import { decodePlacementRow, PLACEMENT_ROW_KEY } from '../control/placement-row.ts'
+import { checkLogEnd } from '../multiraft/log-check.ts'
+import { LogKeeper } from '../multiraft/log-keeper.ts'
+import { CommitLine } from '../calls/commit-line.ts'
+import type { ReplicaOwner } from '../multiraft/multiraft.ts'
+import type { RaftDriver } from '../multiraft/raft-driver.ts'
+import type { Replica } from '../multiraft/raft-group.ts'
+import type { Peers } from '../peers/peers.ts'
+import type { Conditions } from '../replica/conditions.ts'
+import { KvReplica } from '../replica/kv-replica.ts'
+import type { ReplicaNews } from '../replica/news.ts'
+import { WatchedShards } from '../replica/watched-shards.ts'
+import { SnapshotReceiver } from '../snapshot/receiver.ts'
+import { SnapshotSender } from '../snapshot/sender.ts'
+import { Births, type BirthsOptions } from './births.ts'
+import { MapReconciler } from './map-reconciler.ts'
+import { PlacementHost, type PlacementHostOptions } from './placement-host.ts'
+import { ReplicaRemoval } from './replica-removal.ts'
+import { Replicas } from './replicas.ts'
+
+export interface StoreDependencies {
+  readonly peers: Pick<Peers, 'clock' | 'isLive' | 'isUnresponsive'>
+  readonly driver: RaftDriver
+  readonly conditions: Conditions
+  /** Receives the events of all replicas. */
+  readonly notify: (event: ReplicaNews) => void
+  /** Proposes a command to the placement group; rejects if the group is unreachable. */
+  readonly propose: (command: PlacementCommand) => Promise<unknown>
+}
+
+export class Store extends Replicas implements ReplicaOwner {
+  readonly commits = new CommitLine()
+  readonly snapshots: SnapshotSender
+  readonly reconciler: MapReconciler
+  private readonly options: BirthsOptions & PlacementHostOptions
+  private readonly caches: HeadCacheBudget
+  private readonly keeper: LogKeeper
+  private readonly receiver: SnapshotReceiver
+  private readonly watched = new WatchedShards()
+  private closed = false
+  private readonly removal: ReplicaRemoval
+  private readonly births: Births
+  private readonly placementHost: PlacementHost
+  private restored = false
+
+  constructor(context: NodeContext, dependencies: StoreDependencies) {
+    const { self, config, cluster, engine, transport, lateness } = context
+    const { identity, clock: monotonic, scheduler, random, raftLog } = context.environment
+    const { release, fatal } = context.environment
+    const { peers, driver, conditions, notify, propose } = dependencies
+    super(driver)
+    const options: Store['options'] = {
+      ...{ self, config, cluster, engine, driver, conditions },
+      ...{ identity, monotonic, scheduler, random, raftLog, release, fatal },
+      trace: silentTrace,
+      log: (message, fields) => context.environment.log('info', message, fields),
+      placementChanged: (delta) => cluster.apply(delta),
+    }
+    this.options = options
+    this.caches = new HeadCacheBudget(config.cacheHeads)
+    this.keeper = new LogKeeper(raftLog)
+    this.receiver = new SnapshotReceiver({
+      ...{ engine, scheduler, transport },
+      clock: monotonic,
+      random: random.fork(),
+      isUnresponsive: (node) => peers.isUnresponsive(node),
+      newSegment: () => this.births.newSegment(),
+      step: (shard, message) => driver.step(shard, message),
+      log: options.log,
+    })
+    const environment = {
+      ...{ self, engine, monotonic, conditions, fatal, clock: peers.clock, tell: notify },
+      ...{ keeper: this.keeper, watched: this.watched, commits: this.commits },
+      readMode: config.reads,
+      batchBytesMax: config.raftMaxMessage,
+      newestEvaluation: stepAt(release, release.speaks.newest).evaluation,
+      wake: (shard: ShardId) => driver.touch(shard),
+      splitOff: (...split: Parameters<Births['splitOff']>) => this.births.splitOff(...split),
+    }
+    this.removal = new ReplicaRemoval(options, this)
+    this.births = new Births(options, this, environment, this.caches, this.removal)
+    this.placementHost = new PlacementHost(options, this, this.keeper, this.removal)
+    this.snapshots = new SnapshotSender({
+      ...{ self, driver, peers, scheduler },
+      // Rows are sent as they are stored, so this is the raw engine.
+      engine: context.environment.engine,
+      clock: monotonic,
+      concurrentMax: config.snapshotConcurrent,
+      bytesPerSecond: config.snapshotRate,
+      lateMs: () => lateness.take(),
+      replica: (shard) => this.replica(shard),
+      firstIndexOf: (shard) => raftLog.shard(shard).firstIndex(),
+    })
+    const { clock } = peers
+    this.reconciler = new MapReconciler(context, { store: this, driver, clock, propose })
+  }
+
+  /** Whether `start` has restored all replicas. */
+  get isRestored(): boolean {
+    return this.restored
+  }
+
+  /** Restores every replica that the engine has. Call once. */
+  async start(): Promise<void> {
+    const { engine, raftLog, driver } = this.options
+    raftLog.ownedBy({
+      snapshotOf: (shard) => this.snapshotOf(shard),
+      entriesFetched: (shard) => {
+        driver.replica(shard)?.node.entriesFetched()
+        driver.touch(shard)
+      },
+    })
+    await checkLogEnd(engine, raftLog)
+    for (const log of raftLog.shardLogs()) await this.receiver.redo(log)
+    const rows: Row[] = []
+    for await (const page of scanPages(engine, { ...metaBounds(), limit: 1000 })) rows.push(...page)
+    const placementRow = rows.find(({ key }) => key.equals(PLACEMENT_ROW_KEY))
+    const metas = rows.filter((row) => row !== placementRow)
+    await this.births.restore(metas.map(({ value }) => value))
+    await this.placementHost.restore(placementRow?.value)
+    this.restored = true
+  }
+
+  /** Call once a second. */
+  tick(): void {
+    this.snapshots.tick()
+    this.reconciler.tick()
+    this.keeper.enforceBudget()
+  }
+
+  /** Cluster time has become known, so replicas may serve. */
+  timeKnown(): void {
+    for (const replica of this.replicas()) replica.timeIsKnown()
+  }
+
+  /** The key-value replicas that have changed since this was last iterated. */
+  *takeChanged(): Generator<KvReplica> {
+    for (const replica of this.options.driver.takeChanged()) {
+      if (replica instanceof KvReplica) yield replica
+    }
+  }
+
+  /** Replicas here that cannot work, for placement. */
+  alarms(): ReplicaAlarm[] {
+    return this.births.alarms()
+  }
+
+  /** Makes the founding replicas that the map says belong here and that are missing. */
+  createMissing(): void {
+    this.births.createMissing().catch(this.options.fatal)
+  }
+
+  /** Makes a founder's first replica of the placement group. */
+  foundPlacement(): Promise<void> {
+    return this.placementHost.found()
+  }
+
+  /** Whether a placement replica was here and is gone for good. */
+  get hasLeftPlacement(): boolean {
+    return this.placementHost.hasLeft
+  }
+
+  /** Another node knows this era of placement. */
+  eraHeard(era: number): void {
+    this.placementHost.eraHeard(era)
+  }
+
+  /** A message for a replica that is not here. */
+  unknownReplica(envelope: RaftEnvelope): void {
+    if (!this.restored || this.closed) return
+    if (envelope.shard === PLACEMENT_SHARD) this.placementHost.unknownReplica(envelope)
+    else this.births.unknownReplica(envelope)
+  }
+
+  /**
+   * Destroys a replica that is gone from its shard. Returns false if something here still needs it:
+   * a shard that was split off from it, or a snapshot that comes in for it.
+   */
+  remove(replica: KvReplica | PlacementReplica): boolean {
+    if (this.closed || this.receiver.isBusy(replica.shard)) return false
+    if (replica instanceof KvReplica) {
+      if (replica.owesRows || replica.machine.garbage.isKept) return false
+      // Its own lists of garbage are not copied any more.
+      this.births.releaseLists(replica.machine)
+    }
+    const removed =
+      replica instanceof KvReplica
+        ? this.removal.remove(replica)
+        : this.removal.removePlacement(replica)
+    removed.catch((error: unknown) => {
+      if (!this.closed) this.options.fatal(error)
+    })
+    return true
+  }
+
+  /**
+   * The heir of a lost shard begins here with what the replica has. Returns false if that cannot be
+   * yet: see `remove`.
+   */
+  inherit(replica: KvReplica, heir: Descriptor, at: Timestamp): boolean {
+    const { machine, shard } = replica
+    const isBusy = replica.owesRows || machine.garbage.isKept || machine.inherits.length > 0
+    if (isBusy || this.receiver.isBusy(shard) || this.closed) return false
+    this.births.inherit(replica, heir, at).catch((error: unknown) => {
+      if (!this.closed) this.options.fatal(error)
+    })
+    return true
+  }
+
+  /** The node stops: nothing begins any more. */
+  stop(): void {
+    this.closed = true
+    this.births.close()
+  }
+
+  // ---- housekeeping
+
+  /** Whether anybody watches a shard that is led here. */
+  get hasWatchers(): boolean {
+    return !this.watched.isEmpty
+  }
+
+  /** A few times a second: watchers of shards that are led here. */
+  tickWatches(): void {
+    this.watched.tick(this.options.monotonic.monotonicMs())
+  }
+
+  /** The heads caches may hold `share` of their budget; what is beyond goes at the next trim. */
+  limitCachesTo(share: number): void {
+    this.caches.limitTo(share)
+  }
+
+  /** What reads brought in beyond the bound goes again. */
+  trimCaches(): void {
+    this.caches.enforce()
+  }
+
+  // ---- snapshots
+
+  /** A leader offers a snapshot to a replica here. */
+  snapshotOffered(from: NodeId, replica: Replica, message: Message): void {
+    this.receiver.offered(from, replica, message)
+  }
+
+  snapshotSent({ shard }: Replica, to: ReplicaId): void {
+    this.snapshots.offered(shard, to)
+  }
+
+  snapshotSegment(shard: ShardId, snapshot: Snapshot): Segment {
+    return this.receiver.segmentOf(shard, snapshot)
+  }
+
+  /** The snapshot's mark is durable: returns the replica with its state. */
+  async installSnapshot(replica: Replica, snapshot: Snapshot): Promise<Replica> {
+    const { shard, node } = replica
+    const before = replica instanceof KvReplica ? replica.machine : undefined
+    const meta = await this.receiver.activate(shard, before?.garbage.isKept === true)
+    if (before !== undefined) this.births.releaseLists(before)
+    this.options.raftLog.forgetSnapshotMark(shard, snapshot.index)
+    replica.close()
+    if (before !== undefined) return this.births.install(node, meta)
+    return this.placementHost.install(node, decodePlacementRow(meta))
+  }
+
+  /** The snapshot for a follower whose next entry has been truncated from the log. */
+  private snapshotOf(shard: ShardId): Snapshot | 'fetching' {
+    if (shard === PLACEMENT_SHARD) return this.placement?.snapshot() ?? 'fetching'
+    return this.snapshots.snapshotOf(shard)
+  }
+}

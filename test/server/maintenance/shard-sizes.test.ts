@@ -1,0 +1,221 @@
+import assert from 'node:assert/strict'
+import { shardId } from '../../../src/base/ids.ts'
+import type { KvReplica } from '../../../src/server/replica/kv-replica.ts'
+import { ShardSizes } from '../../../src/server/maintenance/shard-sizes.ts'
+import { wire } from '../../../src/net/wire/protobuf.ts'
+import { createKeyspace, dropKeyspace } from '../../../src/server/admin/keyspaces.ts'
+import { RigCluster } from '../../cluster/rig/rig-cluster.ts'
+
+const MIB = 2 ** 20
+const iterate = () => Promise.resolve([])
+
+describe('shard sizes', () => {
+  let asked: number
+  let keys: number
+  let end: number
+  let bytes: number
+  let serving: Map<number, boolean>
+  let sizes: ShardSizes
+
+  beforeEach(() => {
+    asked = 0
+    end = 2 ** 32
+    keys = 1
+    bytes = MIB
+    serving = new Map()
+    sizes = new ShardSizes(
+      {
+        iterate,
+        approximateSize: () => {
+          asked++
+          return Promise.resolve(bytes / 3)
+        },
+      },
+      (shard) => (serving.has(shard) ? replica(shard) : undefined),
+    )
+  })
+
+  /** A replica with one keyspace: three ranges of rows. */
+  function replica(shard: number): KvReplica {
+    const meta = {
+      segment: 1,
+      descriptor: { shard, range: { start: 0, end } },
+      gcPoints: new Map([[1, 0]]),
+    }
+    return {
+      shard: shardId(shard),
+      serving: serving.get(shard),
+      machine: {
+        internals: { meta: () => meta },
+        usage: () => [{ keyspace: 1, keys, bytes, historyBytes: 0 }],
+      },
+    } as unknown as KvReplica
+  }
+
+  function note(shard: number, leads = true): void {
+    serving.set(shard, leads)
+    sizes.note(replica(shard))
+  }
+
+  const news = (): number[] => sizes.takeNews().map(({ shard }) => shard)
+
+  it('of empty shards cost the engine nothing', async () => {
+    keys = bytes = 0
+    for (let shard = 1; shard <= 100; shard++) note(shard)
+    await sizes.look()
+    assert.equal(asked, 0)
+    keys = 1
+    bytes = MIB
+    note(1)
+    await sizes.look()
+    assert.equal(sizes.bytesOf(shardId(1)), MIB)
+    assert.deepEqual(news(), [1])
+  })
+
+  it('of large shards have a middle', async () => {
+    // All bytes lie evenly between two tokens.
+    const [from, to] = [2 ** 30, 2 ** 31]
+    const tokenIn = (bound: Buffer): number => bound.readUInt32BE(bound.length - 4)
+    const large = new ShardSizes(
+      {
+        iterate,
+        approximateSize: (gte, lt) => {
+          // The end of the ring is the first token of the next keyspace.
+          const [low, high] = [tokenIn(gte), tokenIn(lt) || 2 ** 32]
+          const share = (Math.min(high, to) - Math.max(low, from)) / (to - from)
+          return Promise.resolve(Math.max(0, share) * 200 * MIB)
+        },
+      },
+      replica,
+    )
+    serving.set(1, true)
+    keys = 10_000
+    large.note(replica(1))
+    await large.look()
+    const middle = (from + to) / 2
+    assert.ok(
+      Math.abs(large.middleOf(shardId(1)) - middle) < 2 ** 22,
+      `${large.middleOf(shardId(1))}`,
+    )
+  })
+
+  it('count values that the engine leaves out, and take them to lie evenly', async () => {
+    const ofRows = new ShardSizes({ iterate, approximateSize: () => Promise.resolve(MIB) }, replica)
+    bytes = 900 * MIB
+    serving.set(1, true)
+    ofRows.note(replica(1))
+    await ofRows.look()
+    assert.deepEqual([ofRows.bytesOf(shardId(1)), ofRows.middleOf(shardId(1))], [bytes, 2 ** 31])
+    end = 2 ** 31
+    ofRows.note(replica(1))
+    await ofRows.look()
+    assert.equal(ofRows.middleOf(shardId(1)), 2 ** 30, 'after a split that left it the counts')
+  })
+
+  it('are measured where something happened, once each, and told once', async () => {
+    note(1)
+    note(1)
+    await sizes.look()
+    assert.equal(sizes.bytesOf(shardId(1)), MIB)
+    assert.deepEqual(news(), [1])
+    await sizes.look()
+    assert.deepEqual([asked, news()], [3, []])
+  })
+
+  it('are no news when they changed little', async () => {
+    note(1)
+    await sizes.look()
+    news()
+    bytes += 2 ** 15
+    note(1)
+    await sizes.look()
+    assert.deepEqual(news(), [])
+    bytes *= 2
+    note(1)
+    await sizes.look()
+    assert.deepEqual(news(), [1])
+  })
+
+  it('are asked for a few at a time, until all had their turn', async () => {
+    for (let shard = 1; shard <= 40; shard++) note(shard)
+    const rounds: number[] = []
+    for (let round = 0; round < 4; round++) {
+      await sizes.look()
+      rounds.push(news().length)
+    }
+    assert.deepEqual(rounds, [16, 16, 8, 0])
+  })
+
+  it('are the leader’s business only, and forgotten with the replica', async () => {
+    note(1)
+    await sizes.look()
+    note(2, false)
+    await sizes.look()
+    assert.deepEqual(news(), [1])
+    sizes.note(replica(1))
+    serving.delete(1)
+    await sizes.look()
+    assert.equal(sizes.bytesOf(shardId(1)), 0)
+  })
+
+  it('do not fail with the engine', async () => {
+    const failing = new ShardSizes(
+      { iterate, approximateSize: () => Promise.reject(new Error('closed')) },
+      replica,
+    )
+    note(1)
+    failing.note(replica(1))
+    await failing.look()
+    assert.equal(failing.bytesOf(shardId(1)), 0)
+  })
+})
+
+describe('what nodes and shards report', () => {
+  it('has no bytes any more for a shard that was emptied', async () => {
+    const cluster = await RigCluster.started({ nodes: 3 })
+    const [{ node }, client, name] = [cluster.node(1), cluster.client(1), 'files']
+    const total = async (): Promise<number> => {
+      await cluster.time.pass(60_000)
+      const { shards } = await cluster.settled(node.membership.placement.reports())
+      return shards.reduce((sum, { approximateBytes }) => sum + approximateBytes, 0)
+    }
+    await cluster.settled(createKeyspace(node, new wire.CreateKeyspaceRequest({ name })))
+    const put = { keyspace: name, key: Buffer.from('k'), value: { string: 'x'.repeat(200_000) } }
+    await cluster.settled(client.ask({ put: { ...put, header: client.header() } }))
+    assert((await total()) >= 200_000, 'the value counts')
+    await cluster.settled(dropKeyspace(node, new wire.DropKeyspaceRequest({ name })))
+    assert.equal(await total(), 0)
+  })
+
+  it('is known at every node, whoever leads placement', async () => {
+    const cluster = await RigCluster.started({ nodes: 4, settings: { replicas: 3 } })
+    const client = cluster.client(4)
+    for (let i = 0; i < 100; i++) await cluster.settled(client.put(`key-${i}`, 'x'.repeat(5_000)))
+    const leader = cluster.running.find(({ node }) => node.store.placement?.serving === true)!
+    await cluster.time.pass(5_000)
+    for (const crashed of [false, true]) {
+      if (crashed) {
+        cluster.crash(leader.id)
+        await cluster.ready()
+        await cluster.time.pass(20_000)
+      }
+      for (const { node } of cluster.running) {
+        const { nodes, shards, notLeader } = await cluster.settled(
+          node.membership.placement.reports(),
+        )
+        assert.equal(notLeader, false)
+        assert.deepEqual(
+          nodes.map((report) => report.node).sort(),
+          cluster.running.map(({ id }) => id),
+        )
+        for (const { memoryBytes, diskTotalBytes } of nodes) {
+          assert.equal(memoryBytes, 2 ** 30)
+          assert(diskTotalBytes > 0)
+        }
+        const total = shards.reduce((sum, { approximateBytes }) => sum + approximateBytes, 0)
+        assert(total > 300_000, `${total} bytes in ${shards.length} shards`)
+      }
+    }
+    cluster.assertHealthy()
+  })
+})

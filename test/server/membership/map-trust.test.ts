@@ -1,0 +1,110 @@
+import assert from 'node:assert/strict'
+import { MapTrust } from '../../../src/server/membership/map-trust.ts'
+
+const DOWN_AFTER_MS = 300_000
+const NOW_MS = 1_700_000_000_000
+
+describe('trust in the map', () => {
+  let nowMs: number
+  let changes: boolean[]
+  let kept: number[]
+
+  beforeEach(() => {
+    nowMs = 1_000
+    changes = []
+    kept = []
+  })
+
+  /** A process that begins so long after the map was last known to be current. */
+  function begun(awayMs: number | undefined): MapTrust {
+    const trust = started(awayMs)
+    trust.begin()
+    return trust
+  }
+
+  /** The same, without replicas from before. */
+  function started(awayMs: number | undefined): MapTrust {
+    return new MapTrust({
+      clock: {
+        monotonicMs: () => nowMs,
+        wallMicros: () => (NOW_MS + nowMs) * 1000,
+      },
+      downAfterMs: DOWN_AFTER_MS,
+      keptMs: awayMs === undefined ? undefined : NOW_MS + nowMs - awayMs,
+      keep: (atMs) => kept.push(atMs),
+      changed: (trusted) => changes.push(trusted),
+    })
+  }
+
+  it('is there at a first start, when placement has news again and again', () => {
+    const trust = started(undefined)
+    trust.heard(false, 0)
+    assert.deepEqual(changes, [])
+    nowMs += DOWN_AFTER_MS
+    trust.heard(false, 0)
+    assert.deepEqual(changes, [false])
+  })
+
+  it('outlives a short absence, without placement', () => {
+    const trust = begun(DOWN_AFTER_MS - 1)
+    trust.tick()
+    assert.deepEqual(changes, [])
+  })
+
+  for (const [what, awayMs] of [
+    ['a long absence', DOWN_AFTER_MS],
+    ['an absence that nobody measured', undefined],
+    ['one that a wrong clock measured', -1],
+  ] as const) {
+    it(`ends with ${what}, until the map is current`, () => {
+      const trust = begun(awayMs)
+      assert.deepEqual(changes, [false])
+      trust.heard(false, 0)
+      assert.deepEqual(changes, [false])
+      trust.heard(true, 0)
+      assert.deepEqual(changes, [false, true])
+    })
+  }
+
+  it('does not come back with an answer from before a long pause', () => {
+    const trust = begun(0)
+    nowMs += DOWN_AFTER_MS
+    trust.tick()
+    trust.heard(true, DOWN_AFTER_MS)
+    assert.deepEqual(changes, [false])
+    trust.heard(true, 1)
+    assert.deepEqual(changes, [false, true])
+  })
+
+  it('ends with a pause that others may count as longer than it was', () => {
+    const trust = begun(0)
+    trust.heard(true, 0)
+    // The next heartbeat was due soon: others count from the last one.
+    nowMs += 900
+    trust.tick()
+    nowMs += DOWN_AFTER_MS - 500
+    trust.tick()
+    assert.deepEqual(changes, [false])
+  })
+
+  it('is kept now and then, as of the question and not of the answer', () => {
+    const trust = begun(0)
+    trust.heard(true, 7)
+    nowMs += 1_000
+    trust.heard(true, 7)
+    nowMs += 60_000
+    trust.heard(true, 9)
+    assert.deepEqual(kept, [NOW_MS + 1_000 - 7, NOW_MS + 62_000 - 9])
+  })
+
+  it('lasts while placement is silent, and ends when it answers with news after long', () => {
+    const trust = begun(0)
+    for (let seconds = 0; seconds < 900; seconds++) {
+      nowMs += 1_000
+      trust.tick()
+    }
+    assert.deepEqual(changes, [])
+    trust.heard(false, 0)
+    assert.deepEqual(changes, [false])
+  })
+})

@@ -1,0 +1,286 @@
+import assert from 'node:assert/strict'
+import {
+  DEFAULT_KEYSPACE as KEYSPACE,
+  nodeId,
+  shardId,
+  type NodeId,
+  type ShardId,
+} from '../../../src/base/ids.ts'
+import {
+  RefusedByPeer,
+  type HeartbeatAnswer,
+  type NodeHeartbeat,
+} from '../../../src/net/peer/transport.ts'
+import { Heartbeats } from '../../../src/server/membership/reports.ts'
+import type { KvReplica } from '../../../src/server/replica/kv-replica.ts'
+import { FakeTime } from '../../client/fake-time.ts'
+
+const SELF = nodeId(9)
+const KNOWN: HeartbeatAnswer = {
+  notLeader: false,
+  leader: nodeId(0),
+  wantFull: false,
+  certain: true,
+  identity: '',
+  wallMicros: 0,
+  mapVersion: 0,
+  refusal: undefined,
+}
+
+interface Shown {
+  readonly shard: number
+  serving: boolean
+  term: number
+  keys: number
+}
+
+const replicaOf = ({ shard, serving, term, keys }: Shown): KvReplica =>
+  ({
+    shard: shardId(shard),
+    serving,
+    appliedIndex: 1,
+    node: { term },
+    descriptor: { epoch: { config: 1, range: 1 } },
+    machine: {
+      liveUsage: () => ({
+        usage: [{ keyspace: KEYSPACE, keys, bytes: 0, historyBytes: 0 }],
+        changesAt: Infinity,
+      }),
+    },
+  }) as unknown as KvReplica
+
+describe('what a node tells placement', () => {
+  let time: FakeTime
+  let shown: Shown[]
+  let changed: Shown[]
+  let sent: { to: NodeId; heartbeat: NodeHeartbeat }[]
+  let answer: (to: NodeId) => Promise<HeartbeatAnswer>
+  let heartbeats: Heartbeats
+  let refusals: (string | undefined)[]
+  /** Shards that had a load. */
+  let busy: ShardId[]
+  let probes: number
+  /** The leader, as the placement replica of this node knows it. */
+  let known: NodeId | undefined
+  let isFounded: boolean
+
+  beforeEach(() => {
+    time = new FakeTime()
+    shown = [1, 2, 3].map((shard) => ({ shard, serving: false, term: 1, keys: 0 }))
+    changed = []
+    sent = []
+    refusals = []
+    busy = []
+    probes = 0
+    known = undefined
+    isFounded = true
+    answer = () => Promise.resolve(KNOWN)
+    heartbeats = new Heartbeats({
+      self: SELF,
+      clock: time,
+      scheduler: time,
+      transport: {
+        heartbeat: (to, heartbeat) => {
+          sent.push({ to, heartbeat })
+          return answer(to)
+        },
+      },
+      nextCandidate: () => nodeId(1 + (probes++ % 2)),
+      knownLeader: () => known,
+      ownAnswer: () => assert.fail('it does not lead placement'),
+      replicas: () => shown.map(replicaOf),
+      now: () => 0,
+      changedReplicas: () => changed.splice(0).map(replicaOf),
+      isFounded: () => isFounded,
+      sizes: {
+        note: () => undefined,
+        look: () => Promise.resolve(),
+        takeNews: () => [],
+        bytesOf: () => 0,
+        middleOf: () => 0,
+      },
+      replicaOf: (shard) => shown.filter((one) => one.shard === shard).map(replicaOf)[0],
+      loads: {
+        get busy() {
+          return new Set(busy)
+        },
+        measure: () => ({ load: 0, loadMiddle: 0 }),
+      },
+      describe: () => ({}) as Omit<NodeHeartbeat, 'shards' | 'full'>,
+      heard: () => undefined,
+      refused: (refusal) => refusals.push(refusal?.message),
+    })
+  })
+
+  afterEach(() => heartbeats.close())
+
+  const told = (): number[][] =>
+    sent.map(({ heartbeat }) => heartbeat.shards.map(({ shard }) => shard))
+
+  it('is everything at first, and then what changed', async () => {
+    heartbeats.start()
+    await time.settle()
+    assert.deepEqual(told(), [[1, 2, 3]])
+    assert.equal(sent[0]!.heartbeat.full, true)
+    shown[1]!.term = 2
+    changed.push(shown[1]!, shown[2]!)
+    await time.pass(2_000)
+    assert.deepEqual(told().slice(1), [[2], []], 'shard 3 was looked at and is as it was')
+    assert.equal(sent[1]!.heartbeat.full, false)
+  })
+
+  it('is nothing of many shards while the leader is looked for, and then everything', async () => {
+    shown = Array.from({ length: 300 }, (_, shard) => ({ shard, serving: true, term: 1, keys: 0 }))
+    answer = () => Promise.reject(new Error('away'))
+    heartbeats.start()
+    await time.pass(500)
+    answer = () => Promise.resolve(KNOWN)
+    await time.pass(500)
+    assert.deepEqual(
+      sent.map(({ heartbeat }) => `${heartbeat.shards.length} ${heartbeat.full}`),
+      ['300 true', '0 false', '0 false', '0 false', '300 true'],
+    )
+  })
+
+  it('brings back why it is not taken: by placement, or by a node of another cluster', async () => {
+    answer = () =>
+      Promise.resolve({ ...KNOWN, refusal: { error: 'NOT_FOUND', message: 'there is no node 9' } })
+    heartbeats.start()
+    await time.settle()
+    answer = () => Promise.reject(new RefusedByPeer('this node belongs to cluster b, not to a'))
+    await time.pass(1_000)
+    answer = () => Promise.resolve(KNOWN)
+    await time.pass(1_000)
+    assert.deepEqual(refusals.slice(0, 3), [
+      'there is no node 9',
+      'another node answers: this node belongs to cluster b, not to a',
+      undefined,
+    ])
+  })
+
+  it('reaches the leader if the placement replica knows one from long ago', async () => {
+    known = nodeId(3)
+    answer = (to) =>
+      Promise.resolve(to === 1 ? KNOWN : { ...KNOWN, notLeader: true, leader: nodeId(1) })
+    heartbeats.start()
+    await time.pass(2_000)
+    assert.deepEqual(
+      sent.map(({ to }) => to),
+      [3, 1, 1],
+    )
+  })
+
+  it('reaches the leader if the one that the placement replica knows is gone', async () => {
+    known = nodeId(3)
+    answer = (to) => (to === 2 ? Promise.resolve(KNOWN) : Promise.reject(new Error('away')))
+    heartbeats.start()
+    await time.pass(2_000)
+    assert.deepEqual(
+      sent.map(({ to }) => to),
+      [3, 1, 2, 2],
+    )
+    known = nodeId(1)
+    answer = () => Promise.resolve(KNOWN)
+    await time.pass(1_000)
+    assert.equal(sent.at(-1)!.to, 1, 'a leader that it hears of later is asked again')
+  })
+
+  it('is everything again after a heartbeat that did not arrive, whose changes are not lost', async () => {
+    heartbeats.start()
+    await time.settle()
+    answer = () => Promise.reject(new Error('away'))
+    shown[0]!.serving = true
+    changed.push(shown[0]!)
+    await time.pass(1_000)
+    answer = () => Promise.resolve(KNOWN)
+    await time.pass(300)
+    const [, failed, again] = sent
+    assert.deepEqual(failed!.heartbeat.shards.length, 1)
+    assert.deepEqual(
+      again!.heartbeat.shards.map(({ leading }) => leading),
+      [true, false, false],
+    )
+    assert.equal(again!.heartbeat.full, true)
+  })
+
+  it('is what each keyspace has in the shards that it leads, when that changes', async () => {
+    shown[0]!.serving = true
+    heartbeats.start()
+    await time.settle()
+    const usage = () => sent.at(-1)!.heartbeat.shards.map((report) => report.usage)
+    assert.deepEqual(
+      usage().map((uses) => uses.length),
+      [1, 0, 0],
+    )
+    shown[0]!.keys = 9
+    changed.push(shown[0]!)
+    await time.pass(1_000)
+    assert.equal(usage()[0]![0]!.keys, 9)
+  })
+
+  it('is everything for a leader that wants it, and for a new one', async () => {
+    answer = () => Promise.resolve({ ...KNOWN, wantFull: true })
+    heartbeats.start()
+    await time.settle()
+    answer = () => Promise.resolve({ ...KNOWN, notLeader: true, leader: nodeId(2) })
+    await time.pass(250)
+    answer = () => Promise.resolve(KNOWN)
+    await time.pass(250)
+    assert.deepEqual(told(), [
+      [1, 2, 3],
+      [1, 2, 3],
+      [1, 2, 3],
+    ])
+    assert.equal(sent[2]!.to, 2)
+  })
+
+  it('is sent every second while a report hangs, and then repeats what that one carried', async () => {
+    let fail = (): void => undefined
+    answer = () => new Promise((_, reject) => (fail = () => reject(new Error('timeout'))))
+    known = nodeId(1)
+    heartbeats.start()
+    answer = () => Promise.resolve({ ...KNOWN, wantFull: true })
+    await time.pass(3_500)
+    assert.deepEqual(told(), [[1, 2, 3], [], [], []])
+    answer = () => Promise.resolve(KNOWN)
+    fail()
+    await time.pass(1_000)
+    assert.deepEqual(told()[4], [1, 2, 3])
+    assert.equal(heartbeats.confirmedLeader, 1)
+  })
+
+  it('reaches a new leader while every call to the old one hangs', async () => {
+    heartbeats.start()
+    await time.settle()
+    answer = (to) => (to === 2 ? Promise.resolve(KNOWN) : new Promise(() => undefined))
+    await time.pass(3_500)
+    assert.equal(heartbeats.confirmedLeader, 2)
+  })
+
+  it('sends no more than one report a second to a leader that responds slowly', async () => {
+    answer = () => new Promise((resolve) => time.after(1_500, () => resolve(KNOWN)))
+    known = nodeId(1)
+    heartbeats.start()
+    await time.pass(9_500)
+    assert.equal(sent.length, 10)
+    assert.equal(sent.filter(({ heartbeat }) => heartbeat.full).length, 1)
+    assert.equal(heartbeats.confirmedLeader, 1)
+  })
+
+  it('comes soon where others wait: for the first shards, and for who leads one now', async () => {
+    isFounded = false
+    heartbeats.start()
+    await time.pass(450)
+    assert.equal(sent.length, 3)
+    isFounded = true
+    await time.pass(200)
+    shown[0]!.serving = true
+    changed.push(shown[0]!)
+    heartbeats.hurry()
+    heartbeats.hurry()
+    await time.pass(250)
+    assert.deepEqual(told().slice(4), [[1]])
+    await time.pass(900)
+    assert.equal(sent.length, 5, 'then it goes on as before')
+  })
+})

@@ -1,0 +1,291 @@
+/** The rules by which nodes agree on the time, without a cluster (docs/decisions/0029). */
+import assert from 'node:assert/strict'
+import fc from 'fast-check'
+import { nodeId, type NodeId } from '../../../src/base/ids.ts'
+import { AgreedClock } from '../../../src/server/peers/agreed-clock.ts'
+
+const BOUND = 500_000
+const SECOND = 1_000_000
+const HOUR = 3600 * SECOND
+const WALL_START = 1_700_000_000 * SECOND
+const BEAT_MS = 100
+const PATIENCE_MS = 3_500
+
+interface Machine {
+  readonly id: NodeId
+  /** How far its wall clock is off. */
+  offMicros: number
+  clock: AgreedClock
+  /** The clock of the present process. */
+  readonly startedMs: number
+}
+
+/** Machines that send each other beats, over a network with delays. */
+class Machines {
+  nowMs = 5_000
+  readonly up = new Map<number, Machine>()
+  readonly size: number
+  changes = 0
+  /** How long a beat travels. */
+  delayMs: (from: number, to: number) => number = () => 1
+  private readonly flights: { readonly atMs: number; readonly land: () => void }[] = []
+
+  constructor(size: number) {
+    this.size = size
+  }
+
+  start(id: number, offMicros = 0): Machine {
+    const startedMs = this.nowMs
+    const ids = Array.from({ length: this.size }, (_, i) => nodeId(i + 1))
+    const machine: Machine = {
+      id: nodeId(id),
+      offMicros,
+      startedMs,
+      clock: new AgreedClock({
+        clock: {
+          // Every process counts from another beginning.
+          monotonicMs: () => this.nowMs - startedMs + id,
+          wallMicros: () => this.trueMicros + machine.offMicros,
+        },
+        self: nodeId(id),
+        others: () => ids.filter((other) => other !== id),
+        boundMicros: () => BOUND,
+        shiftMicros: () => 0,
+        aloneAfterMs: () => Infinity,
+        changed: () => this.changes++,
+      }),
+    }
+    this.up.set(id, machine)
+    machine.clock.judge()
+    return machine
+  }
+
+  stop(id: number): void {
+    this.up.delete(id)
+  }
+
+  get trueMicros(): number {
+    return WALL_START + Math.round(this.nowMs * 1000)
+  }
+
+  /** How far this machine's time is off; NaN = it does not know it. */
+  off(id: number): number {
+    const { clock } = this.up.get(id)!
+    return clock.known ? clock.wallMicros() - this.trueMicros : NaN
+  }
+
+  pass(ms: number): void {
+    for (const endMs = this.nowMs + ms; this.nowMs < endMs;) {
+      this.nowMs++
+      for (const flight of [...this.flights]) {
+        if (flight.atMs > this.nowMs) continue
+        this.flights.splice(this.flights.indexOf(flight), 1)
+        flight.land()
+      }
+      if (this.nowMs % BEAT_MS === 0) this.beat()
+    }
+  }
+
+  private beat(): void {
+    for (const { id, clock } of this.up.values()) {
+      clock.judge()
+      for (let to = 1; to <= this.size; to++) {
+        if (to === id) continue
+        const stamp = clock.stampFor(nodeId(to))
+        const atMs = this.nowMs + this.delayMs(id, to)
+        this.flights.push({ atMs, land: () => this.up.get(to)?.clock.heard(id, stamp) })
+      }
+    }
+  }
+}
+
+function started(offs: readonly number[]): Machines {
+  const machines = new Machines(offs.length)
+  offs.forEach((off, i) => machines.start(i + 1, off))
+  machines.pass(1_000)
+  return machines
+}
+
+const near = (off: number, expected = 0): void =>
+  assert.ok(Math.abs(off - expected) <= BOUND + 5_000, `${off} off, not ${expected}`)
+
+describe('the time that nodes agree on', () => {
+  it('is unknown to a node that starts, until it has compared itself with a majority', () => {
+    const machines = new Machines(3)
+    machines.start(1, HOUR)
+    machines.pass(1_000)
+    assert.equal(machines.up.get(1)!.clock.wallMicros(), 0)
+    machines.start(2)
+    machines.pass(1_000)
+    assert.ok(!machines.up.get(2)!.clock.known, 'two clocks that differ prove nothing')
+    machines.start(3)
+    machines.pass(1_000)
+    for (const id of [1, 2, 3]) near(machines.off(id))
+    assert.equal(Math.round(machines.up.get(1)!.clock.aheadOf(nodeId(1))! / SECOND), 3600)
+  })
+
+  it('is its own clock for a node alone, jumps and all', () => {
+    const machines = started([0])
+    machines.up.get(1)!.offMicros = HOUR
+    machines.pass(200)
+    near(machines.off(1), HOUR)
+    assert.ok(!machines.up.get(1)!.clock.wrong)
+  })
+
+  for (const jump of [HOUR, -HOUR, 30 * 24 * HOUR]) {
+    it(`does not jump with one clock that jumps by ${jump / SECOND} s, not for one reading`, () => {
+      const machines = started([0, 0, 0])
+      machines.pass(50)
+      machines.up.get(2)!.offMicros = jump
+      near(machines.off(2))
+      for (let i = 0; i < 50; i++) {
+        machines.pass(7)
+        for (const id of [1, 2, 3]) near(machines.off(id))
+      }
+      assert.deepEqual([...machines.up.get(2)!.clock.wrongNodes()], [2])
+      assert.deepEqual([...machines.up.get(1)!.clock.wrongNodes()], [2])
+      assert.ok(Math.abs(machines.up.get(1)!.clock.aheadOf(nodeId(2))! - jump) < 5_000)
+      machines.up.get(2)!.offMicros = 0
+      machines.pass(1_000)
+      assert.equal(machines.up.get(1)!.clock.wrongNodes().size, 0)
+      assert.equal(machines.up.get(2)!.clock.wrongNodes().size, 0)
+    })
+  }
+
+  it('goes on by the monotonic clock where no majority is left, whatever the wall clock does', () => {
+    const machines = started([0, 0, 0])
+    machines.stop(1)
+    machines.stop(3)
+    machines.pass(20_000)
+    machines.up.get(2)!.offMicros = HOUR
+    machines.pass(20_000)
+    near(machines.off(2))
+    assert.ok(machines.up.get(2)!.clock.wrong)
+  })
+
+  it('is told to a node that starts by one that has seen a majority, where there is none now', () => {
+    const machines = started([0, 0, 0])
+    machines.stop(1)
+    machines.stop(3)
+    machines.pass(15_000)
+    machines.start(3, HOUR)
+    machines.pass(1_000)
+    near(machines.off(3))
+    near(machines.off(2))
+    assert.ok(!machines.up.get(3)!.clock.confirmed, 'it is nobody’s authority')
+  })
+
+  it('of a cluster that starts without a majority is the least clock, after a while', () => {
+    const machines = new Machines(3)
+    machines.start(1, HOUR)
+    machines.start(2, 0)
+    machines.pass(1_000)
+    assert.ok(Number.isNaN(machines.off(1)) && Number.isNaN(machines.off(2)))
+    machines.pass(PATIENCE_MS)
+    near(machines.off(1))
+    near(machines.off(2))
+    machines.start(3, HOUR)
+    machines.pass(1_000)
+    for (const id of [1, 2, 3]) near(machines.off(id), HOUR)
+  })
+
+  it('is not guessed by a node that hears no other one, however long it waits', () => {
+    const machines = new Machines(3)
+    machines.start(1, HOUR)
+    machines.pass(60_000)
+    assert.ok(Number.isNaN(machines.off(1)))
+    machines.start(2)
+    machines.pass(1_000)
+    near(machines.off(1))
+  })
+
+  it('that was guessed does not jump when the node with the least clock is gone', () => {
+    const machines = new Machines(5)
+    machines.start(1, HOUR)
+    machines.start(2)
+    machines.start(3, 2 * HOUR)
+    machines.pass(5_000)
+    machines.stop(2)
+    machines.pass(60_000)
+    for (const id of [1, 3]) near(machines.off(id))
+  })
+
+  it('is what a majority has, be it after a jump of most of them', () => {
+    const machines = started([0, 0, 0])
+    for (const id of [1, 2]) machines.up.get(id)!.offMicros = 600 * SECOND
+    machines.pass(1_000)
+    for (const id of [1, 2, 3]) near(machines.off(id), 600 * SECOND)
+    assert.deepEqual([...machines.up.get(1)!.clock.wrongNodes()], [3])
+  })
+
+  it('does not take a slow or one-sided way for a wrong clock', () => {
+    const machines = started([0, 0, 0])
+    machines.delayMs = (from) => (from === 2 ? 1_500 : 1)
+    machines.pass(5_000)
+    machines.delayMs = (from) => (from === 2 ? 400 : 1)
+    machines.pass(30_000)
+    for (const id of [1, 2, 3]) {
+      near(machines.off(id))
+      assert.equal(machines.up.get(id)!.clock.wrongNodes().size, 0)
+    }
+  })
+
+  it('counts nodes that are down, so that two of five are no majority', () => {
+    const machines = new Machines(5)
+    machines.start(1, HOUR)
+    machines.start(2, HOUR)
+    machines.pass(1_000)
+    assert.ok(!machines.up.get(1)!.clock.known)
+  })
+
+  it('ignores the echo of an earlier process', () => {
+    const machines = started([0, 0, 0])
+    machines.delayMs = (from) => (from === 1 ? 900 : 1)
+    machines.pass(2_000)
+    machines.stop(2)
+    machines.pass(50)
+    machines.start(2)
+    for (let i = 0; i < 20; i++) {
+      machines.pass(50)
+      assert.equal(machines.up.get(2)!.clock.wrongNodes().size, 0)
+    }
+    near(machines.off(2))
+  })
+
+  it('tells of a change once', () => {
+    const machines = started([0, 0, 0])
+    assert.equal(machines.changes, 3, 'each has come to know the time')
+    machines.up.get(3)!.offMicros = HOUR
+    machines.pass(5_000)
+    assert.equal(machines.changes, 4)
+  })
+
+  it('is never off by more than the bound while most clocks are right, whatever the others do', () => {
+    const step = fc.record({
+      who: fc.integer({ min: 0, max: 1 }),
+      by: fc.constantFrom(-HOUR, -2 * SECOND, -300_000, 300_000, 2 * SECOND, HOUR),
+      restarts: fc.boolean(),
+      forMs: fc.integer({ min: 1, max: 3_000 }),
+    })
+    fc.assert(
+      fc.property(fc.constantFrom(3, 5), fc.array(step, { maxLength: 12 }), (size, steps) => {
+        const machines = started(Array.from({ length: size }, () => 0))
+        for (const { who, by, restarts, forMs } of steps) {
+          // Node 1 is wrong, and of five nodes node 2 too: a minority.
+          const id = size === 3 ? 1 : 1 + who
+          const off = machines.up.get(id)!.offMicros + by
+          if (restarts) machines.start(id, off)
+          else machines.up.get(id)!.offMicros = off
+          for (let ms = 0; ms < forMs; ms += 50) {
+            machines.pass(50)
+            for (const each of machines.up.keys()) {
+              const off = machines.off(each)
+              if (!Number.isNaN(off)) near(off)
+            }
+          }
+        }
+      }),
+      { numRuns: 30 },
+    )
+  })
+})

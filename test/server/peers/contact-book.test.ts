@@ -1,0 +1,81 @@
+import assert from 'node:assert/strict'
+import type { Contacts, NodeAddress } from '../../../src/base/contacts.ts'
+import { nodeId } from '../../../src/base/ids.ts'
+import { ContactBook } from '../../../src/server/peers/contact-book.ts'
+
+const at = (node: number, address: string, bootCounter: number): NodeAddress => {
+  return { node: nodeId(node), address, bootCounter }
+}
+
+describe('the contacts of a node', () => {
+  let kept: Contacts[]
+  let found: string[]
+  let isDiskFull: boolean
+  let book: ContactBook
+
+  beforeEach(() => {
+    kept = []
+    found = []
+    isDiskFull = false
+    book = new ContactBook({
+      self: at(1, 'a:1', 7),
+      stored: { placement: [], nodes: [at(1, 'old:1', 6), at(2, 'a:2', 3)] },
+      keep: (contacts) => {
+        kept.push(contacts)
+        return isDiskFull ? Promise.reject(new Error('full')) : Promise.resolve()
+      },
+      found: (node, address) => found.push(`${node} ${address}`),
+      isRemoved: (node) => node === 9,
+    })
+  })
+
+  it('forget nodes that were removed, whoever still speaks of them', () => {
+    book.forget(nodeId(2))
+    assert.equal(addressOf(2), undefined)
+    learn(at(9, 'a:9', 1))
+    assert.deepEqual([addressOf(9), found], [undefined, []])
+  })
+
+  const learn = (...nodes: NodeAddress[]): void => book.learn({ placement: [], nodes })
+  const addressOf = (node: number): string | undefined =>
+    book.contacts.nodes.find((each) => each.node === node)?.address
+
+  it('go by the newer life of a node, from whomever the news comes, and when', () => {
+    learn(at(2, 'b:2', 5))
+    learn(at(2, 'a:2', 4), at(2, 'c:2', 5))
+    assert.equal(addressOf(2), 'b:2')
+    assert.deepEqual(found, ['2 b:2'])
+  })
+
+  it('are right about the node itself', () => {
+    learn(at(1, 'old:1', 9))
+    assert.equal(addressOf(1), 'a:1')
+    assert.deepEqual(found, [])
+  })
+
+  it('survive two nodes that swap their addresses', () => {
+    learn(at(3, 'a:3', 1))
+    learn(at(2, 'a:3', 4), at(3, 'a:2', 2))
+    assert.deepEqual([addressOf(2), addressOf(3)], ['a:3', 'a:2'])
+  })
+
+  it('are kept one write after the other, the last one whole, and also after a full disk', async () => {
+    isDiskFull = true
+    learn(at(2, 'b:2', 5))
+    learn(at(3, 'a:3', 1))
+    learn(at(4, 'a:4', 1))
+    assert.equal(kept.length, 1)
+    isDiskFull = false
+    await new Promise((resolve) => setImmediate(resolve))
+    assert.equal(kept.length, 2)
+    assert.deepEqual(kept[1], book.contacts)
+  })
+
+  it('take the holders of placement from others only until there is a map', () => {
+    book.learn({ placement: [nodeId(5)], nodes: [] })
+    assert.deepEqual(book.contacts.placement, [5])
+    book.placementIs([nodeId(1), nodeId(2)])
+    book.learn({ placement: [nodeId(5)], nodes: [] })
+    assert.deepEqual(book.contacts.placement, [1, 2])
+  })
+})

@@ -1,0 +1,124 @@
+import assert from 'node:assert/strict'
+import { nodeId, shardId, type NodeId, type ShardId } from '../../../src/base/ids.ts'
+import type { LeadershipNews } from '../../../src/net/peer/transport.ts'
+import { LeaderNews } from '../../../src/server/peers/leader-news.ts'
+
+const ONE = nodeId(1)
+const TWO = nodeId(2)
+
+class Teller {
+  readonly news: LeaderNews
+  readonly bootId: string
+  readonly told: string[] = []
+
+  constructor(bootId: string) {
+    this.bootId = bootId
+    const told = (by: NodeId, shards: readonly ShardId[], terms: readonly number[]): void => {
+      shards.forEach((shard, at) => this.told.push(`${shard} by ${by} in ${terms[at]!}`))
+    }
+    this.news = new LeaderNews({ bootId, told })
+  }
+
+  serves(shard: number, term: number): void {
+    this.news.serves(shardId(shard), term)
+  }
+
+  hears(from: NodeId, { bootId }: Teller, news: LeadershipNews | undefined): boolean {
+    return this.news.received(from, { bootId, news })
+  }
+}
+
+describe('news of leaders', () => {
+  let one: Teller
+  let two: Teller
+
+  beforeEach(() => {
+    one = new Teller('one')
+    two = new Teller('two')
+    one.hears(TWO, two, undefined)
+    two.hears(ONE, one, undefined)
+  })
+
+  /** One beat each way. */
+  function exchange(): void {
+    two.hears(ONE, one, one.news.to(TWO))
+    one.hears(TWO, two, two.news.to(ONE))
+  }
+
+  it('is told once to each node, and acknowledged', () => {
+    one.serves(7, 3)
+    one.serves(8, 4)
+    exchange()
+    assert.deepEqual(two.told, ['7 by 1 in 3', '8 by 1 in 4'])
+    assert.equal(one.news.to(TWO), undefined)
+    one.serves(9, 1)
+    exchange()
+    assert.deepEqual(two.told.slice(2), ['9 by 1 in 1'])
+  })
+
+  it('is repeated until it is acknowledged', () => {
+    one.serves(7, 3)
+    one.news.to(TWO)
+    exchange()
+    assert.deepEqual(two.told, ['7 by 1 in 3'])
+    assert.equal(one.news.to(TWO), undefined)
+  })
+
+  it('is repeated where the acknowledgement was lost', () => {
+    one.serves(7, 3)
+    two.hears(ONE, one, one.news.to(TWO))
+    two.news.to(ONE)
+    exchange()
+    assert.equal(two.told.length, 2)
+    assert.equal(one.news.to(TWO), undefined)
+  })
+
+  it('is not told of what others lead by now', () => {
+    one.serves(7, 3)
+    one.serves(8, 3)
+    one.serves(7, 0)
+    exchange()
+    assert.deepEqual(two.told, ['8 by 1 in 3'])
+    one.serves(9, 3)
+    one.serves(9, 0)
+    assert.equal(one.news.to(TWO), undefined)
+  })
+
+  it('is told whole to a process that is new, whatever the old one acknowledged', () => {
+    one.serves(7, 3)
+    exchange()
+    const old = two
+    two = new Teller('two again')
+    one.hears(TWO, two, undefined)
+    one.hears(TWO, old, undefined)
+    one.hears(TWO, two, undefined)
+    two.hears(ONE, one, one.news.to(TWO))
+    assert.deepEqual(two.told, ['7 by 1 in 3'])
+  })
+
+  it('counts no acknowledgement that was meant for an earlier process', () => {
+    one.serves(7, 3)
+    two.hears(ONE, one, one.news.to(TWO))
+    const late = two.news.to(ONE)
+    one = new Teller('one again')
+    one.serves(8, 9)
+    one.hears(TWO, two, late)
+    exchange()
+    assert.deepEqual(two.told, ['7 by 1 in 3', '8 by 1 in 9'])
+  })
+
+  it('comes in parts where there is much of it', () => {
+    for (let shard = 1; shard <= 10_000; shard++) one.serves(shard, 1)
+    exchange()
+    assert.equal(two.told.length, 4_096)
+    exchange()
+    exchange()
+    assert.equal(two.told.length, 10_000)
+    assert.equal(one.news.to(TWO), undefined)
+  })
+
+  it('is not sent to a node that was never heard', () => {
+    one.serves(7, 3)
+    assert.equal(one.news.to(nodeId(3)), undefined)
+  })
+})
