@@ -1,4 +1,7 @@
-/** What a caller shows of itself: the certificate of its connection, or a token. */
+/**
+ * The credentials that a caller presents (the client certificate of its connection, or a bearer
+ * token), and the identity that they establish.
+ */
 import type { Metadata, ServerUnaryCall } from '@grpc/grpc-js'
 import type { RingKvError } from '../../base/errors.ts'
 import type { CertificateId } from '../../security/certificate-id.ts'
@@ -6,28 +9,31 @@ import { expiryOf, peerNameOf } from '../../security/subject.ts'
 import { verifiedPeerOf } from './verified-peer.ts'
 
 export interface Shown {
-  /** One that a trusted CA has signed. Its name; undefined = there is none. */
+  /** The name in the client certificate, if a trusted CA has signed it; otherwise undefined. */
   readonly certificate: string | undefined
-  /** When the certificate ends, milliseconds since 1970. */
+  /** Expiry of the certificate, in milliseconds since 1970. */
   readonly untilMs: number
   readonly certificateId?: CertificateId | undefined
   /** Empty = none. */
   readonly token: string
 }
 
-/** Who is at the other end, in a secure cluster. */
+/** The authenticated identity of a caller in a secure cluster. */
 export interface Identity {
-  /** Empty = nobody, see `problem`. */
+  /** Empty = unauthenticated; see `problem`. */
   readonly user: string
-  /** When the certificate or the token ends, milliseconds since 1970. */
+  /** Expiry of the certificate or token, in milliseconds since 1970. */
   readonly untilMs: number
-  /** Undefined = a token. */
+  /** Undefined if the caller used a token. */
   readonly certificateId?: CertificateId | undefined
-  /** What the token says of the password that it was given for; undefined = a certificate. */
+  /**
+   * Identifies the password for which the token was issued; undefined if the caller used a
+   * certificate.
+   */
   readonly since: number | undefined
-  /** Id of the key that has signed the token. */
+  /** Id of the key that signed the token. */
   readonly key?: string | undefined
-  /** Why it is nobody. */
+  /** Why authentication failed. */
   readonly problem: RingKvError | undefined
 }
 
@@ -38,7 +44,7 @@ const BEARER = 'Bearer '
 /** The name of an HTTP authentication scheme is case-insensitive. */
 const BEARER_TOKEN = /^bearer +(.*)/i
 
-/** A call of any kind, before it ends. */
+/** An unfinished call of any kind. */
 export type Call = Pick<ServerUnaryCall<unknown, unknown>, 'metadata'>
 
 export function shownBy(call: Call): Shown {
@@ -53,7 +59,7 @@ export function shownBy(call: Call): Shown {
   }
 }
 
-/** Shows a token with every call that has this metadata. */
+/** Adds the bearer token, if there is one, to the call metadata. */
 export function showToken(metadata: Metadata, token: string): Metadata {
   if (token !== '') metadata.set(AUTHORIZATION, BEARER + token)
   return metadata

@@ -1,27 +1,26 @@
 /**
- * How RingKV dials. grpc-js has no connect timeout and remembers failures in a pool shared by all
- * clients of the process, so every connection here is a client of its own that is thrown away when
- * it breaks. The caller of `dial` decides when to try again. Transparent retries are off
- * everywhere: a request that gRPC sends twice on its own breaks the rule of when an answer is final
- * (docs/design/05-transactions.md "When an answer is final").
+ * gRPC channel and server options. grpc-js has no connect timeout and caches failures in a
+ * process-wide subchannel pool, so every connection here is a separate client that is discarded
+ * when it breaks. The caller of `dial` decides when to retry. Transparent retries are disabled
+ * everywhere: a response to a request's only send is treated as final, which would be wrong if gRPC
+ * had resent the request by itself.
  */
 import type { ChannelCredentials, ChannelOptions } from '@grpc/grpc-js'
 import { Connection } from './connection.ts'
 import { PING_INTERVAL_MS } from './keepalive.ts'
 import { nameOfServer } from './tls.ts'
 
-/** Largest gRPC message that a node or client takes as an answer. Frames are cut far below it. */
+/** Largest response message that a node or client accepts, in bytes. Frames are much smaller. */
 const RESPONSE_BYTES_MAX = 64 << 20
 /**
- * Largest request. Decoding can make objects of many times the bytes (a list of empty texts has two
- * bytes an element), so this bounds what one request of an unknown caller may cost. Beyond it a
- * request is refused alone.
+ * Largest request, in bytes. Decoding can allocate many times the encoded size (a list of empty
+ * strings takes two bytes per element), so this bounds the cost of one unauthenticated request. A
+ * larger request is rejected without affecting others.
  */
 export const REQUEST_BYTES_MAX = 16 << 20
 /**
- * Largest gRPC message that a server takes. It is larger than the largest request, so that a
- * request that is too large gets an answer that says so. gRPC itself refuses a larger message and
- * ends its stream.
+ * Largest gRPC message that a server accepts, in bytes. It exceeds the request limit so that an
+ * oversized request gets a clear error. gRPC itself rejects a larger message and ends its stream.
  */
 const MESSAGE_BYTES_MAX = 64 << 20
 
@@ -34,7 +33,7 @@ const COMMON_OPTIONS: ChannelOptions = {
   'grpc.keepalive_timeout_ms': PING_TIMEOUT_MS,
 }
 
-/** Options of every server that speaks RingKV's services. */
+/** Options of every server that provides RingKV's services. */
 export const SERVER_OPTIONS: ChannelOptions = {
   ...COMMON_OPTIONS,
   'grpc.max_receive_message_length': MESSAGE_BYTES_MAX,
@@ -43,9 +42,9 @@ export const SERVER_OPTIONS: ChannelOptions = {
 }
 
 /**
- * A connection of its own to `address`. `windowBytes` is how much the other side may send per
- * stream before it waits for us to read. It is large for bulk data, which flows as responses
- * because a server's own window is fixed at 64 KiB.
+ * Creates a dedicated connection to `address`. `windowBytes` is the HTTP/2 receive window per
+ * stream. It is large for bulk data, which flows as responses because a server's window is fixed at
+ * 64 KiB.
  */
 export function dial(
   address: string,

@@ -27,7 +27,7 @@ export function wrongCluster(actual: string, expected: string): RingKvError {
   return refusalError('WRONG_CLUSTER', `the node belongs to cluster ${actual}, not to ${expected}`)
 }
 
-/** The server's side, for all its services. */
+/** The server-side check, for all services. */
 export function clusterIdInterceptor(clusterId: string): ServerInterceptor {
   // Only printable ASCII is valid in a header, and in the id of a cluster that can be bootstrapped.
   const own = clusterId.replace(/[^\x21-\x7e]/g, '?')
@@ -54,9 +54,9 @@ export function clusterIdInterceptor(clusterId: string): ServerInterceptor {
 }
 
 /**
- * The cluster of the node that sent these response headers; undefined if it cannot be found out.
- * Nodes of earlier releases send no header. Without TLS they are asked for their status instead.
- * With TLS that needs a permission that most users lack, and the CA is the only check.
+ * Returns the cluster id of the node that sent these response headers; undefined if it cannot be
+ * determined. Nodes of earlier releases send no header, so without TLS their status is queried
+ * instead. With TLS that needs a permission that most users lack, and the CA is the only check.
  */
 export function clusterOfNode(
   client: Client,

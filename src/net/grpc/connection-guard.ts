@@ -1,10 +1,11 @@
 /**
- * Limits what strangers cost a server before a request is looked at: connections from one address,
- * connections that do not begin to speak, and messages that are never finished. grpc-js limits
- * streams and the size of a message, but not how many unfinished ones there are.
+ * Protects a server from resource exhaustion before any request is authenticated. It limits
+ * connections per address, connections that never complete the HTTP/2 handshake, and messages that
+ * are never finished (slowloris). grpc-js limits streams and message size, but not the number of
+ * partial messages.
  *
- * Connections of nodes are known by their certificates, and count for no limit. So clients cannot
- * keep Raft and placement from talking. Without TLS nobody can be told apart.
+ * Connections of nodes are recognized by their certificates and exempt from all limits, so clients
+ * cannot starve Raft or placement traffic. Without TLS, nodes and clients cannot be distinguished.
  */
 import type { ServerHttp2Session } from 'node:http2'
 import type { Socket } from 'node:net'
@@ -26,9 +27,9 @@ import type { NetLog } from './net-log.ts'
 import type { Revocations } from './revocations.ts'
 
 export interface ConnectionLimits {
-  /** Connections of clients from one address; as many more may be in their handshake. */
+  /** Maximum client connections per address. The same number again may be in their handshake. */
   readonly perAddress: number
-  /** Bytes of messages that have not come whole, of all clients together. */
+  /** Maximum bytes of partially received messages, across all clients. */
   readonly unfinishedBytes: number
 }
 
@@ -39,23 +40,26 @@ export interface ConnectionGuardOptions {
   readonly revocations: Revocations
 }
 
-/** Time for a connection to say which protocol it speaks; TLS has a limit of its own before. */
+/**
+ * Time limit for the HTTP/2 handshake, in milliseconds. The preceding TLS handshake has its own
+ * limit.
+ */
 const GREETING_MS = 5_000
-/** A call whose first message does not go on for so long is cut off, at twice that at last. */
+/** A call whose first message stalls is cut off after one to two times this many milliseconds. */
 const SILENT_MS = 10_000
 const LOG_EVERY_MS = 60_000
 
-type Stage = 'greeting' | 'client' | 'node'
+type Stage = 'handshake' | 'client' | 'node'
 
 export class ConnectionGuard {
   private readonly options: ConnectionGuardOptions
   private readonly counts = new Map<string, number>()
-  /** By address and port of the other side. */
+  /** The stage of each connection, by remote address and port. */
   private readonly connections = new Map<string, Stage>()
   private readonly unfinished: SharedRoom<Receiving>
-  /** Calls without a whole message that have brought something since the last look, or are new. */
+  /** Calls without a complete message that are new or have received data since the last check. */
   private begun = new Set<Receiving>()
-  /** Those that have brought nothing since. */
+  /** Calls without a complete message that have received nothing since the last check. */
   private silent = new Set<Receiving>()
   private look: Timer | undefined
   private isLogged = false
@@ -65,17 +69,17 @@ export class ConnectionGuard {
     this.unfinished = new SharedRoom<Receiving>(options.limits.unfinishedBytes, cutOff)
   }
 
-  /** Of all kinds. */
+  /** The number of connections in all stages. */
   get connectionCount(): number {
     return this.connections.size
   }
 
-  /** Whether the connection of this name has shown the certificate of a node. */
+  /** Whether the connection with this name has presented a node certificate. */
   isNode(name: string): boolean {
     return this.connections.get(name) === 'node'
   }
 
-  /** Give this to the server when it is made. */
+  /** Pass this to the server's constructor. */
   readonly interceptor = ((_method: unknown, call: ServerInterceptingCallInterface) => {
     const receiving = receivingOf(call)
     const { stream } = receiving
@@ -90,20 +94,21 @@ export class ConnectionGuard {
       this.begun.add(receiving)
       this.look ??= this.options.scheduler.after(SILENT_MS, () => this.cutOffSilent())
     }
-    // The call goes on as it is: a wrapper would cost every message something.
+    // Return the call itself: a wrapper would add a cost to every message.
     return call
   }) as unknown as ServerInterceptor
 
-  /** Call this when the server listens. */
+  /** Call this once the server is listening. */
   watch(server: Server): void {
     for (const listener of http2ServersOf(server)) {
       listener.on('connection', (socket: Socket) => this.connected(socket))
       listener.on('secureConnection', (socket: TLSSocket) => {
-        // Strangers are let in too, with whatever they have written into their certificates.
+        // The TLS handshake also accepts untrusted certificates, whose contents mean nothing.
         if (!socket.authorized) return
         const { revocations } = this.options
         const certificate = socket.getPeerCertificate()
-        // Who shows a revoked one hears so at its first call, as a guest.
+        // A connection with a revoked certificate counts as a client, and gets an error at its
+        // first call.
         if (revocations.has(certificate)) return
         revocations.watch(socket)
         if (isNodeCertificate(certificate)) this.move(socket, 'node')
@@ -118,15 +123,15 @@ export class ConnectionGuard {
   private connected(socket: Socket): void {
     const name = socketName(socket)
     const address = socket.remoteAddress ?? ''
-    this.connections.set(name, 'greeting')
-    this.count(address, 'greeting', 1)
+    this.connections.set(name, 'handshake')
+    this.count(address, 'handshake', 1)
     socket.once('close', () => {
       this.count(address, this.connections.get(name)!, -1)
       this.connections.delete(name)
     })
-    // The library is about to set the connection up, and cannot do that with a closed one.
+    // Deferred: grpc-js is about to set up the connection, and fails on a closed socket.
     const close = () => this.options.scheduler.endOfTurn(() => socket.destroy())
-    this.checkCount(address, 'greeting', close)
+    this.checkCount(address, 'handshake', close)
   }
 
   private began(session: ServerHttp2Session): void {
@@ -135,7 +140,7 @@ export class ConnectionGuard {
     session.once('close', () => timer.cancel())
     session.once('remoteSettings', () => {
       timer.cancel()
-      if (this.connections.get(socketName(socket)) !== 'greeting') return
+      if (this.connections.get(socketName(socket)) !== 'handshake') return
       this.move(socket, 'client')
       this.checkCount(socket.remoteAddress ?? '', 'client', () => session.destroy())
     })
@@ -156,7 +161,7 @@ export class ConnectionGuard {
     const count = this.counts.get(`${stage} ${address}`) ?? 0
     if (count <= limits.perAddress) return
     if (!this.isLogged) {
-      // Guests shall not fill the log, either.
+      // Rate-limited, so that clients cannot flood the log.
       this.isLogged = true
       scheduler.after(LOG_EVERY_MS, () => (this.isLogged = false))
       log({ kind: 'too-many-connections', peer: address })
@@ -188,7 +193,7 @@ export class ConnectionGuard {
     this.look = undefined
   }
 
-  /** Each costs some memory, and a client can open very many. */
+  /** Each stalled call costs memory, and a client can open very many. */
   private cutOffSilent(): void {
     for (const receiving of this.silent) cutOff(receiving)
     this.silent = this.begun

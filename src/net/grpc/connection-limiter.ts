@@ -1,8 +1,8 @@
 /**
  * Applies `ConnectionSlots` to a gRPC server. A connection is classified by its calls: the Kv
- * service needs a client slot, and the services between nodes give a peer slot. Health checks,
- * logins and administration are served on a pending connection too, so they work while clients fill
- * the node.
+ * service needs a client slot, and the node-to-node services grant a peer slot. Health checks,
+ * logins and admin calls are also served on pending connections, so they work when the client slots
+ * are full.
  */
 import type { ServerHttp2Session } from 'node:http2'
 import type { Socket } from 'node:net'
@@ -17,7 +17,7 @@ import { INTERNAL_SERVICE, KV_SERVICE, RAFT_SERVICE } from './services.ts'
 export interface ConnectionLimiterOptions {
   readonly limits: SlotLimits
   readonly scheduler: Scheduler
-  /** Whether the connection of this name (`socketName`) may call the services between nodes. */
+  /** Whether the connection with this name (`socketName`) may call the node-to-node services. */
   readonly mayBePeer: (name: string) => boolean
   /** A connection was rejected or evicted for lack of a slot. */
   readonly rejected: () => void
@@ -30,7 +30,9 @@ interface Connection {
   expiry?: Timer
 }
 
-/** A connection that has no slot after this time is closed when its calls have ended. */
+/**
+ * A connection that has no slot after this many milliseconds is closed once its calls have ended.
+ */
 export const PENDING_MS = 10_000
 const RETRY_AFTER_MS = 1_000
 
@@ -52,7 +54,7 @@ export class ConnectionLimiter {
     })
   }
 
-  /** Give this to the server when it is made. */
+  /** Pass this to the server's constructor. */
   readonly interceptor = (({ path }: { path: string }, call: ServerInterceptingCallInterface) => {
     const { session } = receivingOf(call).stream
     const connection = session && this.bySession.get(session)
@@ -66,10 +68,10 @@ export class ConnectionLimiter {
     return call
   }) as unknown as ServerInterceptor
 
-  /** Call this when the server listens. */
+  /** Call this once the server is listening. */
   watch(server: Server): void {
     for (const listener of http2ServersOf(server)) {
-      // First, as without TLS the listener of the library emits `session` at once.
+      // Prepended, because without TLS the library's own listener emits `session` synchronously.
       listener.prependListener('connection', (socket: Socket) => this.connected(socket))
       listener.on('session', (session: ServerHttp2Session) => this.began(session))
       listener.on('error', this.options.acceptFailed)
@@ -128,7 +130,7 @@ export class ConnectionLimiter {
   }
 }
 
-/** Address and port of the other side. */
+/** The remote address and port. */
 export function socketName({ remoteAddress, remotePort }: Socket): string {
   return `${remoteAddress}:${remotePort}`
 }

@@ -1,17 +1,18 @@
 /**
- * Bounds the connections of a server in total, with a reserve for peers.
+ * Bounds a server's total number of connections, with a reserve for peers.
  *
- * A new connection is pending: it is not known yet whether a client, a peer or a probe has made it.
- * So it is always accepted, if need be in place of the oldest pending one. It then gets a slot as a
- * client while there is one, or as a peer. Otherwise it stays pending for a short time.
+ * A new connection is pending, because it is not yet known whether it comes from a client, a peer
+ * or a health probe. It is always accepted, evicting the oldest pending connection if necessary. It
+ * then gets a client slot if one is free, or a peer slot. Otherwise it stays pending for a short
+ * time.
  */
 
-/** Numbers of file descriptors. */
+/** Limits, in file descriptors. */
 export interface SlotLimits {
   readonly clientConnections: number
-  /** For connections to and from peers. Beyond it, peers reduce the share of clients. */
+  /** Reserved for connections to and from peers. Any excess reduces the clients' share. */
   readonly peerConnections: number
-  /** Left for pending connections when clients have their whole share. */
+  /** Reserved for pending connections when clients use their whole share. */
   readonly pendingConnections: number
 }
 

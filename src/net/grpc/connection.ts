@@ -1,6 +1,6 @@
 /**
- * A gRPC client that knows its sockets. grpc-js reports only whole messages, and its `close` leaves
- * a socket open while it connects, shakes hands or cannot flush, which keeps the process alive.
+ * A gRPC client that tracks its sockets. grpc-js reports only complete messages, and its `close`
+ * leaves a socket open during connect, handshake or a blocked flush, which keeps the process alive.
  */
 import { connect, type NetConnectOpts, type Socket } from 'node:net'
 import { Client, type ChannelCredentials, type ChannelOptions } from '@grpc/grpc-js'
@@ -11,9 +11,7 @@ export class Connection extends Client {
   private bytesOfClosedSockets = 0
   private lostSocket = false
 
-  /**
-   * `options` must ask for a local subchannel pool: the global one is shared with other clients.
-   */
+  /** `options` must select a local subchannel pool: the global one is shared with other clients. */
   constructor(address: string, credentials: ChannelCredentials, options: ChannelOptions) {
     super(address, credentials, options)
     replaceTcpConnect(this, (target) => this.openSocket(target))

@@ -1,20 +1,20 @@
 /**
- * Builds frames of many messages: each message is encoded at once into the frame that will carry
- * it. So no message waits as an object, and the size of all that waits is known exactly. A message
- * that cannot be encoded is refused alone; the others of its frame are untouched.
+ * Builds frames that batch many messages. Each message is encoded immediately into its frame, so no
+ * message is queued as an object and the queued size is known exactly. A message that cannot be
+ * encoded is rejected without affecting the rest of the frame.
  */
 import { trimmed } from '../../base/bytes.ts'
 import { WireWriter, type MessageType } from '../wire/protobuf.ts'
 
-/** A builder whose buffer has grown beyond this gives it back after the frame. */
+/** A buffer that has grown beyond this many bytes is released after its frame. */
 const KEPT_BYTES_MAX = 1 << 18
 
 const WIRE_TYPE_LENGTH_DELIMITED = 2
 const WIRE_TYPE_VARINT = 0
 
 /**
- * Grows with room to spare. What follows a large field is small, and must not make the buffer twice
- * as large again.
+ * Allocates with headroom, so that the small fields after a large one do not double the buffer
+ * again.
  */
 class FrameWriter extends WireWriter {
   static override alloc(size: number): Buffer {
@@ -64,7 +64,7 @@ export class FrameBuilder {
     return writer.pos - before
   }
 
-  /** Takes back the message added last, of `size` bytes. */
+  /** Removes the last message, which took `size` bytes. */
   removeLast(size: number): void {
     this.writer.pos -= size
     this.messages--

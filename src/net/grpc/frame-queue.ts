@@ -1,15 +1,15 @@
 /**
- * All messages that wait to leave on one stream. They are encoded into the open frame as they come.
- * The frame leaves when the work of the turn is done, or, while the reader is slow, when there is
- * room again. Each end of every stream has such a queue. Its owner looks at `unsentBytes` and
- * decides what to refuse or drop.
+ * The outgoing queue of one stream. Messages are encoded into the open frame as they are added. The
+ * frame is sent at the end of the event loop turn or, under backpressure, when the stream has
+ * capacity again. The queue is unbounded: its owner checks `unsentBytes` and decides what to reject
+ * or drop.
  */
 import type { Scheduler } from '../../base/clock.ts'
 import { FrameBuilder } from './frame-builder.ts'
 import { FrameSender, type FrameStream } from './frame-sender.ts'
 import type { MessageType } from '../wire/protobuf.ts'
 
-/** The message was not added: it alone is larger than its sender allows. */
+/** The message was not added, because it exceeds the sender's size limit. */
 export class MessageTooLarge extends RangeError {
   readonly size: number
 
@@ -21,13 +21,11 @@ export class MessageTooLarge extends RangeError {
 
 export interface FrameQueueOptions {
   readonly scheduler: Scheduler
-  /** A frame is closed when it has reached this size, so that none is much larger. */
+  /** A frame is closed once it reaches this size, in bytes. */
   readonly frameBytes: number
   /** Adds the frame's own fields (a clock, a name) when it is closed. */
   readonly finish?: (frame: FrameBuilder) => void
-  /**
-   * Runs whenever the queue has handed frames to the stream. Frames that are left wait for room.
-   */
+  /** Runs after every flush. Any remaining frames are waiting for capacity. */
   readonly flushed?: () => void
 }
 
@@ -54,12 +52,12 @@ export class FrameQueue {
     return this.closedBytes + this.open.size
   }
 
-  /** The same, and those that are under way. */
+  /** `unsentBytes` plus the bytes in flight. */
   get untakenBytes(): number {
     return this.unsentBytes + this.sender.bytesUnderWay
   }
 
-  /** Frames that the other side has let in, ever. */
+  /** Total number of frames that the stream has accepted. */
   get takenFrames(): number {
     return this.sender.takenFrames
   }
@@ -102,14 +100,14 @@ export class FrameQueue {
     this.options.flushed?.()
   }
 
-  /** Plans a flush even if nothing waits, so that `flushed` runs. */
+  /** Schedules a flush even if the queue is empty, so that `flushed` runs. */
   plan(): void {
     if (this.planned) return
     this.planned = true
     this.options.scheduler.afterTurn(this.flushAfterTurn)
   }
 
-  /** Drops all waiting messages; nothing is sent or called from here on. */
+  /** Drops all queued messages. Nothing is sent and no callback runs afterwards. */
   stop(): void {
     this.stopped = true
     this.sender.stop()

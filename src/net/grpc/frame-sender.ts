@@ -1,11 +1,10 @@
 /**
- * Hands frames to a gRPC stream, a bounded number at a time. gRPC would buffer without end (it
- * counts messages, not bytes). Here both the number and the bytes of frames under way are limited.
- * Other messages stay with the owner of the stream, which joins them into fewer, larger frames
- * while the reader is slow.
+ * Flow control for a gRPC stream: limits both the number and the bytes of frames in flight. gRPC
+ * alone would buffer without bound, because it counts messages, not bytes. Further messages stay
+ * with the stream's owner, which batches them into fewer, larger frames while the reader is slow.
  */
 
-/** The gRPC stream to write to. The callback runs when the frame has been taken for sending. */
+/** The gRPC stream to write to. The callback runs when the frame has been accepted for sending. */
 export interface FrameStream {
   write(frame: Buffer, taken: (error?: Error | null) => void): boolean
 }
@@ -22,13 +21,15 @@ export class FrameSender {
   private stopped = false
   private takenCount = 0
 
-  /** `onRoom` runs when there is room again after `hasRoom` was false. */
+  /** `onCapacity` runs when capacity is available again after `hasCapacity` was false. */
   constructor(stream: FrameStream, onRoom: () => void) {
     this.stream = stream
     this.onRoom = onRoom
   }
 
-  /** Whether another frame may be sent now. When not, `onRoom` follows (unless the stream ends). */
+  /**
+   * Whether another frame may be sent now. If not, `onCapacity` follows, unless the stream ends.
+   */
   get hasRoom(): boolean {
     if (this.stopped) return false
     const room = this.frames < FRAMES_UNDER_WAY_MAX && this.bytes < BYTES_UNDER_WAY_MAX
@@ -36,12 +37,12 @@ export class FrameSender {
     return room
   }
 
-  /** Bytes of frames that the stream has not taken yet. */
+  /** Bytes of frames that the stream has not accepted yet. */
   get bytesUnderWay(): number {
     return this.bytes
   }
 
-  /** Frames that the stream has taken, ever. */
+  /** Total number of frames that the stream has accepted. */
   get takenFrames(): number {
     return this.takenCount
   }
@@ -52,7 +53,7 @@ export class FrameSender {
     this.stream.write(frame, () => this.taken(frame.length))
   }
 
-  /** Nothing is called from here on. */
+  /** No callback runs after this. */
   stop(): void {
     this.stopped = true
   }

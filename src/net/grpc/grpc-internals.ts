@@ -1,19 +1,18 @@
 /**
- * What grpc-js has, and does not offer: its HTTP/2 servers and streams, and the sockets of clients.
- * Without them a server can neither see how much a client sends that is never a whole message, nor
- * get rid of one that does not read; and a client cannot end a connection whose other side is no
- * longer trusted. All uses of such fields are here; test/net/grpc/guests.test.ts and
- * test/net/peer/node-certificates.test.ts fail when they change.
+ * Access to private parts of grpc-js: its HTTP/2 servers and streams, and the sockets of clients. A
+ * server needs them to measure partially received messages and to drop a client that does not read.
+ * A client needs them to close a connection whose peer is no longer trusted. The tests in
+ * test/net/grpc and test/net/peer/node-certificates.test.ts fail if these private fields change.
  */
 import { constants, type Http2Server, type Http2Session, type ServerHttp2Stream } from 'node:http2'
 import type { Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import type { ChannelCredentials, Server, ServerInterceptingCallInterface } from '@grpc/grpc-js'
 
-/** A call while its messages come. */
+/** The receiving side of a server call. */
 export interface Receiving {
   readonly stream: ServerHttp2Stream
-  /** Takes messages out of the bytes that come. */
+  /** Splits the incoming bytes into messages. */
   readonly decoder: {
     /** 0 = between two messages. */
     readonly readState: number
@@ -22,7 +21,7 @@ export interface Receiving {
   }
 }
 
-/** Of a server that listens. */
+/** The HTTP/2 servers of a listening gRPC server. */
 export function http2ServersOf(server: Server): readonly Http2Server[] {
   const { http2Servers } = server as unknown as { readonly http2Servers: Map<Http2Server, unknown> }
   return [...http2Servers.keys()]
@@ -46,18 +45,18 @@ export function acceptLongDeadlines(server: Server): void {
   }
 }
 
-/** @param call as the first interceptor gets it */
+/** @param call as passed to the first interceptor */
 export function receivingOf(call: ServerInterceptingCallInterface): Receiving {
   return call as unknown as Receiving
 }
 
-/** Bytes that are here of a message that has not come whole. */
+/** Bytes received so far of an incomplete message. */
 export function unfinishedBytesOf({ decoder }: Receiving): number {
   const { readMessageSize: size, readMessageRemaining: missing } = decoder
   return missing === 0 ? 0 : size - missing
 }
 
-/** Whether a message has come in part, be it a single byte. */
+/** Whether at least one byte of an incomplete message has been received. */
 export function isWithinMessage({ decoder }: Receiving): boolean {
   return decoder.readState !== 0
 }
@@ -66,7 +65,7 @@ interface Connector {
   connect(socket: Socket): Promise<{ readonly socket: TLSSocket }>
 }
 
-/** Tells of every connection that is secured with these credentials, before it is used. */
+/** Calls `secured` for every connection established with these credentials, before it is used. */
 export function watchSecured(
   credentials: ChannelCredentials,
   secured: (socket: TLSSocket) => void,
@@ -88,20 +87,20 @@ export function watchSecured(
   return credentials
 }
 
-/** Ends a call at once, whatever waits to be sent on it. The client sees RESOURCE_EXHAUSTED. */
+/** Resets a call's stream immediately, dropping unsent data. The client sees RESOURCE_EXHAUSTED. */
 export function cutOff({ stream }: Pick<Receiving, 'stream'>): void {
   stream.close(constants.NGHTTP2_ENHANCE_YOUR_CALM)
 }
 
 /**
  * The connection of a call; undefined after its stream has closed.
- * @param call as its handler gets it
+ * @param call as passed to its handler
  */
 export function sessionOfCall(call: object): Http2Session | undefined {
   return (call as { readonly call?: Partial<Receiving> }).call?.stream?.session
 }
 
-/** @param call as its handler gets it */
+/** @param call as passed to its handler */
 export function cutOffCall(call: object): void {
   cutOff((call as { readonly call: Receiving }).call)
 }

@@ -44,7 +44,7 @@ export class IsolatingServer extends Server {
   }
 }
 
-/** Changes the call in place: a wrapper would cost something for every message. */
+/** Changes the call in place: a wrapper would add a cost to every message. */
 const withSafeStatus = ((_method: unknown, call: ServerInterceptingCallInterface) => {
   const sendStatus = call.sendStatus.bind(call)
   call.sendStatus = (status) =>

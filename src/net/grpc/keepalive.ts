@@ -1,7 +1,8 @@
 /**
- * Closes connections whose peer is gone. gRPC's own keepalive cannot do that on a slow link: a ping
- * queues behind the data on its connection, so a short ping timeout ends every long transfer. Here
- * gRPC only sends the pings, and any byte from the peer counts as a sign of life.
+ * Detects dead peers and closes their connections. gRPC's own keepalive cannot do that on a slow
+ * link: a ping queues behind the data on its connection, so a short ping timeout would end every
+ * long transfer. Here gRPC only sends the pings, and any byte from the peer proves that it is
+ * alive.
  */
 import type { Socket } from 'node:net'
 import type { Server } from '@grpc/grpc-js'

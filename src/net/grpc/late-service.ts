@@ -1,7 +1,7 @@
 /**
- * A gRPC service whose package is loaded by its first call. Some standard services read and compile
- * protobuf files when they are made. That takes longer than the rest of a node's start, and most
- * nodes are never asked.
+ * A gRPC service whose package is loaded lazily at its first call. Some standard services compile
+ * protobuf files when they are created, which takes longer than the rest of a node's startup, and
+ * most nodes never receive such a call.
  */
 import type {
   MethodDefinition,
@@ -17,7 +17,7 @@ export interface CallShape {
   readonly responseStream: boolean
 }
 
-/** Makes the service, by the `addToServer` that such packages have. */
+/** Creates the service, like the `addToServer` method of such packages. */
 export type AddToServer = (server: Pick<Server, 'addService'>) => void
 
 interface Made {
@@ -26,9 +26,9 @@ interface Made {
 }
 
 /**
- * @param name with its package: `grpc.health.v1.Health`
- * @param methods by the names that they have in the protobuf file
- * @param make called once, when the first request comes
+ * @param name the fully qualified service name, such as `grpc.health.v1.Health`
+ * @param methods keyed by their names in the protobuf file
+ * @param create called once, at the first request
  */
 export function addLateService(
   server: Server,
@@ -60,7 +60,7 @@ export function addLateService(
   server.addService(definition, handlers)
 }
 
-/** What the package would give to a server. It may add other services, too. */
+/** Captures the service that the package would add to a server. It may add other services too. */
 function madeBy(make: AddToServer, path: string): Made {
   const found: Made[] = []
   make({

@@ -1,20 +1,20 @@
-/** Network events that deserve a line in a node's log. The owner decides how they are written. */
+/** Network events to record in a node's log. The owner decides how to format them. */
 export type NetEvent =
-  /** A node of another cluster called or answered: two clusters share an address by mistake. */
+  /** A node of another cluster called or responded: two clusters share an address by mistake. */
   | { readonly kind: 'foreign-cluster'; readonly peer: string; readonly clusterId: string }
-  /** A caller without the certificate of a node asked for what is between nodes. */
+  /** A caller without a node certificate called a node-to-node service. */
   | { readonly kind: 'not-a-node'; readonly peer: string; readonly name: string }
-  /** A caller with the certificate of a node that is revoked; once a minute. */
+  /** A caller presented a revoked node certificate. Logged at most once a minute. */
   | { readonly kind: 'revoked-certificate'; readonly peer: string; readonly serial: string }
-  /** A connection without a certificate that is trusted here, or one that speaks no TLS. */
+  /** A TLS handshake failed, or the connection did not use TLS. */
   | { readonly kind: 'handshake-failed'; readonly peer: string; readonly reason: string }
-  /** One address has as many connections as it may have; new ones are closed. */
+  /** An address has reached its connection limit; new connections are closed. */
   | { readonly kind: 'too-many-connections'; readonly peer: string }
-  /** A client did not take its answers, and was cut off. */
+  /** A client did not read its responses, and was disconnected. */
   | { readonly kind: 'slow-reader'; readonly peer: string }
   /** A stream from or to a peer node is up. */
   | { readonly kind: 'peer-connected'; readonly node: number; readonly stream: string }
-  /** A stream to or from a peer node ended; it is dialled again after a pause. */
+  /** A stream to or from a peer node ended; it is redialed after a backoff. */
   | {
       readonly kind: 'peer-disconnected'
       readonly node: number
@@ -31,7 +31,7 @@ export type NetEvent =
     }
   /** A peer that was logged as unreachable has accepted a connection. */
   | { readonly kind: 'peer-reachable'; readonly node: number; readonly address: string }
-  /** Bytes that no peer of this version sends. */
+  /** A peer sent bytes that are not a valid frame in this version. */
   | { readonly kind: 'malformed-frame'; readonly peer: string; readonly reason: string }
   /** A request handler threw: a bug. */
   | { readonly kind: 'handler-failed'; readonly where: string; readonly error: unknown }

@@ -1,7 +1,7 @@
 /**
- * Certificates that are refused though a trusted CA has signed them, and the connections on which
- * they were shown, in both directions. A revoked certificate opens nothing from that moment on.
- * What is open with it ends a little later, so that its owner still hears why.
+ * The certificate revocation list, and the open connections in both directions that it applies to.
+ * A revoked certificate is rejected immediately. Connections that use it are closed shortly
+ * afterwards, so that its owner still receives the reason.
  */
 import type { PeerCertificate, TLSSocket } from 'node:tls'
 import type { Scheduler } from '../../base/clock.ts'
@@ -12,10 +12,10 @@ import { idOfPeer } from './verified-peer.ts'
 const HEAR_WHY_MS = 1_000
 const LOG_EVERY_MS = 60_000
 
-/** Peers recognize the refusal by this text, whatever carries it. */
+/** Peers recognize the rejection by this exact text, so it must not change. */
 export const REVOKED = 'this certificate has been revoked (kvctl cert revoked): get a new one'
 
-/** All that has to be known to refuse it. */
+/** The fields needed to reject a certificate. */
 export type RevokedSerial = Pick<RevokedCertificate, 'serial' | 'fingerprint' | 'until'>
 
 export class Revocations {
@@ -45,14 +45,14 @@ export class Revocations {
     }))
   }
 
-  /** The other side of this connection has shown a certificate that is trusted. */
+  /** Tracks a connection whose peer has presented a trusted certificate. */
   watch(socket: TLSSocket): void {
     if (socket.destroyed) return
     this.shown.set(socket, idOfPeer(socket.getPeerCertificate()))
     socket.once('close', () => this.shown.delete(socket))
   }
 
-  /** Whether a refusal shall be logged: who is refused asks again all the time. */
+  /** Rate-limits the logging of rejections, because a rejected peer retries continuously. */
   isLogDue(): boolean {
     if (this.isLogged) return false
     this.isLogged = true
@@ -60,7 +60,7 @@ export class Revocations {
     return true
   }
 
-  /** What is revoked once stays so: an older list takes nothing back. */
+  /** Revocation is permanent: adding an older list removes nothing. */
   add(certificates: readonly RevokedSerial[]): void {
     if (this.revoked.add(certificates)) this.scheduler.after(HEAR_WHY_MS, () => this.hangUp())
   }

@@ -1,6 +1,6 @@
 /**
- * Two standard services beside RingKV's own: health (`grpc.health.v1`), for load balancers and
- * probes, and reflection, by which tools like grpcurl learn the interface from a running node.
+ * Two standard gRPC services besides RingKV's own: health (`grpc.health.v1`) for load balancers and
+ * probes, and reflection, which lets tools like grpcurl discover the API of a running node.
  */
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
@@ -25,11 +25,11 @@ const SERVER_STREAM = { requestStream: false, responseStream: true }
 const BOTH_STREAM = { requestStream: true, responseStream: true }
 
 export interface HealthSwitch {
-  /** Whether this node wants traffic: false while it starts and while it drains. */
+  /** Whether this node accepts traffic: false during startup and graceful shutdown. */
   setServing(serving: boolean): void
 }
 
-/** Adds both services. The node is not serving until the switch says so. */
+/** Adds both services. Health reports NOT_SERVING until `setServing(true)`. */
 export function addHealthAndReflection(server: Server): HealthSwitch {
   for (const version of ['v1', 'v1alpha']) {
     const name = `grpc.reflection.${version}.ServerReflection`
@@ -57,7 +57,7 @@ function addHealth(server: Server): HealthSwitch {
 
 const addReflection: AddToServer = (server) => {
   const { ReflectionService } = load('@grpc/reflection') as typeof reflection
-  // The package takes nothing but the descriptors from a definition.
+  // The package uses only the descriptors of a definition.
   const definition = { all: { fileDescriptorProtos: fileDescriptors() } } as never
   new ReflectionService(definition).addToServer(patient(server as Server))
 }
@@ -74,8 +74,8 @@ function fileDescriptors(): Uint8Array[] {
 }
 
 /**
- * The service answers everything at once, also to those who never read. So that nobody can fill the
- * memory, the next question waits until the answer before it has left.
+ * Adds backpressure to the reflection service, which would buffer responses without bound for a
+ * client that never reads. The next request is read only after the previous response has been sent.
  */
 function patient(server: Server): Server {
   const addService: Server['addService'] = (service, handlers) => {

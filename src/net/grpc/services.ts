@@ -34,8 +34,8 @@ function method<In, DecodedIn extends In, Out, DecodedOut extends Out>(
 }
 
 /**
- * A method that clients call. Its requests are checked, and a wrong one is answered like any other
- * refusal.
+ * A method that clients call. Its requests are validated, and an invalid one gets a regular error
+ * response.
  */
 function checked<In, DecodedIn extends In, Out, DecodedOut extends Out>(
   path: string,
@@ -46,10 +46,11 @@ function checked<In, DecodedIn extends In, Out, DecodedOut extends Out>(
   const decode = (bytes: Uint8Array) => request.decode(bytes)
   return {
     ...method(path, request, response, streams),
-    // An answer that a handler has encoded already, to know its size, is passed on as it is.
+    // A response that the handler has already encoded, to measure its size, is passed through.
     responseSerialize: (message: unknown) =>
       message instanceof EncodedAnswer ? message.bytes : encodeMessage(response, message as Out),
-    // Must not throw: gRPC would answer the error without a code. The handler looks for it.
+    // Must not throw, because gRPC would respond without an error code. The handler reports the
+    // error.
     requestDeserialize: (bytes) =>
       decodeChecked(path, decode, bytes, REQUEST_BYTES_MAX) as DecodedIn,
   }
@@ -80,7 +81,7 @@ function framesBothWays(path: string): MethodDefinition<Buffer, Buffer> {
   }
 }
 
-/** An answer that is encoded already. */
+/** A response that is already encoded. */
 export class EncodedAnswer {
   readonly bytes: Buffer
 

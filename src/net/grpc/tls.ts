@@ -1,7 +1,6 @@
 /**
- * TLS for gRPC, in both directions: version 1.3 only. Nodes and most clients show a certificate; a
- * client with a password need not. The material comes as PEM and has been checked before
- * (src/security).
+ * TLS 1.3 credentials for gRPC clients and servers. Nodes and most clients use mTLS; a client with
+ * a password needs no certificate. All material is PEM, and has been validated by src/security.
  */
 import { isIP } from 'node:net'
 import { checkServerIdentity, createSecureContext, type SecureContextOptions } from 'node:tls'
@@ -9,14 +8,14 @@ import { ChannelCredentials, ServerCredentials, type ChannelOptions } from '@grp
 import { watchSecured } from './grpc-internals.ts'
 import { REVOKED, type Revocations } from './revocations.ts'
 
-/** What a side shows, and which CAs it trusts; PEM. */
+/** The trusted CAs, and this side's certificate and key, as PEM. */
 export interface TlsMaterial {
   readonly ca: string
   readonly certificate: string
   readonly key: string
 }
 
-/** A client that shows no certificate. */
+/** The TLS material of a client without a certificate. */
 export interface TrustedOnly {
   readonly ca: string
   readonly certificate?: undefined
@@ -27,7 +26,9 @@ const HANDSHAKE_TIMEOUT_MS = 5_000
 /** Explicit, because the default of Node.js depends on `NODE_TLS_REJECT_UNAUTHORIZED`. */
 const VERIFY_SERVER = { rejectUnauthorized: true }
 
-/** For dialling. A connection keeps what it was made with. */
+/**
+ * Credentials for outgoing connections. A connection keeps the credentials that it was opened with.
+ */
 export function channelCredentials(material: TlsMaterial | TrustedOnly): ChannelCredentials {
   return ChannelCredentials.createFromSecureContext(createSecureContext(contextOf(material)), {
     ...VERIFY_SERVER,
@@ -35,7 +36,10 @@ export function channelCredentials(material: TlsMaterial | TrustedOnly): Channel
   })
 }
 
-/** For nodes: whoever shows a revoked certificate is no peer, or soon no longer one. */
+/**
+ * Credentials for connections to peers. They reject a revoked server certificate, and close open
+ * connections when their certificate is revoked.
+ */
 export function peerCredentials(
   material: TlsMaterial,
   revocations: Revocations,
@@ -51,7 +55,10 @@ export function peerCredentials(
   return watchSecured(credentials, (socket) => revocations.watch(socket))
 }
 
-/** For who knows no CA yet. Anybody may answer: believe only what is proved by other means. */
+/**
+ * Credentials that skip server verification, for a machine that has no CA yet. The caller must
+ * authenticate the response by other means.
+ */
 export function blindCredentials(): ChannelCredentials {
   return ChannelCredentials.createFromSecureContext(
     createSecureContext({ minVersion: 'TLSv1.3' }),
@@ -62,8 +69,8 @@ export function blindCredentials(): ChannelCredentials {
 const ADDRESS_SUFFIX = '.address'
 
 /**
- * The name that a client says in the handshake. It may not be an IP address there, and grpc-js says
- * it all the same; so an address is written as a name, and read back for the check.
+ * The SNI name to send. SNI must not be an IP address, but grpc-js would send one, so an address is
+ * encoded as a name and decoded again for the certificate check.
  */
 export function nameOfServer(address: string): ChannelOptions {
   const host = address.slice(0, address.lastIndexOf(':')).replace(/^\[|\]$/g, '')
@@ -78,10 +85,10 @@ function hostNamed(name: string): string {
   return isIP(address) === 0 ? host : address
 }
 
-/** For serving. New connections get what was given last. */
+/** Server credentials that can be rotated. New connections use the latest material. */
 export class TlsServerCredentials extends ServerCredentials {
   constructor(material: TlsMaterial) {
-    // Who shows none, or one that is not trusted, is let in as nobody: see verified-peer.ts.
+    // A client without a trusted certificate connects as unauthenticated; see verified-peer.ts.
     const handshake = { requestCert: true, rejectUnauthorized: false }
     super({ ...handshake, handshakeTimeout: HANDSHAKE_TIMEOUT_MS }, contextOf(material))
   }

@@ -19,7 +19,7 @@ const PEERS = new WeakMap<Http2Session, VerifiedPeer | undefined>()
 
 /**
  * Undefined without TLS, without a trusted certificate, and after the connection has closed.
- * @param call as its handler gets it
+ * @param call as passed to its handler
  */
 export function verifiedPeerOf(call: object): VerifiedPeer | undefined {
   const session = sessionOfCall(call)

@@ -1,4 +1,4 @@
-/** How nodes compare their replicas of a shard: the messages, and their form on the wire. */
+/** The messages of the replica consistency check, and their wire encoding. */
 import {
   keyBytes,
   keyOfBytes,
@@ -19,20 +19,20 @@ export interface Digest {
   readonly digest: string
   readonly versions: number
   readonly bytes: number
-  /** Where the range ended; undefined = at the end that was asked for. */
+  /** Where the range ended; undefined = at the requested end. */
   readonly end: KeyPlace | undefined
-  /** The first and the last key that counted; undefined = none did. */
+  /** The first and the last key included; undefined = none. */
   readonly first: KeyPlace | undefined
   readonly last: KeyPlace | undefined
 }
 
-/** `working`: ask again in a moment. */
+/** `working`: the digest is not ready; poll again. */
 export type DigestAnswer = Digest | { readonly kind: DigestObstacle | 'working' }
 
 /** A range in which replicas differ. */
 export interface ReplicaDifference {
   readonly keyspace: KeyspaceId
-  /** The first and the last key of the range, in the order of tokens. */
+  /** The first and the last key of the range, in token order. */
   readonly first: Key
   readonly last: Key
   /** The nodes whose replicas differ from the majority; empty = there is no majority. */
@@ -40,19 +40,19 @@ export interface ReplicaDifference {
 }
 
 /**
- * `unclear`: there are differences for which no majority says who is wrong. `silent`: it has not
- * answered, so it was not compared to the end.
+ * `unclear`: replicas differ and there is no majority. `silent`: the replica did not respond, so
+ * its comparison is incomplete.
  */
 export type CheckedState = 'equal' | 'differs' | 'unclear' | 'silent'
 
 export interface CheckReport {
   readonly shard: ShardId
-  /** Names the check at the node that does it. */
+  /** Id of the check on the node that runs it. */
   readonly check: number
   readonly state: 'running' | 'done' | 'given-up'
-  /** Why it was given up. */
+  /** Why the check was abandoned. */
   readonly reason: string
-  /** Compared so far, in each replica. */
+  /** Amounts compared so far, per replica. */
   readonly ranges: number
   readonly versions: number
   readonly bytes: number
@@ -60,18 +60,18 @@ export interface CheckReport {
   readonly differences: readonly ReplicaDifference[]
 }
 
-/** `check` 0 = begin one, or join the one that runs. */
+/** `check` 0 = start a check, or join the running one. */
 export interface CheckRequest {
   readonly shard: ShardId
   readonly check: number
 }
 
-/** What placement and people are told of a difference. */
+/** An alarm that a node reports to placement and administrators. */
 export interface ReplicaAlarm {
   readonly shard: ShardId
-  /** The node whose replica differs; 0 = no majority says which one is wrong. */
+  /** The node whose replica differs; 0 = there is no majority to decide which replica is wrong. */
   readonly node: NodeId | 0
-  /** A sentence for people. */
+  /** Human-readable description. */
   readonly text: string
   /** Absent = `replicas-differ`. Other kinds are about the node's process, and name no shard. */
   readonly kind?: AlarmKind

@@ -1,9 +1,9 @@
 /**
- * The asking end of `Internal.Forward`: requests of a gateway to the shards that one peer leads.
- * One stream, dialled by the asker; requests of a turn leave in one frame; answers are matched by
- * id, in any order.
+ * The client side of `Internal.Forward`, which carries a gateway's requests to the shards that one
+ * peer leads. It uses one stream. The requests of one event loop turn are batched into a frame, and
+ * responses are matched by id in any order.
  *
- * The open requests of a connection are in its `ForwardQueue`. One timer of the transport checks
+ * The open requests of a connection are in its `ForwardQueue`. One timer in the transport checks
  * the deadlines of all queues.
  */
 import { Metadata, type ChannelCredentials, type ClientDuplexStream } from '@grpc/grpc-js'
@@ -79,12 +79,12 @@ export class ForwardClient {
     this.redialler.start()
   }
 
-  /** Dials at once: the peer may have a new address. */
+  /** Redials immediately, because the peer may have a new address. */
   hurry(): void {
     this.redialler.hurry()
   }
 
-  /** Answers all open requests; nothing more is called afterwards. */
+  /** Fails all open requests. No callback runs afterwards. */
   stop(): void {
     this.redialler.stop()
     this.disconnected('the transport was closed', false)
@@ -99,17 +99,20 @@ export class ForwardClient {
     }
   }
 
-  /** Whether some request waits for its answer. */
+  /** Whether any request is waiting for its response. */
   get hasOpen(): boolean {
     return this.queue !== undefined && this.queue.size > 0
   }
 
-  /** Answers every request whose deadline is not after `nowMs`. */
+  /** Fails every request whose deadline is not after `nowMs`. */
   expire(nowMs: number): void {
     this.queue?.expire(nowMs)
   }
 
-  /** Sends the first frame at once: the peer accepts the stream when it knows the caller. */
+  /**
+   * Sends the first frame immediately: the peer accepts the stream once it has identified the
+   * caller.
+   */
   private introduce(call: Call): void {
     const { clusterId, node, clockReading } = this.options
     const hello = { clusterId, node, clock: clockReading(), to: this.peer }

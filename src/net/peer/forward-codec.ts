@@ -1,4 +1,4 @@
-/** Forwarded requests and their answers, between gateways and shard leaders, on the wire. */
+/** Wire encoding of the requests that gateways forward to shard leaders, and of their responses. */
 import { errorCodeOfWire, ERROR_TABLE, type ErrorCode } from '../../base/errors.ts'
 import { nodeId, shardId } from '../../base/ids.ts'
 import type { wire } from '../wire/protobuf.ts'
@@ -38,7 +38,7 @@ export function decodeForwardRequest(request: wire.ForwardRequest.$Properties): 
   }
 }
 
-/** Neither a command nor a read is ever empty, and proto3 does not tell empty from absent. */
+/** A command or read is never empty, and proto3 does not distinguish empty from absent. */
 function presentBytes(bytes: Uint8Array | null | undefined): Uint8Array | undefined {
   return bytes === null || bytes === undefined || bytes.length === 0 ? undefined : bytes
 }
@@ -79,10 +79,9 @@ export function decodeForwardAnswer(reply: wire.ForwardReply.$Properties): Forwa
   const { error } = reply
   return {
     kind: 'error',
-    // An answer of a kind that this version does not know. It does not say whether anything
-    // happened.
+    // A response of an unknown kind does not reveal whether the command took effect.
     code: error?.code ?? ERROR_TABLE.INTERNAL.wire,
-    message: error?.message ?? 'the node answered with something that this version does not know',
+    message: error?.message ?? 'the node sent a response that this version does not understand',
     retryAfterMs: error?.retryAfterMs ?? 0,
     leader: nodeId(reply.leader ?? 0),
     leaderTerm,
@@ -90,7 +89,7 @@ export function decodeForwardAnswer(reply: wire.ForwardReply.$Properties): Forwa
   }
 }
 
-/** An answer that this node makes in place of the peer, which could not answer. */
+/** An error response generated locally, because the peer could not respond. */
 export function localRefusal(
   code: ErrorCode,
   message: string,

@@ -1,11 +1,11 @@
 /**
- * The open requests of one forward stream, from `add` until each has its one response: from the
- * peer, from the end of the stream, or from its deadline.
+ * Tracks the open requests of one forward stream, from `add` until each has exactly one response:
+ * from the peer, from the end of the stream, or from its deadline.
  *
- * A request stays here, unencoded, until the stream has capacity for it. So a request that fails
- * while it is unsent is withdrawn and can never take effect. A command that was handed to the
- * stream may be logged at any later time, and its failure says so with `maybeLogged`
- * (docs/design/05-transactions.md "When an answer is final").
+ * A request stays here, unencoded, until the stream has capacity for it. A request that fails while
+ * it is unsent is therefore withdrawn and can never take effect. A command that was handed to the
+ * stream may be appended to the log at any later time, so its failure sets `maybeLogged`, and the
+ * gateway must not report it as failed.
  */
 import { BusyMap } from '../../base/busy-map.ts'
 import type { Clock, Scheduler } from '../../base/clock.ts'
@@ -83,7 +83,7 @@ export class ForwardQueue {
     if (this.unsentBytes >= UNSENT_BYTES_MAX || this.size >= OPEN_REQUESTS_MAX) {
       const rejection = localRefusal(
         'NO_QUORUM',
-        `too much is waiting for node ${this.peer}`,
+        `too many requests are queued for node ${this.peer}`,
         false,
       )
       scheduler.endOfTurn(() => done(rejection))
@@ -114,7 +114,7 @@ export class ForwardQueue {
     }
   }
 
-  /** Takes the peer's response. A response to a request that has expired is ignored. */
+  /** Handles the peer's response. A response to a request that has expired is ignored. */
   responded(id: number, answer: ForwardAnswer): void {
     const open = this.inFlight.get(id)
     if (open === undefined) return
@@ -124,7 +124,7 @@ export class ForwardQueue {
 
   /** Fails every request whose deadline is not after `nowMs`. */
   expire(nowMs: number): void {
-    this.fail(nowMs, 'DEADLINE', `node ${this.peer} did not answer in time`)
+    this.fail(nowMs, 'DEADLINE', `node ${this.peer} did not respond in time`)
   }
 
   /** The stream has ended: fails every request. */

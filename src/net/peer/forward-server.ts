@@ -1,6 +1,7 @@
 /**
- * The answering end of `Internal.Forward`: hands each request to the node, collects the answers of
- * a turn into one frame, and stops reading requests while the asker does not take its answers.
+ * The server side of `Internal.Forward`. It passes each request to the node, batches the responses
+ * of one event loop turn into a frame, and applies backpressure by not reading requests while the
+ * caller does not read its responses.
  */
 import { Metadata, type ServerDuplexStream } from '@grpc/grpc-js'
 import type { Scheduler } from '../../base/clock.ts'
@@ -15,13 +16,10 @@ import { wire } from '../wire/protobuf.ts'
 import type { ForwardAnswer, NodeHandlers } from './transport.ts'
 
 const FRAME_BYTES = 1 << 18
-/** Bytes of answers that the asker has not taken; beyond them its requests are no longer read. */
+/** Bytes of unsent responses at which the caller's requests are no longer read. */
 const UNSENT_BYTES_MAX = 32 << 20
 
-/**
- * A reply holds at most what one answer to a client may hold. Its own encoding may take a little
- * more.
- */
+/** A reply carries at most one client response, plus the overhead of its own encoding. */
 const FORWARD_BYTES_MAX = ANSWER_BYTES_MAX + (4 << 20)
 
 const FRAME_CLOCK = 1
@@ -84,7 +82,7 @@ export class ForwardServer {
       return undefined
     }
     this.from = nodeId(frame.node)
-    // The headers tell the asker that the stream is accepted.
+    // The headers notify the caller that the stream is accepted.
     call.sendMetadata(new Metadata())
     return this.from
   }
@@ -107,7 +105,7 @@ export class ForwardServer {
     runInScope(scope, () => this.handlers.forward(from, decodeForwardRequest(request), respond))
   }
 
-  /** One bad answer must not end the stream: it also carries answers to other requests. */
+  /** One oversized response must not end the stream, which also carries other responses. */
   private answer(id: number, answer: ForwardAnswer): void {
     const message = encodeForwardAnswer(id, answer)
     try {

@@ -1,11 +1,11 @@
 /**
- * The transport between nodes over gRPC. Each pair of nodes has, per direction, one stream for
- * consensus (dialled by the receiver), one for forwarded requests (dialled by the asker), and a
- * connection for snapshots while one is under way: three connections, so that a heartbeat never
- * waits behind bulk data.
+ * The gRPC implementation of the node-to-node transport. Per direction, each pair of nodes has one
+ * stream for Raft messages (dialed by the receiver), one for forwarded requests (dialed by the
+ * sender), and a temporary one for each snapshot transfer. They use separate connections, so that
+ * bulk data cannot cause head-of-line blocking for heartbeats.
  *
- * The caller provides time, timers and the log. Nothing blocks, nothing grows without bound, and no
- * request is ever sent twice by this layer.
+ * The caller injects the clock, timers and log. Nothing blocks, all queues are bounded, and this
+ * layer never resends a request.
  */
 import { Metadata, type ChannelCredentials, type Client, type Server } from '@grpc/grpc-js'
 import { assert } from '../../base/assert.ts'
@@ -49,23 +49,23 @@ import type {
 export interface GrpcTransportOptions {
   readonly clusterId: string
   readonly node: NodeId
-  /** New with every start of the process. */
+  /** Random id of this process run. */
   readonly bootId: string
-  /** Where peers can reach this node; empty = not said. */
+  /** This node's advertised address; empty = not set. */
   readonly address: string
-  /** Whether callers show certificates: then only those of nodes are answered. */
+  /** Whether the cluster uses mTLS. If so, only callers with a node certificate are served. */
   readonly secure: boolean
   readonly revocations: Revocations
   readonly clock: Clock
   readonly scheduler: Scheduler
-  /** The node's hybrid clock, read once a frame. */
+  /** The node's hybrid clock, read once per frame. */
   readonly clockReading: () => number
-  /** For dialling peers; asked for at each connection, since certificates are renewed. */
+  /** Credentials for dialing peers. Read for each connection, because certificates are rotated. */
   readonly credentials: ChannelCredentials
   readonly log: NetLog
 }
 
-/** What happened so far; for metrics. */
+/** Cumulative counters, for metrics. */
 export interface TransportCounters {
   /** Raft messages dropped because the peer was not connected, or too slow. */
   readonly raftDropped: number
@@ -114,7 +114,7 @@ export class GrpcTransport implements Transport {
   }
 
   setPeer(node: NodeId, address: string): void {
-    assert(node !== this.options.node, 'a node is no peer of its own')
+    assert(node !== this.options.node, 'a node cannot be its own peer')
     const known = this.peers.get(node)
     if (this.closed) return
     if (known !== undefined) {
@@ -253,8 +253,8 @@ export class GrpcTransport implements Transport {
   private listening(peer: NodeId, call: ListenCall): void {
     const { bootId, address } = call.request
     this.peers.get(peer)?.listener.heardBootId(bootId)
-    // A node that comes back at another address says so itself: without its vote the others may not
-    // be able to agree on the new address.
+    // A node that restarts at a new address announces it directly: without its vote, placement may
+    // lack the quorum to record the address.
     if (address !== '' && this.peers.has(peer)) this.setPeer(peer, address)
     this.senders.get(peer)?.end()
     const sender = new RaftSender(call, this.options)
@@ -269,7 +269,7 @@ export class GrpcTransport implements Transport {
   }
 
   private expire(): void {
-    // Answers come a little early rather than late: a caller must have its answer by its deadline.
+    // Expire slightly early rather than late: a caller must have its response by its deadline.
     const nowMs = this.options.clock.monotonicMs() + SWEEP_MS
     for (const peer of this.peers.values()) peer.forward.expire(nowMs)
   }

@@ -1,4 +1,6 @@
-/** The call by which a new machine takes its certificate, before it can know whom it talks to. */
+/**
+ * The call with which a new machine claims its certificate, before it can authenticate the server.
+ */
 import type { Clock } from '../../base/clock.ts'
 import { ADMIN_SERVICE } from '../grpc/services.ts'
 import { blindCredentials } from '../grpc/tls.ts'
@@ -14,8 +16,9 @@ export interface InvitationClaim {
 }
 
 /**
- * The sealed packet. Anybody may have answered: only the secret opens what the cluster has sealed.
- * Rejects with the `RingKvError` of who refuses, or with another error where nobody answers.
+ * Returns the encrypted credentials. The server is not verified; successful decryption with the
+ * secret proves that they come from the cluster. Rejects with the node's `RingKvError`, or with
+ * another error if no node responds.
  */
 export async function takeInvitation(
   address: string,

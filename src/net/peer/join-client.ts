@@ -1,6 +1,6 @@
 /**
- * Calls to a node of which only the address is known: by a node that joins, and by one that looks
- * for the others after all have moved.
+ * One-off calls to a node that is known only by address: for joining, and for peer discovery after
+ * addresses have changed.
  */
 import { Metadata, type ChannelCredentials, type ServiceError } from '@grpc/grpc-js'
 import type { MethodDefinition } from '@grpc/grpc-js'
@@ -23,7 +23,7 @@ export interface Dialling {
   readonly credentials: ChannelCredentials
 }
 
-/** Rejects when no node answers there in time. */
+/** Rejects if no node responds at the address in time. */
 export async function askToJoin(
   address: string,
   request: JoinRequest,
@@ -33,7 +33,7 @@ export async function askToJoin(
   return decodeJoinAnswer(await callOnce(address, INTERNAL_SERVICE.Join, message, dialling))
 }
 
-/** Rejects when no node of this cluster answers there in time. */
+/** Rejects if no node of this cluster responds at the address in time. */
 export async function exchangeContacts(
   address: string,
   clusterId: string,
@@ -46,8 +46,8 @@ export async function exchangeContacts(
 }
 
 /**
- * Rejects unless this very node responds at the address. `Survivor` serves as the probe: it names
- * its recipient, earlier releases know it, and for the placement group it does nothing.
+ * Rejects unless this specific node responds at the address. `Survivor` serves as the probe: it
+ * names its recipient, earlier releases implement it, and for the placement group it does nothing.
  */
 export async function probeNode(
   node: NodeId,
@@ -59,7 +59,7 @@ export async function probeNode(
   await callOnce(address, INTERNAL_SERVICE.Survivor, message, dialling)
 }
 
-/** Rejects as `failureOf` says. */
+/** Makes one call on a new connection. Rejects with the error from `failureOf`. */
 export function callOnce<Request, Response>(
   address: string,
   { path, requestSerialize, responseDeserialize }: MethodDefinition<Request, Response>,

@@ -1,4 +1,6 @@
-/** Joining nodes and contacts, on the wire. Their fields are those of the types in transport.ts. */
+/**
+ * Wire encoding of join requests and address books. The fields mirror the types in transport.ts.
+ */
 import type { Contacts } from '../../base/contacts.ts'
 import { nodeId } from '../../base/ids.ts'
 import type { wire } from '../wire/protobuf.ts'

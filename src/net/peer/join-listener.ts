@@ -1,7 +1,7 @@
 /**
- * The server of a node that is asking to join (docs/design/06-placement.md "Joining"). A member
- * dials the advertised address before it registers the node, and recognizes this server by its
- * empty address book. Every other call gets UNAVAILABLE, as if the port were still closed.
+ * The temporary server of a joining node. A member dials the advertised address before it registers
+ * the node, and recognizes this server by its empty address book. Every other call gets
+ * UNAVAILABLE, as if the port were still closed.
  */
 import {
   Server,

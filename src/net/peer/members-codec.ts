@@ -1,4 +1,4 @@
-/** Steps of a change of a shard's members, between placement and the shard's leader. */
+/** Wire encoding of the membership change steps that placement sends to a shard's leader. */
 import { nodeId, replicaId, shardId } from '../../base/ids.ts'
 import { wire } from '../wire/protobuf.ts'
 import type { MembersAnswer, MembersRequest } from './transport.ts'
@@ -28,7 +28,7 @@ export function encodeMembersRequest(
   }
 }
 
-/** Undefined: a newer node asks for a step that this one does not know. */
+/** Returns undefined if a newer node requests a step that this version does not know. */
 export function decodeMembersRequest(
   request: wire.ChangeMembersRequest,
 ): MembersRequest | undefined {

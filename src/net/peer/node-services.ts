@@ -1,7 +1,7 @@
 /**
- * The services that nodes call on each other, as handlers for a gRPC server: `Raft` and `Internal`,
- * answered by the node's `NodeHandlers`. Every call is checked to come from the same cluster before
- * anything of it is used.
+ * gRPC handlers for the node-to-node services, `Raft` and `Internal`, which delegate to
+ * `NodeHandlers`. Every call except `Join` is verified to come from the same cluster before any of
+ * its content is used.
  */
 import {
   Metadata,
@@ -39,9 +39,9 @@ import type { NodeHandlers } from './transport.ts'
 export interface NodeServices {
   readonly options: ForwardServerOptions
   readonly handlers: NodeHandlers
-  /** Whether callers must show the certificate of a node. */
+  /** Whether callers must present a node certificate. */
   readonly secure: boolean
-  /** Certificates that are refused all the same. */
+  /** Certificates that are rejected even though a trusted CA signed them. */
   readonly revocations: Revocations
   /** A peer has opened a stream for this node's Raft messages. */
   listening(peer: NodeId, call: ListenCall): void
@@ -85,7 +85,7 @@ function raftHandlers(services: NodeServices): Handlers<typeof RAFT_SERVICE> {
 
 type Unary<Request, Response> = ServerUnaryCall<Request, Response>
 
-/** For an exception in a handler's promise, which nothing else would catch. */
+/** Handles an exception in a handler's promise, which nothing else would catch. */
 function failed({ log }: ForwardServerOptions, where: string, callback: sendUnaryData<never>) {
   return (error: unknown): void => {
     log({ kind: 'handler-failed', where, error })
@@ -162,7 +162,7 @@ function internalHandlers(services: NodeServices): Handlers<typeof INTERNAL_SERV
       if (request !== undefined) callback(null, { ...handlers.changeMembers(request) })
       else callback(refusal ?? { code: status.UNIMPLEMENTED, details: unknownRequest('a step') })
     },
-    // The caller does not know yet which cluster this is.
+    // No cluster check: a joining node may not know the cluster id yet.
     Join: (
       call: Unary<wire.JoinRequest, wire.JoinResponse>,
       callback: sendUnaryData<wire.JoinResponse.$Properties>,
@@ -214,8 +214,8 @@ function internalHandlers(services: NodeServices): Handlers<typeof INTERNAL_SERV
 }
 
 /**
- * Updates that may wait for a slow watcher. Beyond them its stream ends, and it asks again from the
- * last update that it got.
+ * Maximum number of map updates queued for a slow watcher. Beyond it the stream ends, and the
+ * watcher resumes from the last update that it received.
  */
 const MAP_UPDATES_UNTAKEN_MAX = 10_000
 

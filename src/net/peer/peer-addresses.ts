@@ -1,15 +1,14 @@
 /**
- * The addresses at which one peer may be reached. A node may come back at another address. This
- * node learns the new address from its settings, from the registry of nodes or from the peer
- * itself. None of these is always the newest, so the addresses are tried in turn until the right
- * node answers.
+ * The candidate addresses of one peer. A node may restart at a new address, which this node learns
+ * from its configuration, from the node registry or from the peer itself. None of these sources is
+ * always the newest, so the addresses are tried in turn until the expected node responds.
  */
 const REMEMBERED_MAX = 4
 
 export class PeerAddresses {
-  /** The address that the peer answers at; otherwise the one to try next. */
+  /** The address at which the peer responds, or else the next one to try. */
   current: string
-  /** The newest comes first. */
+  /** Newest first. */
   private known: readonly string[]
   private isReached = false
 
@@ -18,7 +17,7 @@ export class PeerAddresses {
     this.known = [address]
   }
 
-  /** Adds an address at which the peer may be. Returns whether `current` has changed. */
+  /** Adds a candidate address. Returns whether `current` has changed. */
   learn(address: string): boolean {
     if (this.known[0] === address) return false
     const others = this.known.filter((other) => other !== address)
@@ -28,12 +27,12 @@ export class PeerAddresses {
     return true
   }
 
-  /** The peer answers at `current`, which stays until `lost`. */
+  /** The peer responds at `current`, which is kept until `lost`. */
   reached(): void {
     this.isReached = true
   }
 
-  /** The peer does not answer there any more, or never did. */
+  /** The peer no longer responds at `current`, or never did. */
   lost(): void {
     if (!this.isReached) {
       const next = this.known.indexOf(this.current) + 1

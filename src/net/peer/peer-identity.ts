@@ -1,8 +1,8 @@
 /**
- * Decides which nodes may call each other. Every stream begins with the cluster's id, the caller's
- * id and the id of the node that it wants: two clusters that share an address by mistake must not
- * exchange a single message, and a node that took over another node's address must not answer in
- * its name. In a secure cluster only the certificate of a node opens these services at all.
+ * Authenticates node-to-node calls. Every stream starts with the cluster id, the caller's id and
+ * the id of the intended node. Two clusters that share an address by mistake must not exchange any
+ * message, and a node that took over another node's address must not respond in its name. In a
+ * secure cluster these services also require a node certificate (mTLS).
  */
 import { status, type sendUnaryData, type ServerUnaryCall } from '@grpc/grpc-js'
 import type { NodeId } from '../../base/ids.ts'
@@ -20,11 +20,14 @@ export interface Identity {
 
 export interface Introduction {
   readonly clusterId: string
-  /** The node that the caller wants; 0 = any. */
+  /** Id of the intended node; 0 = any. */
   readonly to: number
 }
 
-/** What is wrong with a caller, as the status to refuse the call with; undefined if nothing is. */
+/**
+ * Returns the status with which to reject a call meant for another cluster or node; undefined if
+ * the call is accepted.
+ */
 export function refuseStranger(
   own: Identity,
   caller: Introduction,
@@ -39,7 +42,7 @@ export function refuseStranger(
     }
   }
   if (caller.to !== 0 && caller.to !== own.node) {
-    // Not the caller's fault: the node that it wants has another address, or is down.
+    // Not the caller's fault: the intended node has another address, or is down.
     return {
       code: status.UNAVAILABLE,
       details: `this is node ${own.node}, not node ${caller.to}`,
@@ -51,8 +54,8 @@ export function refuseStranger(
 type Handler = (call: ServerUnaryCall<unknown, unknown>, callback?: sendUnaryData<unknown>) => void
 
 /**
- * The same handlers, for callers with the certificate of a node. A connection that is gone has no
- * certificate any more, so what it had asked for is refused too.
+ * Restricts the handlers to callers with a node certificate. A closed connection no longer has a
+ * certificate, so its pending calls are rejected too.
  */
 export function forNodesOnly<Service>(
   handlers: Handlers<Service>,
@@ -75,7 +78,8 @@ export function forNodesOnly<Service>(
       }
       const refusal = {
         code: status.PERMISSION_DENIED,
-        details: 'only nodes may ask for this: it needs a certificate of kvctl cert create-node',
+        details:
+          'only nodes may call this method: it requires a certificate from kvctl cert create-node',
         ...(isRevoked ? { code: status.FAILED_PRECONDITION, details: REVOKED } : {}),
       }
       if (callback !== undefined) callback(refusal)

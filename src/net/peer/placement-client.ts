@@ -1,6 +1,6 @@
 /**
- * Single calls to another node, and the shard map as it changes: most are for a node that may lead
- * placement, some for one that has a replica.
+ * Unary calls to one peer, and the stream of shard map updates. Most calls address the placement
+ * leader; some address a node that has a replica of a shard.
  */
 import {
   Metadata,
@@ -47,10 +47,10 @@ import {
   type PlacementAnswer,
 } from './transport.ts'
 
-/** Milliseconds; a peer that takes longer counts as silent. */
+/** Timeout of one call, in milliseconds. */
 const CALL_TIMEOUT_MS = 5_000
 const WINDOW_BYTES = 1 << 20
-/** After an error with one of these codes the next call dials anew. */
+/** After an error with one of these codes, the next call redials. */
 const CONNECTION_FAILURES: ReadonlySet<status> = new Set([
   status.UNAVAILABLE,
   status.DEADLINE_EXCEEDED,
@@ -74,42 +74,45 @@ export class PlacementClient {
     this.options = options
   }
 
-  /** Rejects when the peer does not answer in time, or refuses. */
+  /** Rejects if the peer does not respond in time, or rejects the call. */
   async heartbeat(heartbeat: NodeHeartbeat): Promise<HeartbeatAnswer> {
     const fields = encodeHeartbeat(this.options.clusterId, heartbeat)
     const request = new wire.HeartbeatRequest({ ...fields, to: this.peer })
     return decodeHeartbeatAnswer(await this.call(INTERNAL_SERVICE.Heartbeat, request))
   }
 
-  /** Rejects when the peer does not answer in time; the command may still have been logged. */
+  /**
+   * Rejects if the peer does not respond in time; the command may still have been appended to the
+   * log.
+   */
   async propose(command: Uint8Array): Promise<PlacementAnswer> {
     const { clusterId } = this.options
     const request = new wire.PlacementRequest({ clusterId, command, to: this.peer })
     return decodePlacementAnswer(await this.call(INTERNAL_SERVICE.ProposePlacement, request))
   }
 
-  /** Rejects when the peer does not answer in time. */
+  /** Rejects if the peer does not respond in time. */
   async reports(): Promise<ClusterReports> {
     const { clusterId } = this.options
     const request = new wire.ReportsRequest({ clusterId, to: this.peer })
     return decodeReports(await this.call(INTERNAL_SERVICE.Reports, request))
   }
 
-  /** Rejects when the peer does not answer in time. */
+  /** Rejects if the peer does not respond in time. */
   async work(): Promise<PlacementAnswer> {
     const { clusterId } = this.options
     const request = new wire.ReportsRequest({ clusterId, to: this.peer })
     return decodePlacementAnswer(await this.call(INTERNAL_SERVICE.Work, request))
   }
 
-  /** Rejects when the peer does not answer in time; the step may have been taken. */
+  /** Rejects if the peer does not respond in time; the step may still have been executed. */
   async changeMembers(request: MembersRequest): Promise<MembersAnswer> {
     const fields = encodeMembersRequest(this.options.clusterId, request)
     const message = new wire.ChangeMembersRequest({ ...fields, to: this.peer })
     return decodeMembersAnswer(await this.call(INTERNAL_SERVICE.ChangeMembers, message))
   }
 
-  /** Rejects when the peer does not answer in time. */
+  /** Rejects if the peer does not respond in time. */
   async digest(digest: DigestRequest): Promise<DigestAnswer> {
     const { clusterId } = this.options
     const fields = { ...encodeDigestRequest(digest), clusterId, to: this.peer }
@@ -117,14 +120,14 @@ export class PlacementClient {
     return decodeDigestAnswer(await this.call(INTERNAL_SERVICE.DigestRange, request))
   }
 
-  /** Rejects when the peer does not answer in time. */
+  /** Rejects if the peer does not respond in time. */
   async checkReplicas(check: CheckRequest): Promise<CheckReport> {
     const { clusterId } = this.options
     const request = new wire.CheckReplicasRequest({ ...check, clusterId, to: this.peer })
     return decodeReport(await this.call(INTERNAL_SERVICE.CheckReplicas, request))
   }
 
-  /** Rejects when the peer does not answer in time. */
+  /** Rejects if the peer does not respond in time. */
   async survivor(shard: ShardId): Promise<Survivor | undefined> {
     const { clusterId } = this.options
     const request = new wire.SurvivorRequest({ shard, clusterId, to: this.peer })
@@ -155,7 +158,8 @@ export class PlacementClient {
         try {
           onUpdate(decodeMapUpdate(update))
         } catch (error) {
-          // Another node may tell it right. Any other error is no fault of the peer.
+          // After a malformed update, another node may send a valid one. Any other error is a local
+          // bug.
           if (!(error instanceof MalformedBytes)) throw error
           call.destroy(error)
           call.cancel()
@@ -191,7 +195,7 @@ export class PlacementClient {
         if (error === null && response !== undefined) resolve(response)
         else {
           const failure = failureOf(error)
-          // A connection goes on to show the certificate that it was made with.
+          // A connection keeps presenting the certificate that it was opened with, so redial.
           const isRevoked = failure instanceof RefusedByPeer && failure.isRevoked
           const isBroken = error !== null && CONNECTION_FAILURES.has(error.code)
           if (isBroken || isRevoked) this.reconnect()
@@ -218,18 +222,21 @@ export class PlacementClient {
     return this.client
   }
 
-  /** The next call dials anew: a connection that failed once is not waited for. */
+  /** Closes the connection so that the next call redials, instead of waiting for gRPC's backoff. */
   private reconnect(): void {
     this.client?.close()
     this.client = undefined
   }
 }
 
-/** An unanswered call as an error; `RefusedByPeer` if the peer takes the caller for a stranger. */
+/**
+ * Converts a failed call to an error: `RejectedByPeer` if the peer does not accept the caller as a
+ * member.
+ */
 export function failureOf(error: ServiceError | null): Error {
-  if (error === null) return new Error('an answer without content')
-  // Nodes answer this code to callers of another cluster, and to those whose certificate is revoked
-  // (peer-identity.ts).
+  if (error === null) return new Error('the response is empty')
+  // Nodes return this code to callers from another cluster, and to those whose certificate is
+  // revoked (peer-identity.ts).
   if (error.code !== status.FAILED_PRECONDITION) return error
   return new RefusedByPeer(error.details, { cause: error })
 }

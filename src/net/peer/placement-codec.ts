@@ -1,6 +1,6 @@
 /**
- * Messages between nodes and the placement service, on the wire. Their fields are those of the
- * types in transport.ts.
+ * Wire encoding of the messages between nodes and the placement group. The fields mirror the types
+ * in transport.ts.
  */
 import { ERROR_TABLE, errorCodeOfWire } from '../../base/errors.ts'
 import { keyspaceId, nodeId, shardId } from '../../base/ids.ts'
@@ -94,7 +94,7 @@ export function encodeHeartbeatAnswer(answer: HeartbeatAnswer): wire.HeartbeatRe
   return { ...plain, ...encodeRefusal(refusal) }
 }
 
-/** The fields of a refusal, as several messages have them. */
+/** Encodes the rejection fields that several messages share. */
 export function encodeRefusal(refusal: NodeRefusal | undefined): WireRefusal {
   return refusal === undefined
     ? { refusal: '', refusalCode: 0 }
@@ -185,7 +185,7 @@ export function decodeReports(response: wire.ReportsResponse): ClusterReports {
   }
 }
 
-/** The fields in which several messages have the cluster versions that a node speaks. */
+/** The fields, shared by several messages, for the cluster versions that a node supports. */
 type WireRange = Pick<wire.JoinRequest.$Properties, 'oldestVersion' | 'newestVersion'>
 
 export function encodeRange({ oldest, newest }: VersionRange): WireRange {

@@ -1,6 +1,6 @@
 /**
- * Beats between nodes. They are columns on the wire and in memory, so a heartbeat costs a few bytes
- * in each list, and no object.
+ * Wire encoding of peer heartbeats. The coalesced Raft heartbeats are columnar both on the wire and
+ * in memory, so each costs a few bytes per column and no object.
  */
 import type { ReplicaId, ShardId } from '../../base/ids.ts'
 import { decodeStanding } from './placement-codec.ts'
@@ -97,7 +97,7 @@ function decodeColumns(
     if (column?.length !== count) throw new MalformedMessage('columns of different lengths')
   }
   for (const column of [closed, closedIndexes]) {
-    // Answers leave this column empty.
+    // Heartbeat responses leave this column empty.
     const length = column?.length ?? 0
     if (length !== 0 && length !== count) {
       throw new MalformedMessage('columns of different lengths')

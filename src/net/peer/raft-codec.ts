@@ -1,10 +1,10 @@
 /**
- * Raft messages between the core and the wire. Entries' bytes are copied once, into the outgoing
- * frame; on the way in they are views into the frame, which the log keeps alive as long as it keeps
- * the entry.
+ * Wire encoding of Raft messages. Entry data is copied once, into the outgoing frame. Decoded
+ * entries are views into the incoming frame, which stays in memory as long as the log retains the
+ * entry.
  *
- * Only messages that replicas send each other travel: local ones (`MsgHup`, storage messages) have
- * no number here.
+ * Only messages between replicas are encoded; local ones (`MsgHup`, storage messages) have no wire
+ * number.
  */
 import { assert } from '../../base/assert.ts'
 import { replicaId, shardId, type ReplicaId } from '../../base/ids.ts'
@@ -51,7 +51,7 @@ const NO_ENTRIES: readonly Entry[] = []
 const NO_MESSAGES: readonly Message[] = []
 const NO_BYTES = new Uint8Array(0)
 
-/** Bytes that are no message of this version; the sender is at fault. */
+/** The bytes are not a valid message in this version; the sender is at fault. */
 export class MalformedMessage extends Error {
   override readonly name = 'MalformedMessage'
 }
@@ -59,7 +59,7 @@ export class MalformedMessage extends Error {
 export function encodeRaft(envelope: RaftEnvelope): wire.RaftMessage.$Properties {
   const { message } = envelope
   const type = NUMBERS.get(message.type)
-  assert(type !== undefined, () => `${message.type} does not leave its node`)
+  assert(type !== undefined, () => `${message.type} is a local message`)
   return {
     shard: envelope.shard,
     type,

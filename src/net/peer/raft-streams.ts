@@ -1,11 +1,10 @@
 /**
- * Consensus traffic between two nodes: one stream per direction. The *receiver* dials, and messages
- * come as responses, since only a client can give a stream a large window
- * (docs/design/07-interfaces.md "Facts about the libraries").
+ * Raft traffic between two nodes, on one stream per direction. The receiver dials and messages flow
+ * as responses, because in grpc-js only a client can give a stream a large receive window.
  *
- * So to send to a peer, a node needs the peer's call to have arrived. Until then, and whenever too
- * much waits for a slow peer, messages are dropped and counted. Raft repairs itself, and an endless
- * queue would only deliver old messages.
+ * A node can therefore send to a peer only after the peer's call has arrived. Until then, and
+ * whenever the queue for a slow peer is full, messages are dropped and counted. Raft tolerates
+ * message loss, and an unbounded queue would only deliver stale messages.
  */
 import { Metadata, type ClientReadableStream, type ServerWritableStream } from '@grpc/grpc-js'
 import type { ChannelCredentials } from '@grpc/grpc-js'
@@ -25,13 +24,13 @@ import { RAFT_SERVICE } from '../grpc/services.ts'
 import type { NodeBeat, NodeHandlers, RaftEnvelope } from './transport.ts'
 
 /**
- * A frame is closed at this size: large enough for throughput, small enough that a heartbeat is not
- * kept waiting.
+ * A frame is closed at this many bytes: large enough for throughput, small enough not to delay
+ * heartbeats.
  */
 const FRAME_BYTES = 1 << 20
-/** Bytes that may wait for one peer; beyond them new messages are dropped. */
+/** Maximum queued bytes per peer; beyond it new messages are dropped. */
 const UNSENT_BYTES_MAX = 32 << 20
-/** Bytes that a peer may send before it waits for us to read. */
+/** The HTTP/2 receive window, in bytes. */
 const WINDOW_BYTES = 4 << 20
 
 const FRAME_MESSAGES = 1
@@ -41,7 +40,7 @@ const FRAME_BEATS = 4
 
 export interface RaftStreamOptions extends Identity {
   readonly bootId: string
-  /** Where peers can reach this node; empty = not said. */
+  /** This node's advertised address; empty = not set. */
   readonly address: string
   readonly clock: Clock
   readonly scheduler: Scheduler
@@ -52,7 +51,7 @@ export interface RaftStreamOptions extends Identity {
 
 export type ListenCall = ServerWritableStream<wire.RaftHello, Buffer>
 
-/** Sends all Raft messages and beats of this node to one peer. */
+/** Sends this node's Raft messages and peer heartbeats to one peer. */
 export class RaftSender {
   private readonly call: ListenCall
   private readonly queue: FrameQueue
@@ -70,7 +69,7 @@ export class RaftSender {
       },
     })
     call.sendMetadata(new Metadata())
-    // The first frame tells the peer which process this is, even if there is no message yet.
+    // The first frame carries the boot id, so send it even if there is no message yet.
     this.queue.addEmptyFrame()
   }
 
@@ -95,15 +94,15 @@ export class RaftSender {
 }
 
 /**
- * Listens to one peer as long as it is a peer. So it also finds out at which address the peer
- * answers.
+ * Receives one peer's Raft stream and redials it when it breaks. This also determines at which
+ * address the peer responds.
  */
 export class RaftListener {
   readonly failures: DialFailures
   private readonly redialler: Redialler<ClientReadableStream<Buffer>>
   private readonly peer: NodeId
   private readonly handlers: NodeHandlers
-  /** Boot id of the peer's process as last heard; empty = never. */
+  /** The last known boot id of the peer; empty = none. */
   private bootId = ''
   private up = false
 
@@ -156,7 +155,7 @@ export class RaftListener {
     this.redialler.start()
   }
 
-  /** Dials at once: the peer may have a new address. */
+  /** Redials immediately, because the peer may have a new address. */
   hurry(): void {
     this.redialler.hurry()
   }
@@ -166,8 +165,8 @@ export class RaftListener {
   }
 
   /**
-   * Takes the peer's boot id, which may come on a stream of either direction. A new one means that
-   * the old process is dead.
+   * Records the peer's boot id, which may arrive on a stream in either direction. A new id means
+   * that the previous process has died.
    */
   heardBootId(bootId: string): void {
     if (bootId === '' || bootId === this.bootId) return

@@ -1,7 +1,7 @@
 /**
- * Keeps one long-lived stream to a peer: dials, waits until the peer has accepted it, and after
- * every end dials again with growing pauses (100 ms to 1 s). Each attempt is a connection of its
- * own with a time limit, because grpc-js has none.
+ * Maintains one long-lived stream to a peer: dials, waits until the peer accepts the stream, and
+ * redials with exponential backoff (100 ms to 1 s) whenever it ends. Each attempt uses a new
+ * connection with its own timeout, because grpc-js has no connect timeout.
  */
 import { AssertionError } from '../../base/assert.ts'
 import type { Client, StatusObject } from '@grpc/grpc-js'
@@ -11,7 +11,7 @@ const PAUSE_MS_MIN = 100
 const PAUSE_MS_MAX = 1000
 const CONNECT_TIMEOUT_MS = 3000
 
-/** What both kinds of streams that a client opens have in common. */
+/** The methods common to server-streaming and bidirectional client calls. */
 export interface PeerCall {
   cancel(): void
   on(event: 'data', run: (frame: Buffer) => void): unknown
@@ -22,15 +22,15 @@ export interface PeerCall {
 
 export interface RediallerOptions<Call extends PeerCall> {
   readonly scheduler: Scheduler
-  /** A new connection. */
+  /** Creates a new connection. */
   readonly dial: () => Client
-  /** Starts the stream on it. */
+  /** Starts the stream on that connection. */
   readonly open: (client: Client) => Call
   /** The peer accepted the stream. */
   readonly up: (call: Call) => void
-  /** Throws on malformed bytes: the stream is then given up. */
+  /** Handles a frame. Throws on malformed bytes, which closes the stream. */
   readonly data: (call: Call, frame: Buffer) => void
-  /** The stream is gone; `wasUp` is false for an attempt that failed. */
+  /** The stream has ended; `wasUp` is false for a failed attempt. */
   readonly down: (reason: string, wasUp: boolean) => void
 }
 
@@ -62,18 +62,18 @@ export class Redialler<Call extends PeerCall> {
     call.on('status', (result) => this.lost(call, result.details))
   }
 
-  /** Ends the stream for good; nothing is called from here on. */
+  /** Ends the stream permanently. No callback runs afterwards. */
   stop(): void {
     this.stopped = true
     this.hangUp()
   }
 
-  /** Gives this stream up, as if it had broken, and dials again. */
+  /** Closes the stream as if it had broken, and redials. */
   abandon(reason: string): void {
     if (this.call !== undefined) this.lost(this.call, reason)
   }
 
-  /** Dials anew at once, unless the stream is up. */
+  /** Redials immediately, unless the stream is up. */
   hurry(): void {
     if (this.isUp || this.stopped) return
     this.hangUp()
@@ -93,8 +93,8 @@ export class Redialler<Call extends PeerCall> {
     try {
       this.options.data(call, frame)
     } catch (error) {
-      // Malformed bytes end the stream. A failed assertion is a bug of this node, and must not be
-      // taken for that.
+      // Malformed bytes end the stream. A failed assertion is a local bug and must not be mistaken
+      // for that.
       if (error instanceof AssertionError) throw error
       this.lost(call, error instanceof Error ? error.message : String(error))
     }

@@ -1,8 +1,8 @@
 /**
- * A shard's snapshot from one node to another: a server stream of chunks, each with the CRC-32C of
- * all rows so far, so that a damaged, lost or repeated chunk is noticed at once and not after
- * gigabytes. The sender reads the next chunk from disk when the last one has left; the receiver
- * takes them at its own pace.
+ * Transfers a shard's snapshot between nodes as a server stream of chunks. Each message carries the
+ * running CRC-32C of all rows so far, so a corrupt, lost or duplicated chunk is detected
+ * immediately and not after gigabytes. The sender reads the next chunk from disk only after the
+ * previous one has been sent, so the receiver sets the pace.
  */
 import type { ClientReadableStream, ServerWritableStream, ServiceError } from '@grpc/grpc-js'
 import { crc32c } from '@node-rs/crc32'
@@ -14,17 +14,17 @@ import { errorOfStatus } from '../wire/error-codec.ts'
 import { decodeConfState, encodeConfState } from './raft-codec.ts'
 import type { SnapshotHeader, SnapshotRequest, SnapshotSource } from './transport.ts'
 
-/** Bytes of one message; a larger chunk travels in pieces. */
+/** Maximum bytes of rows per message; a larger chunk is sent in pieces. */
 const PIECE_BYTES = 1 << 18
-/** Largest chunk; beyond it the transfer counts as damaged. */
+/** Maximum bytes per chunk; beyond it the transfer counts as corrupt. */
 const CHUNK_BYTES_MAX = 1 << 28
-/** A transfer that brings nothing for this long is given up, milliseconds. */
+/** A transfer that makes no progress for this many milliseconds is aborted. */
 const STALL_MS = 30_000
 
 type Chunk = wire.SnapshotChunk.$Properties
 export type SnapshotServerCall = ServerWritableStream<wire.SnapshotRequest, Chunk>
 
-/** What is wrong with a snapshot that arrives; the transfer has to start again. */
+/** An incoming snapshot is corrupt or incomplete; the transfer must be restarted. */
 export class SnapshotDamaged extends Error {
   override readonly name = 'SnapshotDamaged'
 }
@@ -51,8 +51,7 @@ export function decodeSnapshotRequest(request: wire.SnapshotRequest): SnapshotRe
 }
 
 /**
- * Sends `source` until its end, or until the receiver goes away. Rejects with what the source
- * throws.
+ * Sends `source` until it ends or the receiver disconnects. Rejects with any error of the source.
  */
 export async function sendSnapshot(
   call: SnapshotServerCall,
@@ -75,7 +74,7 @@ export async function sendSnapshot(
   call.end()
 }
 
-/** Resolves to true when the chunk has left, to false when the receiver has gone. */
+/** Resolves to true when the chunk has been sent, or to false if the receiver has disconnected. */
 function write(call: SnapshotServerCall, chunk: Chunk): Promise<boolean> {
   return new Promise((resolve) => {
     const gone = () => resolve(false)
@@ -92,9 +91,9 @@ function write(call: SnapshotServerCall, chunk: Chunk): Promise<boolean> {
 }
 
 /**
- * The snapshot that arrives on `call`. Rejects if no header comes, with the sender's error if it
- * sent one; reading `chunks` throws `SnapshotDamaged` on a wrong checksum or a missing end, and
- * leaving the loop early ends the transfer. Chunks may be views into their messages.
+ * Receives a snapshot on `call`. Rejects if no header arrives, with the sender's error if it sent
+ * one. Iterating `chunks` throws `SnapshotDamaged` on a checksum mismatch or a missing end, and
+ * leaving the loop early cancels the transfer. Chunks may be views into their messages.
  */
 export async function receiveSnapshot(
   call: ClientReadableStream<wire.SnapshotChunk>,
@@ -109,7 +108,7 @@ export async function receiveSnapshot(
   try {
     const first = await messages.next()
     const header = first.done === true ? undefined : first.value.header
-    if (header === null || header === undefined) throw new SnapshotDamaged('no header came')
+    if (header === null || header === undefined) throw new SnapshotDamaged('no header was received')
     const chunks = withCleanup(verified(messages, watchdog), cancel)
     return { header: decodeHeader(header), chunks }
   } catch (error) {
@@ -146,7 +145,7 @@ async function* verified(
   }
 }
 
-/** Breaks a transfer that stands still while its reader waits for it. */
+/** Aborts a transfer that stalls while its reader is waiting for data. */
 class Watchdog {
   private readonly call: ClientReadableStream<wire.SnapshotChunk>
   private readonly scheduler: Scheduler
@@ -161,7 +160,7 @@ class Watchdog {
   expect(): void {
     this.timer?.cancel()
     this.timer = this.scheduler.after(STALL_MS, () => {
-      this.call.destroy(new SnapshotDamaged(`nothing came for ${STALL_MS} ms`))
+      this.call.destroy(new SnapshotDamaged(`nothing was received for ${STALL_MS} ms`))
     })
   }
 

@@ -1,4 +1,6 @@
-/** What a replica has of a shard that may have lost its majority, and its form on the wire. */
+/**
+ * The state of a surviving replica of a shard that may have lost its quorum, and its wire encoding.
+ */
 import {
   keyBytes,
   keyOfBytes,
@@ -20,25 +22,28 @@ import type { wire } from '../wire/protobuf.ts'
 export interface Survivor {
   readonly node: NodeId
   readonly replica: ReplicaId
-  /** Of the last entry of its log. */
+  /** Term of the last log entry. */
   readonly lastTerm: number
   readonly lastIndex: number
   readonly committed: number
   readonly applied: number
-  /** Voters were being exchanged. */
+  /** A membership change was in progress (joint consensus). */
   readonly isJoint: boolean
-  /** All that was written up to this time is there; 0 = not known. */
+  /** The replica has every write up to this timestamp; 0 = unknown. */
   readonly completeUpTo: Timestamp
-  /** Only from the shard's leader. */
+  /** Set only by the shard's leader. */
   readonly undecided: readonly UndecidedTransaction[]
 }
 
-/** Prepared in a shard that lost its majority: that may have committed it. */
+/**
+ * An in-doubt transaction: it was prepared in a shard that lost its quorum, and the lost replicas
+ * may have committed it.
+ */
 export interface UndecidedTransaction {
   readonly shard: ShardId
   readonly id: OperationId
   readonly preparedAt: Timestamp
-  /** By this the shard is found. */
+  /** The token of one of its keys, used to locate the shard. */
   readonly token: Token
   /** The first keys that it would write. */
   readonly keys: readonly Key[]
@@ -71,7 +76,7 @@ function decodeUndecided(message: wire.UndecidedTransaction.$Properties): Undeci
   }
 }
 
-/** Undefined: the node has no replica of the shard. */
+/** Returns undefined if the node has no replica of the shard. */
 export function decodeSurvivor(message: wire.SurvivingReplica): Survivor | undefined {
   const { node, replica, lastTerm, lastIndex, committed, applied, joint, completeUpTo } = message
   if (replica === 0) return undefined

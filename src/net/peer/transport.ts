@@ -1,11 +1,10 @@
 /**
- * How nodes talk to each other, as the server sees it. The real transport is gRPC
- * (grpc-transport.ts); the simulator puts a network of its own behind the same interface. Messages
- * may be lost, delayed, repeated and, across reconnections, reordered: the layers above rely on
- * nothing more.
+ * The node-to-node transport interface and its message types. The production implementation is gRPC
+ * (grpc-transport.ts); the simulator provides its own. Messages may be lost, delayed, duplicated
+ * and, across reconnections, reordered. The layers above assume nothing stronger.
  *
- * Nothing here blocks. If a queue is full, a Raft message is dropped, as Raft repairs itself, and a
- * forwarded request is refused at once.
+ * No method blocks. If a queue is full, a Raft message is dropped, which Raft tolerates, and a
+ * forwarded request is rejected immediately.
  */
 import { REVOKED } from '../grpc/revocations.ts'
 import type { Contacts } from '../../base/contacts.ts'
@@ -27,78 +26,79 @@ export interface RaftEnvelope {
 }
 
 /**
- * Heartbeats, or answers to them, in columns: the elements at one place of all lists belong
- * together. Replica ids, terms and rounds are those of the Raft messages that they replace. All
- * lists have equal length; in answers `closed` and `closedIndexes` are empty.
+ * Coalesced Raft heartbeats or heartbeat responses, as parallel arrays: the elements at one index
+ * form one message. Replica ids, terms and rounds are those of the Raft messages that they replace.
+ * All arrays have the same length, except that `closed` and `closedIndexes` are empty in responses.
  */
 export interface HeartbeatColumns {
   readonly shards: readonly ShardId[]
   readonly from: readonly ReplicaId[]
   readonly to: readonly ReplicaId[]
   readonly terms: readonly number[]
-  /** 0 in answers. */
+  /** 0 in responses. */
   readonly commits: readonly number[]
-  /** 0 in an answer to no heartbeat: it only says that the replica is awake. */
+  /** 0 in an unsolicited response, which only reports that the replica is awake. */
   readonly rounds: readonly number[]
-  /** In a heartbeat: the shard may sleep. In an answer: it sleeps. */
+  /** In a heartbeat: the shard may hibernate. In a response: the follower is hibernating. */
   readonly asleep: readonly boolean[]
-  /**
-   * The leader's closed timestamp, microseconds; 0 = none (docs/design/05-transactions.md "Closed
-   * timestamps").
-   */
+  /** The leader's closed timestamp, in microseconds; 0 = none. */
   readonly closed: readonly number[]
   /** A follower may use the closed timestamp once it has applied the entry at this index. */
   readonly closedIndexes: readonly number[]
 }
 
-/** Why a node should lead nothing that another node can lead. Each node reports its own. */
+/**
+ * Reasons why a node should not lead a shard that another node can lead. Each node reports its own.
+ */
 export interface Standing {
-  /** It is about to stop. */
+  /** The node is shutting down. */
   readonly stopping: boolean
-  /** Less is free on its data disk than its reserve. */
+  /** The free space on its data disk is below the reserve. */
   readonly diskFull: boolean
-  /** The disk of its log takes no writes. */
+  /** Writes to its Raft log's disk are stalled. */
   readonly diskStalled: boolean
-  /** A person wants it to lead nothing for a while. */
+  /** An administrator has temporarily evicted leaders from it. */
   readonly resting: boolean
 }
 
 /**
- * The shards that the sender leads and that the receiver may not know about, and how much of the
- * receiver's news has arrived (leader-news.ts).
+ * Leader announcements: the sender's leaderships that the receiver has not acknowledged, and the
+ * acknowledgment of the receiver's own announcements.
  */
 export interface LeadershipNews {
-  /** The sender leads and serves them in the terms at the same places. */
+  /** The shards that the sender leads and serves; `terms` is a parallel array. */
   readonly shards: readonly ShardId[]
   readonly terms: readonly number[]
-  /** Number of the last piece; 0 = there is none. */
+  /** Sequence number of the last announcement; 0 = none. */
   readonly upTo: number
-  /** Number of the last piece of the receiver's news that arrived; 0 = not said. */
+  /**
+   * Acknowledges the receiver's announcements up to this sequence number; 0 = no acknowledgment.
+   */
   readonly heard: number
-  /** Boot id of the receiver's process that sent that news. */
+  /** Boot id of the receiver's process that sent the acknowledged announcements. */
   readonly heardOf: string
 }
 
 /**
- * The time at the sender of a beat. Receivers learn from it how far the sender's wall clock is off
- * (0029).
+ * The clocks of a peer heartbeat's sender. As in NTP, the receiver derives the round-trip time and
+ * the sender's clock offset from it.
  */
 export interface ClockStamp {
   /** The sender's own wall clock, microseconds since 1970. */
   readonly wallMicros: number
-  /** The agreed time that the sender uses, at the same moment; 0 = not known yet. */
+  /** The sender's cluster time at the same moment; 0 = not known yet. */
   readonly agreedMicros: number
-  /** A majority of nodes has agreed on that time. */
+  /** A majority of nodes has agreed on that cluster time. */
   readonly confirmed: boolean
-  /** The sender's monotonic clock, for the echo. */
+  /** The sender's monotonic clock, which the receiver echoes back. */
   readonly sentMicros: number
-  /** `sentMicros` of the last stamp that came from the receiver; 0 = none. */
+  /** `sentMicros` of the last sample from the receiver; 0 = none. */
   readonly echoMicros: number
-  /** How long ago that stamp came. */
+  /** Time since that sample arrived. */
   readonly heldMicros: number
 }
 
-/** What one node sends another at every heartbeat interval, even if they share no shards. */
+/** The message that a node sends to each peer periodically, even if they share no shards. */
 export interface NodeBeat {
   /** Boot id of the sender's process. */
   readonly bootId: string
@@ -106,19 +106,22 @@ export interface NodeBeat {
   readonly heartbeats: HeartbeatColumns
   readonly answers: HeartbeatColumns
   readonly news: LeadershipNews | undefined
-  /** Once per heartbeat interval. */
+  /** Present once per heartbeat interval. */
   readonly clock?: ClockStamp | undefined
-  /** The next beat comes after at most so many heartbeat intervals; 0 = as said before. */
+  /** The next peer heartbeat follows within this many heartbeat intervals; 0 = unchanged. */
   readonly pause: number
-  /** With `pause`: the sender watches the receiver closely, and wants a beat at every interval. */
+  /**
+   * With `pause`: the sender monitors the receiver closely, and requests a peer heartbeat every
+   * interval.
+   */
   readonly close: boolean
-  /** Of placement (placement/era.ts), as far as the sender knows. */
+  /** The placement group's recovery epoch, as far as the sender knows. */
   readonly era: number
 }
 
 /**
- * One request of a gateway to a shard leader on another node. Exactly one of `command` and `read`
- * is set.
+ * A gateway's request to a shard leader on another node. Exactly one of `command` and `read` is
+ * set.
  */
 export interface ForwardRequest {
   readonly shard: ShardId
@@ -129,19 +132,19 @@ export interface ForwardRequest {
   /** Bytes of `encodeRead`. */
   readonly read: Uint8Array | undefined
   /**
-   * Only a recorded answer counts: the leader must not refuse outside the log
-   * (docs/design/05-transactions.md "When an answer is final").
+   * The leader must not reject the command before proposing it: an earlier send may have taken
+   * effect, so only a reply recorded in the log is conclusive.
    */
   readonly log: boolean
   /**
-   * True if this node cannot reach the leader: the node that gets the request may pass it on to the
-   * leader, once.
+   * True if this node cannot reach the leader, so the recipient may relay the request to it, for
+   * one hop.
    */
   readonly relay: boolean
 }
 
 /**
- * `leaderTerm`: the term in which the node that answers, or `leader`, leads the shard; 0 = unknown.
+ * `leaderTerm` is the term in which the responding node, or `leader`, leads the shard; 0 = unknown.
  */
 export type ForwardAnswer =
   | { readonly kind: 'reply'; readonly reply: Uint8Array; readonly leaderTerm: number }
@@ -153,12 +156,12 @@ export type ForwardAnswer =
       readonly message: string
       readonly retryAfterMs: number
       /**
-       * With NOT_LEADER: the leader's node, 0 = unknown. If it is the node that answers, that node
-       * was elected and does not serve yet.
+       * With NOT_LEADER: the leader's node; 0 = unknown. If it is the responding node, that node
+       * was elected but is not serving yet.
        */
       readonly leader: NodeId
       readonly leaderTerm: number
-      /** Whether the command may have entered the log in spite of the error. */
+      /** Whether the command may have been appended to the log despite the error. */
       readonly maybeLogged: boolean
     }
 
@@ -167,20 +170,25 @@ export interface SnapshotHeader {
   readonly term: number
   readonly confState: ConfState
   readonly meta: Uint8Array
-  /** The first chunk that comes, counted from 0: the receiver has those before it. */
+  /**
+   * Zero-based number of the first chunk in this stream; the receiver already has the earlier ones.
+   */
   readonly firstChunk: number
 }
 
 export interface SnapshotRequest {
   readonly shard: ShardId
   readonly replica: ReplicaId
-  /** For a transfer that broke off: the index of its snapshot, and how many chunks have arrived. */
+  /**
+   * To resume an interrupted transfer: the index of its snapshot, and the number of chunks
+   * received.
+   */
   readonly resume: { readonly index: number; readonly chunks: number } | undefined
 }
 
 /**
- * A snapshot as it arrives: the header, then chunks of encoded rows, each as the sender made it;
- * checksums are verified by the transport.
+ * A snapshot stream: the header, then chunks of encoded rows with the sender's chunk boundaries.
+ * The transport verifies checksums.
  */
 export interface SnapshotSource {
   readonly header: SnapshotHeader
@@ -195,50 +203,53 @@ export interface ShardReport {
   readonly approximateBytes: number
   readonly configEpoch: number
   readonly rangeEpoch: number
-  /** Half of the bytes lie below this token; 0 = not known, or all on one token. */
+  /**
+   * The token that divides the shard's bytes in half; 0 = unknown, or all bytes are on one token.
+   */
   readonly byteMiddle: number
   /** Requests per second, rounded; 0 unless leading. */
   readonly load: number
-  /** As `byteMiddle`, for requests. */
+  /** Like `byteMiddle`, for requests. */
   readonly loadMiddle: number
-  /** What each keyspace has in the shard; empty unless leading. */
+  /** Usage of each keyspace in the shard; empty unless leading. */
   readonly usage: readonly KeyspaceUse[]
 }
 
+/** The status report that every node sends to the placement leader once a second. */
 export interface NodeHeartbeat {
   readonly node: NodeId
   /**
-   * Identity of the node's data directory, made once: a node that lost its data must not be taken
-   * for the old one.
+   * Unique id of the node's data directory, so that a node that lost its data is not mistaken for
+   * its former self.
    */
   readonly identity: string
   readonly address: string
-  /** Where metrics and health are served; empty = nowhere. */
+  /** Address of the metrics and health endpoints; empty = none. */
   readonly httpAddress: string
   readonly labels: Readonly<Record<string, string>>
   readonly capacity: number
   readonly version: string
   readonly bootId: string
-  /** Rises with every start of the node; kept in its data directory. */
+  /** Increases with every start of the node; persisted in its data directory. */
   readonly bootCounter: number
-  /** `PROTOCOL` of its software. */
+  /** The `PROTOCOL` number of the node's release. */
   readonly protocol: number
-  /** The cluster versions that it speaks. */
+  /** The cluster versions that the node supports. */
   readonly speaks: VersionRange
   readonly diskFreeBytes: number
   readonly diskTotalBytes: number
   readonly memoryBytes: number
-  /** Of the node's machine; 0 = not said. */
+  /** Processor count of the node's machine; 0 = not reported. */
   readonly processors: number
   readonly uptimeSeconds: number
   readonly shards: readonly ShardReport[]
   readonly full: boolean
-  /** If less than this is free, the node transfers its leaderships to other nodes. */
+  /** If free space falls below this, the node transfers its leaderships to other nodes. */
   readonly diskReserveBytes: number
-  /** Memory that the process should not exceed; 0 = not said. */
+  /** Memory that the process should not exceed; 0 = not reported. */
   readonly memoryLimitBytes: number
   readonly standing: Standing
-  /** What this node has found when it compared replicas. */
+  /** The node's alarms, such as differences found by replica checks. */
   readonly alarms: readonly ReplicaAlarm[]
   /** Version of the node's copy of the map; 0 or missing = not reported. */
   readonly mapVersion?: number
@@ -249,41 +260,41 @@ export interface HeartbeatAnswer {
   readonly leader: NodeId
   readonly wantFull: boolean
   /**
-   * True if the answering node has applied its whole copy of the placement log, or never had one.
+   * True if the responding node has applied its entire copy of the placement log, or never had one.
    */
   readonly certain: boolean
   /**
-   * Identity of the data directory under which the answering node knows the asking node; empty = it
-   * does not know that node.
+   * The data directory id under which the responding node has registered the sender; empty = the
+   * sender is unknown.
    */
   readonly identity: string
-  /** Cluster time where the answer comes from, microseconds since 1970; 0 = unknown there. */
+  /** Cluster time at the responding node, in microseconds since 1970; 0 = unknown. */
   readonly wallMicros: number
-  /** Version of the cluster's map; only from the placement leader. */
+  /** Version of the cluster's map; set only by the placement leader. */
   readonly mapVersion: number
-  /** Why placement does not take the node; undefined = it does. Only from the placement leader. */
+  /** Why placement rejects the node; undefined = accepted. Set only by the placement leader. */
   readonly refusal: NodeRefusal | undefined
 }
 
-/** Why a cluster does not take a node. */
+/** Why a cluster rejects a node. */
 export interface NodeRefusal {
   readonly error: ErrorCode
-  /** One line for people. */
+  /** One human-readable line. */
   readonly message: string
 }
 
-/** A node that wants to know who it is. */
+/** A node's request for its node id and the cluster id. */
 export interface JoinRequest extends NodeProfile {
-  /** The cluster that it wants; empty = whichever answers. */
+  /** The cluster that the node expects; empty = any. */
   readonly clusterId: string
-  /** Names its data directory. */
+  /** Unique id of the node's data directory. */
   readonly identity: string
-  /** 0 = it needs an id. A founding node has one, and asks only for the id of the cluster. */
+  /** 0 = the node needs an id. An initial member has one, and requests only the cluster id. */
   readonly node: NodeId | 0
   readonly boot: NodeBoot
-  /** `PROTOCOL` of its software. */
+  /** The `PROTOCOL` number of the node's release. */
   readonly protocol: number
-  /** The cluster versions that it speaks. */
+  /** The cluster versions that the node supports. */
   readonly speaks: VersionRange
   /** Whether it already listens (join-listener.ts), so that the member can check its address. */
   readonly listening: boolean
@@ -298,25 +309,23 @@ export type JoinAnswer =
     }
   | { readonly kind: 'refused'; readonly refusal: NodeRefusal }
 
-/**
- * What nodes have reported to the placement leader about themselves and their shards, for lists.
- */
+/** The latest status reports at the placement leader, used to list nodes and shards. */
 export interface ClusterReports {
-  /** True if the node that was asked does not lead placement, and so has no reports. */
+  /** True if the called node is not the placement leader, and so has no reports. */
   readonly notLeader: boolean
   /** Node of the placement leader; 0 = unknown. */
   readonly leader: NodeId
   readonly nodes: readonly NodeReport[]
   readonly shards: readonly ShardSize[]
-  /** Nodes that report but that placement refuses. */
+  /** Nodes that send status reports, but that placement rejects. */
   readonly refused: readonly RefusedNode[]
-  /** Replicas that each shard should have; 0 = not known. */
+  /** The replication factor; 0 = unknown. */
   readonly replicasWanted: number
-  /** Growth of the keyspaces that were written lately. */
+  /** Growth of the keyspaces with recent writes. */
   readonly growth: readonly KeyspaceGrowth[]
 }
 
-/** Bytes that were written into a keyspace, and the time in which they were. */
+/** Bytes written to a keyspace in the last `seconds`. */
 export interface KeyspaceGrowth {
   readonly keyspace: KeyspaceId
   readonly bytes: number
@@ -344,11 +353,11 @@ export interface RefusedNode {
   readonly reason: string
 }
 
-/** The peer refused this node as a stranger. */
+/** The peer rejected this node because of its cluster id or a revoked certificate. */
 export class RefusedByPeer extends Error {
-  override readonly name = 'RefusedByPeer'
+  override readonly name = 'RejectedByPeer'
 
-  /** Whether it refused this node's certificate, and not its cluster. */
+  /** Whether the reason was this node's certificate rather than its cluster. */
   get isRevoked(): boolean {
     return this.message === REVOKED
   }
@@ -373,46 +382,52 @@ export interface PlacementAnswer {
   readonly leader: NodeId
 }
 
-/** One step of a change of a shard's members, for its leader. */
+/** One step of a shard's membership change, sent to its leader. */
 export interface MembersRequest {
   readonly shard: ShardId
-  /** That of the map that placement goes by. With any other nothing is done. */
+  /** The shard's epoch in placement's map. Nothing is changed if the shard has another epoch. */
   readonly epoch: Epoch
   readonly step:
     | MembershipChange
-    /** Changes nothing, but says how far the replica is. */
+    /** Changes nothing, but reports the replica's progress. */
     | { readonly kind: 'catch-up'; readonly replica: ReplicaId }
     /**
-     * That replica takes the lead; the members stay as they are. `forBalance`: not because a person
-     * wants it.
+     * Transfers leadership to the replica. `forBalance`: for load balancing, not at an
+     * administrator's request.
      */
     | { readonly kind: 'lead'; readonly replica: ReplicaId; readonly forBalance: boolean }
 }
 
-/** The `note` of a leader that has begun to hand over. Nodes of earlier releases send it too. */
+/**
+ * The `note` of a leader that has started a leadership transfer. It is compared across releases, so
+ * it must not change.
+ */
 export const TRANSFER_BEGUN = 'the new leader is not elected yet'
 
 export interface MembersAnswer {
-  /** The node does not lead the shard, or does not serve yet. */
+  /** The node does not lead the shard, or is not serving yet. */
   readonly notLeader: boolean
-  /** The step is done, or needs nothing more than time. */
+  /** The step is done, or will complete without further action. */
   readonly done: boolean
-  /** What the step waits for, for people; empty = nothing. */
+  /** Human-readable description of what the step is waiting for; empty = nothing. */
   readonly note: string
-  /** Entries that a replica that catches up has, and all that it should have; else 0 of 0. */
+  /**
+   * Catch-up progress: the log entries that the replica has, out of `entriesTotal`; otherwise both
+   * are 0.
+   */
   readonly entries: number
   readonly entriesTotal: number
 }
 
-/** What a node does with what arrives from other nodes. Handlers must not throw. */
+/** A node's handlers for messages from other nodes. They must not throw. */
 export interface NodeHandlers {
-  /** Hybrid clock reading that came with any frame. */
+  /** Receives the hybrid clock reading that accompanies every frame. */
   clockReading(reading: Timestamp): void
   raft(from: NodeId, envelopes: readonly RaftEnvelope[]): void
   beat(from: NodeId, beat: NodeBeat): void
-  /** The stream from this peer broke or its boot id changed: it may be dead. */
+  /** The stream from this peer broke or its boot id changed, so it may be dead. */
   peerLost(peer: NodeId): void
-  /** Answers by `respond`, once, now or later. */
+  /** Calls `respond` exactly once, synchronously or later. */
   forward(from: NodeId, request: ForwardRequest, respond: (answer: ForwardAnswer) => void): void
   snapshot(request: SnapshotRequest): Promise<SnapshotSource>
   heartbeat(heartbeat: NodeHeartbeat): HeartbeatAnswer
@@ -420,61 +435,63 @@ export interface NodeHandlers {
   watchMap(since: number, push: (update: MapUpdate) => void, cancelled: AbortSignal): void
   proposePlacement(command: Uint8Array): Promise<PlacementAnswer>
   reports(): ClusterReports
-  /** What placement has to do and has done (src/placement/work.ts). */
+  /** Returns placement's running and finished tasks and operators. */
   work(): PlacementAnswer
   changeMembers(request: MembersRequest): MembersAnswer
-  /** Makes a new node a member, or says why not. Does not reject. */
+  /**
+   * Registers a joining node, or returns the reason for rejecting it. The promise never rejects.
+   */
   join(request: JoinRequest): Promise<JoinAnswer>
-  /** Takes in where another node believes the others to be; returns what this one believes. */
+  /** Merges another node's address book, and returns this node's. */
   meet(contacts: Contacts): Contacts
   digest(request: DigestRequest): DigestAnswer
   checkReplicas(request: CheckRequest): CheckReport
-  /** What the replica here has; undefined = there is none. */
+  /** Returns the state of the local replica; undefined = there is none. */
   survivor(shard: ShardId): Survivor | undefined
 }
 
-/** How a node reaches the others. Peers are known by address; addresses may change. */
+/** Sends messages to other nodes. A peer's address may change. */
 export interface Transport {
   /**
-   * Sets the address of a node; call it again when the node moves. Earlier addresses are tried too,
-   * until the node answers. Nothing can be sent to unknown peers.
+   * Sets the address of a node; call it again when the address changes. Earlier addresses are also
+   * tried until the node responds. Nothing can be sent to unknown peers.
    */
   setPeer(node: NodeId, address: string): void
   /** The node was removed from the cluster: a transport that logs dial failures stops doing so. */
   peerRemoved?(node: NodeId): void
   /**
-   * Queues for the peer's next frame; sent at the end of this turn. Dropped when the peer is
-   * unreachable.
+   * Queues the message for the peer's next frame, which is sent at the end of this event loop turn.
+   * It is dropped if the peer is unreachable.
    */
   sendRaft(to: NodeId, envelope: RaftEnvelope): void
-  /** As `sendRaft`. The beat must not change afterwards. */
+  /** Like `sendRaft`. The caller must not modify the heartbeat afterwards. */
   sendBeat(to: NodeId, beat: NodeBeat): void
   /**
-   * Sends one request; `done` is called exactly once, at the latest `timeoutMs` from now. On a
-   * broken stream the answer is an `error` NO_QUORUM with `maybeLogged` set if the frame may have
-   * left.
+   * Sends one request. `done` is called exactly once, within `timeoutMs`. If the stream breaks, the
+   * response is a NO_QUORUM error, with `maybeLogged` set if the frame may have been sent.
    */
   forward(to: NodeId, request: ForwardRequest, done: (answer: ForwardAnswer) => void): void
   fetchSnapshot(from: NodeId, request: SnapshotRequest): Promise<SnapshotSource>
   heartbeat(to: NodeId, heartbeat: NodeHeartbeat): Promise<HeartbeatAnswer>
   proposePlacement(to: NodeId, command: Uint8Array): Promise<PlacementAnswer>
-  /** Rejects when the node does not answer in time. */
+  /** Rejects if the node does not respond in time. */
   reports(to: NodeId): Promise<ClusterReports>
-  /** Rejects when the node does not answer in time. */
+  /** Rejects if the node does not respond in time. */
   work(to: NodeId): Promise<PlacementAnswer>
-  /** Rejects when the node does not answer in time; the step may have been taken. */
+  /** Rejects if the node does not respond in time; the step may still have been executed. */
   changeMembers(to: NodeId, request: MembersRequest): Promise<MembersAnswer>
-  /** What the replica on that node has in a range. Rejects when the node is silent. */
+  /** Requests a digest of a range of that node's replica. Rejects if the node does not respond. */
   digest(to: NodeId, request: DigestRequest): Promise<DigestAnswer>
-  /** Has that node, which leads the shard, compare the replicas, or asks how that goes. */
+  /** Starts or polls a consistency check on that node, which leads the shard. */
   checkReplicas(to: NodeId, request: CheckRequest): Promise<CheckReport>
   /**
-   * What that node's replica of the shard has; undefined = it has none. Rejects when the node is
-   * silent.
+   * Returns the state of that node's replica; undefined = it has none. Rejects if the node does not
+   * respond.
    */
   survivor(to: NodeId, shard: ShardId): Promise<Survivor | undefined>
   /**
-   * Ends (rejects or returns) when the stream breaks; the caller dials again, perhaps elsewhere.
+   * Resolves or rejects when the stream ends. The caller then resubscribes, possibly at another
+   * node.
    */
   watchMap(
     from: NodeId,
@@ -483,12 +500,12 @@ export interface Transport {
     cancelled: AbortSignal,
   ): Promise<void>
   /**
-   * Exchanges contacts with whichever node of this cluster is at `address`. Rejects when none
-   * answers in time.
+   * Exchanges address books with any node of this cluster at `address`. Rejects if none responds in
+   * time.
    */
   meet(address: string, contacts: Contacts): Promise<Contacts>
-  /** Rejects unless this very node responds at `address`. */
+  /** Rejects unless this specific node responds at `address`. */
   probe(node: NodeId, address: string): Promise<void>
-  /** Ends every stream; open requests are answered. */
+  /** Closes all streams, and fails the open requests. */
   close(): void
 }

@@ -8,9 +8,9 @@ import type { NetLog } from '../grpc/net-log.ts'
 import { asRingKvError, encodeError } from '../wire/error-codec.ts'
 import type { wire } from '../wire/protobuf.ts'
 
-/** The session or call on which a request came. */
+/** The session or call on which a request arrived. */
 export interface RequestOwner {
-  /** Sends the error, unless the request has its response already. */
+  /** Sends the error, unless the request already has a response. */
   requestFailed(request: ClientRequest, error: wire.Error.$Properties): void
 }
 
@@ -49,7 +49,7 @@ export class ClientRequest implements RequestScope {
     this.owner.requestFailed(this, this.errorFor(error))
   }
 
-  /** What the client is told of an exception. */
+  /** The error to return to the client for an exception. */
   errorFor(error: unknown): wire.Error.$Properties {
     return this.mayBeLogged ? this.unknownOutcome() : encodeError(asRingKvError(error))
   }

@@ -1,7 +1,7 @@
 /**
- * The Kv service for a gRPC server: sessions, and the unary twins of every request. A twin puts its
- * message into the same `Request` that a session would carry and hands it to the same handler, so
- * both ways to call have one meaning.
+ * The gRPC Kv service: sessions, and a unary method for every request type. A unary method wraps
+ * its message in the `Request` that a session would carry and passes it to the same handler, so
+ * both calling styles have the same semantics.
  */
 import {
   Metadata,
@@ -36,9 +36,12 @@ type UnaryCall = ServerUnaryCall<unknown, unknown>
 type ScanCall = ServerWritableStream<wire.ScanRequest, EncodedAnswer>
 type WatchCall = ServerWritableStream<wire.WatchRequest, EncodedAnswer>
 
-/** Every call carries one request, so its id needs no counting. */
+/** Every call carries one request, so its id is constant. */
 const ONLY_ID = 1
-/** A request that came in time gets at least this much: its answer may be there already. */
+/**
+ * Minimum timeout of a request that arrived before its deadline, in milliseconds: its response may
+ * be available immediately.
+ */
 const TIMEOUT_MS_MIN = 0.5
 
 /** The implementation to add to a server together with `KV_SERVICE`. */
@@ -108,8 +111,9 @@ function handle(
 }
 
 /**
- * Counts what a call costs, from its request to its last answer, as sessions do for theirs. Returns
- * how to end that, or undefined if there is no room for it.
+ * Admission control: charges a call to the node's budget from its request to its last response, as
+ * sessions do. Returns a function that releases the charge, or undefined if the budget is
+ * exhausted.
  */
 function charged(request: unknown, { load, budget }: KvServiceOptions): (() => void) | undefined {
   const bytes = REQUEST_BYTES + sizeOfRequest(request)
@@ -178,7 +182,7 @@ class UnaryRequester implements Requester, Reader, RequestOwner {
 
   private send(response: wire.Response.$Properties): void {
     if (this.answered) return
-    // First, as it may throw: the error then takes the place of this response.
+    // Encode first, because it may throw; the error then replaces this response.
     const encoded = encodeAnswer(this.expected, response)
     this.answered = true
     this.over?.()
@@ -186,7 +190,7 @@ class UnaryRequester implements Requester, Reader, RequestOwner {
       this.callback(statusOfError(encoded))
       return
     }
-    // gRPC says so when the last byte has left, too.
+    // gRPC also emits `cancelled` after the last byte has been sent.
     this.call.once('cancelled', () => this.untaken?.holds(this, 0))
     this.untaken?.holds(this, encoded.bytes.length)
     this.callback(null, encoded)
@@ -198,8 +202,8 @@ class UnaryRequester implements Requester, Reader, RequestOwner {
 }
 
 /**
- * How one kind of request goes on after an answer. `goOn` changes the request for the next answer,
- * or returns false if that was the last one.
+ * How a streaming request continues after a response. `advance` updates the request for the next
+ * response, or returns false after the last one.
  */
 interface Step<Request, Response> {
   readonly body: 'scan' | 'watch'
@@ -225,8 +229,8 @@ const watchStep: Step<wire.WatchRequest, wire.WatchResponse.$Properties> = {
 const NO_BYTES = Buffer.alloc(0)
 
 /**
- * Runs a scan or a watch answer by answer: the next is asked for when the client has taken the one
- * before.
+ * Streams a scan or a watch with backpressure: the next response is requested only after the
+ * previous one has been sent.
  */
 class StreamRequester<Request, Response> implements Requester, Reader, RequestOwner {
   readonly client = ''
@@ -256,8 +260,8 @@ class StreamRequester<Request, Response> implements Requester, Reader, RequestOw
     const { request } = this.call
     this.identity = options.identify?.(shownBy(this.call))
     const leftMs = timeLeft(this.call, options.clock)
-    // The margin of the whole stream, so that its last message is an error with a trailer, however
-    // many answers came before.
+    // One deadline margin for the whole stream, so that it ends with an error trailer regardless of
+    // how many responses came before.
     const marginMs = leftMs === undefined ? 0 : answerMarginMs(leftMs)
     const scope = new ClientRequest(this, options.log, requestOf(this.step.body, request, 0))
     this.scope = scope
@@ -301,7 +305,7 @@ class StreamRequester<Request, Response> implements Requester, Reader, RequestOw
       return
     }
     const goesOn = this.step.goOn(this.call.request, answer!)
-    // The callback runs when the answer has left, so at most one answer waits here for a slow
+    // The callback runs when the response has been sent, so at most one is buffered for a slow
     // reader.
     this.untaken?.holds(this, encoded.bytes.length)
     this.call.write(encoded, () => this.taken(goesOn))
@@ -328,7 +332,7 @@ class StreamRequester<Request, Response> implements Requester, Reader, RequestOw
 }
 
 /**
- * The encoded body, or the error to answer instead. An answer that is too large fails only this
+ * Returns the encoded body, or the error to send instead. An oversized response fails only this
  * call.
  */
 function encodeAnswer(
@@ -358,16 +362,16 @@ const ANSWERS: Readonly<Record<ResponseBody, unknown>> = {
   watch: wire.WatchResponse,
 }
 
-/** No caller waits for the answer any more, so a write that is new must not happen. */
+/** The caller has stopped waiting, so a new write must not be executed. */
 function cameTooLate(): RingKvError {
-  return new RingKvError('DEADLINE', 'the deadline had passed when the request came')
+  return new RingKvError('DEADLINE', 'the deadline had passed when the request arrived')
 }
 
 function outOfTime(body: 'scan' | 'watch'): RingKvError {
-  const message = `the ${body} has reached its deadline; go on from the last answer that came`
+  const message = `the ${body} has reached its deadline; resume from the last response`
   return new RingKvError('DEADLINE', message)
 }
 
 function unexpected(): wire.Error.$Properties {
-  return encodeError(new RingKvError('INTERNAL', 'the answer has another type'))
+  return encodeError(new RingKvError('INTERNAL', 'the response has an unexpected type'))
 }

@@ -1,23 +1,26 @@
-/** What open requests of clients cost a node, on sessions and unary calls alike. */
+/**
+ * Accounting of in-flight client requests for admission control, shared by sessions and unary
+ * calls.
+ */
 import { RingKvError } from '../../base/errors.ts'
 
-/** Estimated bytes of an open request in the node, besides those of its message. */
+/** Estimated memory overhead of an in-flight request besides its message, in bytes. */
 export const REQUEST_BYTES = 2048
-/** How long an overloaded client should wait, milliseconds. */
+/** The retry delay suggested with `OVERLOADED`, in milliseconds. */
 export const RETRY_AFTER_MS = 50
 
-/** A client whose answers wait for it. */
+/** A client with buffered responses. */
 export interface Reader {
-  /** Drops its answers, and ends its call. */
+  /** Drops the client's responses, and ends its call. */
   cutOff(): void
 }
 
 export function tooManyOpen(): RingKvError {
-  const message = 'the clients of this node together have as many requests open as it can hold'
+  const message = 'this node has reached its limit of in-flight requests across all clients'
   return new RingKvError('OVERLOADED', message, { retryAfterMs: RETRY_AFTER_MS })
 }
 
-/** How many requests of clients a node has not answered yet. */
+/** Counts the client requests that a node has not responded to yet. */
 export class OpenRequests {
   count = 0
 

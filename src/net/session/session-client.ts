@@ -1,14 +1,14 @@
 /**
- * The client's end of a session: one bidirectional stream to one node. Requests of one event-loop
- * turn leave in one frame, answers are matched by id. A request costs one callback object, no
- * promise and no timer.
+ * The client side of a session: one multiplexed bidirectional stream to one node. The requests of
+ * one event loop turn are batched into a frame, and responses are matched by id. A request costs
+ * one callback object, and no promise or timer.
  *
- * A session does not reconnect. When it breaks, every open request is reported as `broken`: the
- * node may have received it or not. The session's owner decides what to do then, and when to dial
- * again.
+ * A session does not reconnect. When it breaks, every open request is reported to `onBroken`: the
+ * node may or may not have received it. The session's owner decides whether to retry and when to
+ * redial.
  *
- * A session takes no requests and reports no frames until its node is known to be of the right
- * cluster.
+ * A session accepts no requests and reports no frames until its node is known to belong to the
+ * expected cluster.
  */
 import { BusyMap } from '../../base/busy-map.ts'
 import { Metadata, status, type ChannelCredentials, type ClientDuplexStream } from '@grpc/grpc-js'
@@ -24,27 +24,30 @@ import { wire } from '../wire/protobuf.ts'
 import { invalid } from '../wire/request-context.ts'
 import { KV_SERVICE } from '../grpc/services.ts'
 
-/** Gets the answer to one request: exactly one of the two is called, once, never inside `send`. */
+/**
+ * Receives the response to one request. Exactly one method is called, once, and never inside
+ * `send`.
+ */
 export interface SessionReceiver {
   /** Byte strings in `response` are views into its frame. */
   answered(response: wire.Response.$Properties): void
-  /** The session ended first. The request may have reached the node, or not. */
+  /** The session ended first. The request may or may not have reached the node. */
   broken(): void
 }
 
-/** What a session reports besides answers. Never called inside the call that dials. */
+/** Session events other than responses. They are never emitted synchronously while dialing. */
 export interface SessionEvents {
   /** The node has accepted the session: requests can be sent. */
   opened(): void
-  /** Hybrid clock reading of the node, microseconds; with every frame. */
+  /** The node's hybrid clock reading in microseconds, reported with every frame. */
   clock(reading: number): void
   routes(routes: wire.Routes.$Properties): void
-  /** The node stops soon: it should be asked nothing more. */
+  /** The node is shutting down, and should get no further requests. */
   leaving(): void
-  /** Most other nodes do not answer it, or do again. Called when that changes. */
+  /** The node has become partitioned from most other nodes, or has reconnected to them. */
   cutOff(isCutOff: boolean): void
   /**
-   * The session failed or never came up; called once, after every open request is `broken`.
+   * The session failed or never opened. Called once, after `onBroken` of every open request.
    * @param isForeign the node belongs to another cluster
    */
   closed(reason: string, isForeign?: boolean): void
@@ -56,16 +59,16 @@ export interface SessionHello {
   readonly actor: string
 }
 
-/** The token that a client shows, as it is now; empty = none. */
+/** Provides a client's current bearer token; empty = none. */
 export interface TokenSource {
   readonly token: string
-  /** Returns how to stop it. */
+  /** Subscribes to token renewals. Returns a function that unsubscribes. */
   onRenewed(listener: (token: string) => void): () => void
   /** A node has rejected the token. Returns whether a new one is being fetched. */
   refused(): boolean
 }
 
-/** Decides whether a node is of the client's cluster. */
+/** Decides whether a node belongs to the client's cluster. */
 export interface ClusterCheck {
   /** Rejects with `WRONG_CLUSTER` if not. `id` is undefined if the node reports none. */
   admit(address: string, id: string | undefined): Promise<void>
@@ -75,11 +78,11 @@ export interface ClusterCheck {
 
 export interface SessionDialOptions {
   readonly scheduler: Scheduler
-  /** Read for every connection. Another object than before means that they were renewed. */
+  /** Read for every connection. A different object means that the credentials were rotated. */
   readonly credentials: ChannelCredentials
-  /** How long a session may take to come up, milliseconds. */
+  /** Timeout for opening a session, in milliseconds. */
   readonly connectTimeoutMs: number
-  /** Undefined = the client shows a certificate, or nothing. */
+  /** Undefined = the client authenticates by certificate, or not at all. */
   readonly login?: TokenSource | undefined
   /** Undefined = a node of any cluster is accepted. */
   readonly cluster?: ClusterCheck
@@ -87,26 +90,27 @@ export interface SessionDialOptions {
 
 export interface ClientSession {
   /**
-   * Bytes received so far. It also rises while a long message is in transit in either direction.
+   * Bytes received so far. It also increases while a long message is in transit in either
+   * direction.
    */
   readonly receivedBytes?: number
   /**
-   * Sends in the frame of this turn, under an id of its own (`request.id` is overwritten). The
+   * Adds the request to this turn's frame under a new id, which overwrites `request.id`. The
    * request is encoded before this returns.
-   * @throws RingKvError INVALID_ARGUMENT if it cannot be encoded, OVERLOADED if the node takes
-   *   nothing and too much waits
+   * @throws RingKvError INVALID_ARGUMENT if it cannot be encoded, OVERLOADED if the node is not
+   *   reading and the send queue is full
    */
   send(request: wire.Request.$Properties, receiver: SessionReceiver): void
-  /** Ends the session; open requests are `broken`. No event follows. Safe to call twice. */
+  /** Ends the session; open requests get `onBroken`. No event follows. Idempotent. */
   close(): void
 }
 
 const FRAME_BYTES = 1 << 18
-/** Requests that wait because the node does not read; beyond this `send` refuses. */
+/** Maximum bytes queued while the node does not read; beyond it `send` throws. */
 const UNSENT_BYTES_MAX = 64 << 20
-/** Largest single request: the rest of its frame must fit beside it. */
+/** Largest single request, in bytes. The rest of its frame must fit into the same message. */
 const ONE_REQUEST_BYTES_MAX = REQUEST_BYTES_MAX - 2 * FRAME_BYTES
-/** Bytes that the node may send before it waits for us to read. */
+/** The HTTP/2 receive window, in bytes. */
 const WINDOW_BYTES = 1 << 20
 
 const CLIENT_FRAME_HELLO = 1
@@ -114,7 +118,8 @@ const CLIENT_FRAME_REQUESTS = 2
 const CLIENT_FRAME_RENEWAL = 3
 
 /**
- * Makes the function that dials sessions with these options. Requests may be sent from `opened` on.
+ * Returns a function that dials sessions with these options. Requests may be sent after the
+ * `opened` event.
  */
 export function sessionDialer(
   options: SessionDialOptions,
@@ -181,7 +186,10 @@ class GrpcSession implements ClientSession {
   send(request: wire.Request.$Properties, receiver: SessionReceiver): void {
     if (this.ended) throw new Error('a session was used after it ended')
     if (this.requests.unsentBytes > UNSENT_BYTES_MAX) {
-      throw new RingKvError('OVERLOADED', 'the node takes no more requests; wait for answers')
+      throw new RingKvError(
+        'OVERLOADED',
+        'the node is not reading requests; wait for responses before sending more',
+      )
     }
     const id = this.lastId + 1
     request.id = id

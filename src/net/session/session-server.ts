@@ -1,16 +1,16 @@
 /**
- * The server's end of a session: one bidirectional stream with many requests and answers a frame,
- * in any order, matched by id. Answers are encoded as they come and leave together at the end of
- * the turn.
+ * The server side of a session: one multiplexed bidirectional stream with many requests and
+ * responses per frame, matched by id in any order. Responses are encoded as they complete and sent
+ * together at the end of the event loop turn.
  *
- * Nothing here grows without bound. The open requests of a session are limited in number and bytes,
- * and those of all sessions of a node together in bytes. Beyond that new requests are answered
- * `OVERLOADED`. Requests of a client that is gone count until they are done. If a client does not
- * read its answers, its requests are not read either.
+ * Admission control bounds all memory. A session's open requests are limited in number and bytes,
+ * and those of all sessions of a node in total bytes; further requests are rejected with
+ * `OVERLOADED`. Requests of a disconnected client count until they finish. As backpressure, a
+ * client that does not read its responses has its requests left unread.
  *
- * A bad request does not harm others. If it cannot be decoded, is too large or has the id of
- * another open request, it is answered with an error, under its own id if that is readable, else
- * under 0. Only a frame without recognizable structure ends the session.
+ * A bad request does not affect others. If it cannot be decoded, is too large or reuses the id of
+ * an open request, it gets an error response, under its own id if that is usable and otherwise
+ * under 0. Only a structurally invalid frame ends the session.
  */
 import { BusyMap } from '../../base/busy-map.ts'
 import { Metadata, status, type ServerDuplexStream } from '@grpc/grpc-js'
@@ -43,15 +43,15 @@ import {
 import type { SessionHandler, SessionRequester } from './request-handler.ts'
 
 export interface SessionLimits {
-  /** Requests that have not been answered yet. */
+  /** Maximum number of requests without a response. */
   readonly openRequests: number
-  /** Bytes of those requests. */
+  /** Maximum bytes of those requests. */
   readonly openBytes: number
-  /**
-   * Encoded answers that the client has not taken; at this many, its requests are no longer read.
-   */
+  /** Bytes of unsent responses at which the client's requests are no longer read. */
   readonly unsentBytes: number
-  /** A client that takes nothing for so long, though answers wait, is cut off; milliseconds. */
+  /**
+   * A client that reads none of its pending responses for this many milliseconds is disconnected.
+   */
   readonly untakenMs: number
 }
 
@@ -64,32 +64,32 @@ export const DEFAULT_SESSION_LIMITS: SessionLimits = {
 
 export interface SessionServerOptions {
   readonly scheduler: Scheduler
-  /** The node's hybrid clock, read once a frame. */
+  /** The node's hybrid clock, read once per frame. */
   readonly clockReading: () => number
   readonly log: NetLog
   readonly limits?: SessionLimits
   /** Limits the bytes of open requests of all sessions together. Default: no limit. */
   readonly budget?: ByteBudget
-  /** Counts the requests that are not answered. */
+  /** Counts the requests without a response. */
   readonly load?: OpenRequests
-  /** Says who a caller is. Undefined = the cluster is insecure. */
+  /** Authenticates a caller. Undefined = the cluster is insecure. */
   readonly identify?: Identify | undefined
-  /** Holds the answers that clients have not taken. Default: no limit for all together. */
+  /** Limits the total bytes of responses that clients have not read. Default: no limit. */
   readonly untaken?: SharedRoom<Reader>
 }
 
-/** A frame is closed at this size, so that no single one is large. */
+/** A frame is closed once it reaches this many bytes. */
 const FRAME_BYTES = 1 << 18
 /**
- * After so many requests the rest of a frame waits for the next turn. Consensus gets in between,
- * and the client and other nodes work on one part while this node works on the next.
+ * Maximum requests handled per event loop turn; the rest of the frame waits for the next turn. This
+ * lets Raft work run in between, and pipelines the batch with the client and other nodes.
  */
 const REQUESTS_PER_TURN = 64
-/** Bounds the memory that a first frame of nothing but empty hellos can take. */
+/** Bounds the memory used by a first frame that consists of empty hellos. */
 const HELLO_PARTS_MAX = 1024
 
-// Field numbers and wire types of kv.proto's frames, which are taken apart and put together here
-// field by field.
+// Field numbers and wire types of the frames in kv.proto, which are decoded and encoded here field
+// by field.
 const CLIENT_FRAME_HELLO = 1
 const CLIENT_FRAME_REQUESTS = 2
 const CLIENT_FRAME_RENEWAL = 3
@@ -99,7 +99,7 @@ const SERVER_FRAME_ROUTES = 3
 const SERVER_FRAME_LEAVING = 4
 const SERVER_FRAME_CUT_OFF = 5
 const REQUEST_ID = 1
-/** Id of answers to requests whose own id is missing, unreadable or in use. */
+/** The response id for a request whose own id is missing, unreadable or in use. */
 const NO_ID = 0
 const VARINT = 0
 const LENGTH_DELIMITED = 2
@@ -137,7 +137,7 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
   private yields = false
   private leaving = false
   private isCutOff = false
-  /** Runs while answers wait. */
+  /** The slow-reader timeout; runs while responses are pending. */
   private patience: Timer | undefined
 
   constructor(call: Call, handler: SessionHandler, options: SessionServerOptions) {
@@ -166,7 +166,7 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
     call.on('cancelled', () => this.disconnect())
     call.on('error', () => this.disconnect())
     call.on('close', () => this.disconnect())
-    // Send the headers at once: they tell the client that the session is open.
+    // Send the headers immediately: they notify the client that the session is open.
     call.sendMetadata(new Metadata())
   }
 
@@ -206,7 +206,7 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
   }
 
   dismiss(): void {
-    this.endUnavailable('your rights have changed, or what you have shown has expired')
+    this.endUnavailable('your permissions have changed, or your credentials have expired')
   }
 
   private endUnavailable(reason: string): void {
@@ -224,7 +224,7 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
       const reader = wireReader(frame)
       let taken = 0
       for (; taken < REQUESTS_PER_TURN && reader.pos < reader.len; taken++) this.field(reader)
-      // Also at the end of a frame: the next one would hold back these answers.
+      // Also yield at the end of a frame: handling the next one would delay these responses.
       if (taken >= REQUESTS_PER_TURN / 2) this.putOff(frame.subarray(reader.pos))
     } catch (error) {
       const reason = textOf(error)
@@ -235,7 +235,10 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
     }
   }
 
-  /** The rest of a frame is a frame. It goes back into the stream, ahead of all later ones. */
+  /**
+   * Yields to the event loop. The remainder of a frame is itself a valid frame, so it is pushed
+   * back into the stream ahead of later ones.
+   */
   private putOff(rest: Buffer): void {
     const { scheduler } = this.options
     this.yields = true
@@ -249,7 +252,7 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
     })
   }
 
-  /** Reads on only while the client takes its answers. */
+  /** Backpressure: reads requests only while the client reads its responses. */
   private pauseOrResume(): void {
     const waits = this.yields || this.answers.unsentBytes >= this.limits.unsentBytes
     if (!this.connected || waits === this.call.isPaused()) return
@@ -263,7 +266,7 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
     const wireType = tag & 7
     if (wireType === LENGTH_DELIMITED && field === CLIENT_FRAME_REQUESTS) this.request(reader)
     else if (wireType === LENGTH_DELIMITED && field === CLIENT_FRAME_HELLO) {
-      throw invalid('a session says hello once')
+      throw invalid('a session must send only one hello')
     } else if (wireType === LENGTH_DELIMITED && field === CLIENT_FRAME_RENEWAL) {
       this.renew(wire.Renewal.decode(reader, reader.size()).token)
     } else reader.skipType(wireType, 0, field)
@@ -282,7 +285,8 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
       const start = reader.pos
       const tag = reader.tag()
       if (tag === ((CLIENT_FRAME_HELLO << 3) | LENGTH_DELIMITED)) {
-        if (parts.push(reader.bytes()) > HELLO_PARTS_MAX) throw invalid('a session says hello once')
+        if (parts.push(reader.bytes()) > HELLO_PARTS_MAX)
+          throw invalid('a session must send only one hello')
         others.push(frame.subarray(from, start))
         from = reader.pos
       } else reader.skipType(tag & 7, 0, tag >>> 3)
@@ -297,12 +301,14 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
     return Buffer.concat([...others, frame.subarray(from)])
   }
 
-  /** A session stays that of one user: what it has begun was allowed to that one. */
+  /**
+   * A session cannot change its user, because its running requests were authorized for that user.
+   */
   private renew(token: string): void {
     const next = this.options.identify?.({ certificate: undefined, untilMs: 0, token })
     if (next === undefined) return
     if (next.problem !== undefined) throw next.problem
-    if (next.user !== this.identity?.user) throw invalid('the token is of another user')
+    if (next.user !== this.identity?.user) throw invalid('the token belongs to another user')
     this.identity = next
   }
 
@@ -310,7 +316,7 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
     const size = reader.size()
     const start = reader.pos
     const end = start + size
-    if (end > reader.len) throw new RangeError('a request reaches beyond its frame')
+    if (end > reader.len) throw new RangeError('a request extends beyond its frame')
     const frameEnd = reader.len
     if (size > REQUEST_BYTES_MAX) {
       reader.pos = end
@@ -333,8 +339,8 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
   private accept(request: wire.Request, size: number): void {
     const { id } = request
     if (id === 0 || this.open.has(id)) {
-      const why = id === 0 ? 'a request needs an id' : `request id ${id} is open already`
-      this.refuse(NO_ID, invalid(`${why}; this one was not looked at`))
+      const why = id === 0 ? 'a request needs an id' : `request id ${id} is already in use`
+      this.refuse(NO_ID, invalid(`${why}; the request was not processed`))
       return
     }
     const problem = unknownEnumInBody(request as wire.Request & Readonly<Record<string, unknown>>)
@@ -367,7 +373,7 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
     runInScope(scope, () => this.handler.request(this, request))
   }
 
-  /** Refuses a request that cannot be decoded. Its id may still be readable. */
+  /** Rejects a request that cannot be decoded. Its id may still be readable. */
   private malformed(bytes: Uint8Array, problem: RingKvError): void {
     const id = idOf(bytes)
     const known = id !== NO_ID && !this.open.has(id)
@@ -380,7 +386,8 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
   private overloaded(): RingKvError {
     return new RingKvError(
       'OVERLOADED',
-      `this session has ${this.open.size} requests with ${this.openBytes} bytes open; wait for answers before sending more`,
+      `this session has ${this.open.size} requests with ${this.openBytes} bytes open; ` +
+        'wait for responses before sending more',
       { retryAfterMs: RETRY_AFTER_MS },
     )
   }
@@ -400,13 +407,13 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
         this.answers.add(SERVER_FRAME_RESPONSES, wire.Response, shrunk)
         return
       }
-      this.options.log({ kind: 'handler-failed', where: 'encoding an answer', error })
+      this.options.log({ kind: 'handler-failed', where: 'encoding a response', error })
       const failed = { id, error: request?.errorFor(error) ?? encodeError(asRingKvError(error)) }
       this.answers.add(SERVER_FRAME_RESPONSES, wire.Response, failed)
     }
   }
 
-  /** Ends the call when the client has taken the last answer. */
+  /** Runs after each flush. Ends a draining call once its last response has been sent. */
   private flushed(): void {
     const { unsentBytes, untakenBytes } = this.answers
     this.options.untaken?.holds(this, untakenBytes)
@@ -429,7 +436,7 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
     })
   }
 
-  /** Its answers are dropped. Whether its writes happened, the client finds out by their ids. */
+  /** Drops the pending responses. The client can resolve its writes by their operation ids. */
   cutOff(): void {
     if (!this.connected) return
     this.options.log({ kind: 'slow-reader', peer: this.peer })
@@ -437,7 +444,7 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
     cutOffCall(this.call)
   }
 
-  /** The client sends no more requests; it still gets every answer. */
+  /** The client has half-closed the stream; it still receives every response. */
   private drain(): void {
     this.draining = true
     this.answers.plan()
@@ -459,7 +466,7 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
   }
 }
 
-/** The id of a request whose rest may be garbage; 0 if it has none. */
+/** Extracts the id of a request that may otherwise be malformed; 0 if it has none. */
 function idOf(request: Uint8Array): number {
   try {
     const reader = wireReader(request)

@@ -1,14 +1,14 @@
 /**
- * How large one answer may be, and what is sent in place of a larger one. Lists that a client pages
- * through are cut far below this where they are made. Other answers to reads are refused, with the
- * limit in the error. A write that has happened is never reported as failed: its answer is sent
- * without the values that made it too large, and says so.
+ * The response size limit, and what is sent instead of a larger response. Paged results stay far
+ * below the limit. Other oversized read responses fail with an error that states the limit. A write
+ * that took effect is never reported as failed: its response is sent without the large values, and
+ * with a flag that says so.
  */
 import { RingKvError } from '../../base/errors.ts'
 import { encodeError } from './error-codec.ts'
 import type { wire } from './protobuf.ts'
 
-/** Most bytes of one answer, on every way to a client and between nodes. */
+/** Maximum bytes of one response, to a client or between nodes. */
 export const ANSWER_BYTES_MAX = 16 << 20
 
 /** `size` is absent if it is not known. */
@@ -16,11 +16,11 @@ export function answerTooLarge(size?: number): RingKvError {
   const has = size === undefined ? 'has' : `has ${size} bytes,`
   return new RingKvError(
     'ANSWER_TOO_LARGE',
-    `the answer ${has} more than the limit of ${ANSWER_BYTES_MAX} bytes: ask for less at once`,
+    `the response ${has} more than the limit of ${ANSWER_BYTES_MAX} bytes: request less at once`,
   )
 }
 
-/** The answer to send in place of `response`, which has `size` bytes and is too large. */
+/** The response to send instead of `response`, which is too large at `size` bytes. */
 export function shrunkAnswer(
   response: wire.Response.$Properties,
   size: number,

@@ -1,7 +1,6 @@
 /**
- * Conflicts between the wire and the domain (docs/design/04-versions-and-conflicts.md "What the
- * client learns"): those in an error, and those that the conflict log kept. If one answer has
- * several explanations, they are cut, so that they never make it large.
+ * Wire encoding of conflicts, in errors and from the conflict log. If a response has several
+ * explanations, they are truncated to keep it small.
  */
 import { keyBytes, timestamp, type KeyspaceId } from '../../base/ids.ts'
 import type { ConflictRecord } from '../../shard/rows/conflict-codec.ts'
@@ -15,14 +14,12 @@ import { keyOf, keyspaceOf, type RequestContext } from './request-context.ts'
 import { encodeValue } from './value-codec.ts'
 import { encodeOutcome, encodePolicy } from './write-codec.ts'
 
-/** The name of a keyspace, for people. */
+/** Returns the display name of a keyspace. */
 export type KeyspaceNames = (keyspace: KeyspaceId) => string
 
 type ConflictsRead = Extract<Read, { readonly kind: 'conflicts' }>
 
-/**
- * Conflicts of one answer if the client does not say how many, and the most that it may ask for.
- */
+/** The default and maximum number of conflicts per response. */
 const CONFLICTS_DEFAULT = 20
 const CONFLICTS_MAX = 1000
 
@@ -99,7 +96,7 @@ function encodeSide(side: ConflictSide): wire.ConflictSide.$Properties {
 }
 
 function encodeClock({ actors, counters, dropped }: VectorClock): wire.VectorClock.$Properties {
-  // Without a prototype, so that every name of an actor is a safe key.
+  // No prototype, so that every actor name is a safe key.
   const byActor = Object.create(null) as Record<string, number>
   actors.forEach((actor, at) => (byActor[actor] = counters[at]!))
   return { counters: byActor, dropped }

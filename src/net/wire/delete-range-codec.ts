@@ -1,4 +1,4 @@
-/** Deletes of a range between the wire and the domain. */
+/** Decodes and validates range deletes. */
 import type { Key, KeyspaceId, Token } from '../../base/ids.ts'
 import { partitionOf, tokenOf } from '../../base/token.ts'
 import type { wire } from './protobuf.ts'
@@ -7,7 +7,7 @@ import { boundOf, invalid, keyOf, keyspaceOf, type RequestContext } from './requ
 
 export interface DeleteRange {
   readonly keyspace: KeyspaceId
-  /** Bytes that make the partition. */
+  /** The partition part of the keys. */
   readonly partition: Key
   readonly token: Token
   readonly start: Key
@@ -26,7 +26,7 @@ export function decodeDeleteRange(
   const start = boundOf(context, request.start)
   const end = boundOf(context, request.end)
   if (prefix !== '' && (start !== '' || end !== '')) {
-    throw invalid('give a prefix, or start and end, not both')
+    throw invalid('specify either a prefix or start and end, not both')
   }
   return {
     keyspace: id,

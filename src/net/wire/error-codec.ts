@@ -1,7 +1,7 @@
 /**
- * Errors on the wire: the closed set of base/errors.ts, by number and name, with the details that a
- * program needs beside the text. On unary calls the same message travels in the trailers, beside
- * the gRPC status of its code.
+ * Wire encoding of errors: the closed set of codes in base/errors.ts, by number and name, with
+ * machine-readable details. On unary calls the same message is sent in a trailer, along with the
+ * corresponding gRPC status.
  */
 import { type status, Metadata } from '@grpc/grpc-js'
 import { ERROR_TABLE, errorCodeOfWire, RingKvError } from '../../base/errors.ts'
@@ -13,26 +13,28 @@ import { encodeOperationId } from './operation-id-codec.ts'
 import { encodeMessage, wire } from './protobuf.ts'
 import { statusDetails } from './status-details.ts'
 
-/** What `RingKvError.details` may hold on a server; all parts are optional. */
+/** The contents of `RingKvError.details` on a server; all fields are optional. */
 interface ErrorDetails {
-  /** Of `CONFLICT`: one explanation per key that could not be resolved. */
+  /** For `CONFLICT`: one explanation per key that could not be resolved. */
   readonly conflicts?: readonly RefusedWrite[]
-  /** Of `OVERLOADED`: when to try again, in milliseconds. */
+  /** For `OVERLOADED`: the suggested retry delay, in milliseconds. */
   readonly retryAfterMs?: number
-  /** Of `OUTCOME_UNKNOWN`: the id to resolve, where the gateway minted it. */
+  /** For `OUTCOME_UNKNOWN`: the id to resolve, if the gateway generated it. */
   readonly operation?: OperationId
 }
 
 /** Trailer of a failed unary call: the encoded `Error`. */
 export const ERROR_TRAILER = 'ringkv-error-bin'
-/** Bytes of the trailer before base64, which adds a third. */
+/** Maximum bytes of the trailer before base64, which adds a third. */
 const TRAILER_BYTES_MAX = 4096
-/** UTF-16 code units of the text, which travels twice: in the trailer and in the status. */
+/**
+ * Maximum UTF-16 code units of the message, which is sent twice: in the trailer and in the status.
+ */
 const MESSAGE_CHARACTERS_MAX = 512
 
 /**
- * Any thrown value as a coded error. A value that is no `RingKvError` is a bug: its text stays in
- * the server's log.
+ * Converts any thrown value to a coded error. Anything but a `RingKvError` is a bug, and its text
+ * appears only in the server's log.
  */
 export function asRingKvError(error: unknown): RingKvError {
   return error instanceof RingKvError
@@ -65,7 +67,7 @@ export interface CallStatus {
   readonly metadata: Metadata
 }
 
-/** The status of a unary call that is answered by `error`. */
+/** The gRPC status for a unary call that fails with `error`. */
 export function statusOfError(error: wire.Error.$Properties): CallStatus {
   const metadata = new Metadata()
   metadata.set(ERROR_TRAILER, encodeTrailer(error))
@@ -80,9 +82,9 @@ export function statusOfError(error: wire.Error.$Properties): CallStatus {
 }
 
 /**
- * gRPC libraries take 8 KiB of trailers in all. On more they fail the call or its connection.
- * Conflicts can be read again (`Conflicts`), so they lose their values first, and then some are
- * left out.
+ * gRPC libraries accept 8 KiB of trailers in total, and fail the call or connection beyond that.
+ * Conflicts can be fetched again (`Conflicts`), so their values are dropped first, and then whole
+ * conflicts.
  */
 function encodeTrailer(error: wire.Error.$Properties): Buffer {
   const message = cutText(error.message ?? '')
@@ -110,8 +112,8 @@ function cutText(text: string): string {
 }
 
 /**
- * The error that the other end threw, if the failed call carries it. Conflicts are left out: calls
- * between nodes have none.
+ * Returns the remote error if the failed call carries one. Conflicts are omitted: node-to-node
+ * calls have none.
  */
 export function errorOfStatus(failed: { readonly metadata?: Metadata }): RingKvError | undefined {
   const [trailer] = failed.metadata?.get(ERROR_TRAILER) ?? []
@@ -124,7 +126,7 @@ export function errorOfStatus(failed: { readonly metadata?: Metadata }): RingKvE
   )
 }
 
-/** When to try again, in milliseconds; 0 = the error does not say. */
+/** The suggested retry delay, in milliseconds; 0 = none. */
 export function retryAfterMsOf({ details }: RingKvError): number {
   return (details as ErrorDetails | undefined)?.retryAfterMs ?? 0
 }

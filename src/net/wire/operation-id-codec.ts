@@ -1,28 +1,31 @@
 /**
- * Operation ids between the wire (16 bytes of client id) and the domain (32 hexadecimal digits). On
- * a session the client names its id once, in its hello, and leaves it out of every request. So the
- * text of the id is made once a session, not once a request.
+ * Converts operation ids between the wire form (a 16-byte client id) and the internal form (32
+ * hexadecimal digits). On a session the client sends its id only in the hello, so it is converted
+ * once per session and not per request.
  */
 import { timestamp, type OperationId } from '../../base/ids.ts'
 import { CLIENT_BYTES } from '../../base/operation-ids.ts'
 import type { wire } from './protobuf.ts'
 import { bytesOf, invalid } from './request-context.ts'
 
-/** Header of a write as the gateway uses it. */
+/** A decoded write header. */
 export interface WriteHeader {
-  /** Undefined on a unary request that brought none: the gateway mints one. */
+  /** Undefined if a unary request has none; the gateway then generates one. */
   readonly id: OperationId | undefined
   readonly lowWater: number
   /**
-   * True if the write was sent before, on any connection: only a recorded answer counts now
-   * (docs/design/05-transactions.md "When an answer is final").
+   * True if the write was sent before, on any connection. It may have taken effect, so only a reply
+   * recorded by the shard is conclusive.
    */
   readonly resent: boolean
 }
 
 const NO_HEADER: WriteHeader = { id: undefined, lowWater: 0, resent: false }
 
-/** The client id of a hello as text. @throws RingKvError INVALID_ARGUMENT unless it has 16 bytes */
+/**
+ * Converts a client id to text.
+ * @throws RingKvError INVALID_ARGUMENT unless it has 16 bytes
+ */
 export function decodeClientId(bytes: Uint8Array | null | undefined): string {
   const client = bytesOf(bytes)
   if (client.length !== CLIENT_BYTES) {
@@ -76,7 +79,9 @@ export function decodeOperationId(
   }
 }
 
-/** The id as its client knows it: without the user that a gateway may have appended. */
+/**
+ * Encodes the id as its client knows it, without the user name that a gateway may have appended.
+ */
 export function encodeOperationId(id: OperationId): wire.OperationId.$Properties {
   const client = Buffer.from(id.client.slice(0, 2 * CLIENT_BYTES), 'hex')
   return { client, sequence: id.sequence, expiry: id.expiry }

@@ -1,8 +1,7 @@
-/** Partition rules of keyspaces on the wire. */
+/** Wire encoding of keyspace partition rules. */
 import type { PartitionRule } from '../../base/token.ts'
 import { wire } from './protobuf.ts'
 
-/** A partition rule as clients learn it. */
 export function encodePartition(rule: PartitionRule): wire.PartitionRule.$Properties {
   switch (rule.kind) {
     case 'key':

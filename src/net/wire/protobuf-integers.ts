@@ -1,19 +1,18 @@
 /**
- * How 64-bit integers cross the wire. protobufjs offers `Long` objects or numbers that round.
+ * Exact 64-bit integers for protobuf. protobufjs offers `Long` objects or numbers that round;
  * RingKV uses neither:
  *
- * - `uint64` is a safe integer (timestamps, indexes, ids). Anything above 2^53 − 1 is refused, in
+ * - `uint64` is a safe integer (timestamps, indexes, ids). Anything above 2^53 − 1 is rejected in
  *   both directions, and so is a `bigint`, which the library would silently write as 0.
- * - `sint64` is a `bigint`, exact over the whole range −2^63 … 2^63 − 1 (the values that people
- *   store).
+ * - `sint64` is a `bigint`, exact over the whole range −2^63 … 2^63 − 1 (stored values).
  *
- * The methods go on the reader and writer classes of the generated code. The library's own classes
- * stay untouched: the application may use them too. scripts/generate.mjs rejects a proto file with
- * another kind of 64-bit integer.
+ * The methods are installed on the private reader and writer classes of the generated code. The
+ * library's own classes are not modified, because the application may use them too.
+ * scripts/generate.mjs rejects a proto file with any other 64-bit integer type.
  */
 import { INT_MAX, INT_MIN } from '../../versions/value.ts'
 
-/** What the replaced methods see of a reader: the library's own fields. */
+/** The library's reader fields that the replaced methods use. */
 interface ReaderState {
   readonly buf: Uint8Array
   pos: number
@@ -31,9 +30,9 @@ const VARINT_BYTES_MAX = 10
 /** Seven bytes of a varint carry 49 bits, which a number holds exactly. */
 const LOW_BYTES = 7
 const LOW_BITS = 49
-/** Zigzag doubles: below this the doubled number is still exact. */
+/** Zigzag encoding doubles the value; below this limit the result is still an exact number. */
 const ZIGZAG_NUMBER_LIMIT = 2n ** 51n
-/** From here on the tenth byte of a varint would carry more than the 64th bit. */
+/** At or above this, the tenth byte of a varint would carry more than the 64th bit. */
 const HIGH_LIMIT = 2 ** (64 - LOW_BITS)
 
 function outOfRange(reader: ReaderState): RangeError {
@@ -103,8 +102,9 @@ function writeUint64s(this: WriterState, values: readonly number[]): WriterState
 }
 
 function writeSint64(this: WriterState, value: bigint): WriterState {
-  if (typeof value !== 'bigint') throw new TypeError(`sint64 wants a bigint, got ${typeof value}`)
-  if (value < INT_MIN || value > INT_MAX) throw new RangeError(`sint64 of ${value}`)
+  if (typeof value !== 'bigint')
+    throw new TypeError(`sint64 requires a bigint, got ${typeof value}`)
+  if (value < INT_MIN || value > INT_MAX) throw new RangeError(`sint64 out of range: ${value}`)
   this._reserve(VARINT_BYTES_MAX)
   const { buf } = this
   if (value < ZIGZAG_NUMBER_LIMIT && value >= -ZIGZAG_NUMBER_LIMIT) {
@@ -124,12 +124,14 @@ function writeSint64(this: WriterState, value: bigint): WriterState {
 
 function checkedUint64(value: number): number {
   if (!Number.isSafeInteger(value) || value < 0) {
-    throw new RangeError(`uint64 wants a safe integer from 0 on, got ${typeof value} ${value}`)
+    throw new RangeError(
+      `uint64 requires a non-negative safe integer, got ${typeof value} ${value}`,
+    )
   }
   return value
 }
 
-/** Writes `value` (0 … 2^53 − 1) and returns the position behind it. */
+/** Writes `value` (0 … 2^53 − 1) and returns the position after it. */
 function putVarint(buffer: Uint8Array, start: number, value: number): number {
   let at = start
   let rest = value

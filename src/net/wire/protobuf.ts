@@ -15,7 +15,7 @@ Object.assign(Writer.prototype, WRITER_METHODS)
 
 export { wire, Writer as WireWriter } from '../../gen/ringkv.js'
 
-/** What every generated message class can do. */
+/** The static methods of every generated message class. */
 export interface MessageType<Properties, Message> {
   encode(message: Properties, writer?: protobuf.Writer): protobuf.Writer
   decode(bytes: Uint8Array | protobuf.Reader, length?: number): Message
@@ -39,9 +39,8 @@ const SCRATCH_BYTES_MAX = 1 << 20
 let scratch = new Writer()
 
 /**
- * Encodes one message into a buffer of its own, exactly sized. Frames of many small messages are
- * built in one scratch buffer that stays grown, which saves the copies of growing it anew each
- * time.
+ * Encodes one message into its own, exactly sized buffer. Encoding uses a shared scratch buffer
+ * that keeps its size, which avoids regrowing it for every message.
  */
 export function encodeMessage<Properties>(
   type: Pick<MessageType<Properties, unknown>, 'encode'>,

@@ -1,7 +1,7 @@
 /**
- * Reads between the wire and the domain. A scan goes page by page over shards. No node keeps
- * anything between pages: the cursor that the client brings back has the position and the snapshot
- * time, so all pages are one cut.
+ * Decodes reads and encodes rows and scan cursors. Scans are paged and stateless on the server: the
+ * cursor that the client sends back contains the position and the snapshot timestamp, so all pages
+ * read one snapshot.
  */
 import { ByteReader, ByteWriter, MalformedBytes } from '../../base/bytes.ts'
 import {
@@ -28,24 +28,24 @@ export interface ScanPage {
   readonly rule: PartitionRule
   /** Only this partition's token; undefined = the whole ring. */
   readonly token: Token | undefined
-  /** Whether a key is of that partition: another one may share its token. */
+  /** Whether a key belongs to that partition; another partition may have the same token. */
   readonly isOfPartition: (key: Key) => boolean
   readonly start: Key
   /** Exclusive; empty = unbounded. */
   readonly end: Key
-  /** Continue behind this position; undefined = from the beginning. */
+  /** Continue after this position; undefined = from the start. */
   readonly after: ScanPosition | undefined
   /**
    * End of the part of the ring that is read, exclusive; undefined = the scan is not divided into
    * parts.
    */
   readonly until: number | undefined
-  /** Snapshot time; 0 = the first shard asked chooses. */
+  /** Snapshot timestamp; 0 = the first shard that is read chooses it. */
   readonly at: Timestamp
-  /** Most rows of this page. */
+  /** Maximum rows of this page. */
   readonly limit: number
   readonly keysOnly: boolean
-  /** True if followers may answer too. */
+  /** True if followers may serve the page. */
   readonly anyReplica: boolean
 }
 
@@ -54,17 +54,17 @@ export interface ScanPosition {
   readonly key: Key
 }
 
-/** Rows of a page if the client does not say how many, and the most that it may ask for. */
+/** The default and maximum number of rows per page. */
 const SCAN_ROWS_DEFAULT = 1000
 const SCAN_ROWS_MAX = 10_000
 
-/** Most keys of one `BatchGet`. */
+/** Maximum keys per `BatchGet`. */
 const BATCH_KEYS_MAX = 10_000
 
 /** The first version did not name the keyspace. */
 const CURSOR_VERSION_BARE = 1
 const CURSOR_VERSION = 2
-/** Of a part of a scan: names its end, too. */
+/** The cursor of a scan part also contains the part's end. */
 const CURSOR_VERSION_PART = 3
 
 /** @throws RingKvError KEYSPACE_UNKNOWN, KEY_INVALID */
@@ -124,7 +124,7 @@ export function decodeScan(
   }
 }
 
-/** The least key above every key that begins with `prefix`; empty if there is none. */
+/** The least key above every key that starts with `prefix`; empty if there is none. */
 export function endOfPrefix(prefix: Key): Key {
   let last = prefix.length - 1
   while (last >= 0 && prefix.charCodeAt(last) === 0xff) last--
@@ -133,8 +133,8 @@ export function endOfPrefix(prefix: Key): Key {
 }
 
 /**
- * Opaque to clients: where the next page begins, in which keyspace, and the snapshot time of all
- * pages.
+ * Encodes an opaque cursor: the keyspace, the position of the next page, and the snapshot
+ * timestamp.
  * @param until as in `ScanPage`
  */
 export function encodeCursor(
@@ -166,7 +166,7 @@ function decodeCursor(
     if (version !== CURSOR_VERSION_BARE && reader.varint() !== keyspace) {
       throw new RingKvError(
         'KEYSPACE_UNKNOWN',
-        'the keyspace that was scanned was dropped, and another one has its name now: begin the scan anew',
+        'the keyspace was dropped and recreated during the scan: restart the scan',
       )
     }
     const token = reader.u32be()
@@ -176,7 +176,7 @@ function decodeCursor(
     return { position: { token, key }, at, until }
   } catch (error) {
     if (!(error instanceof MalformedBytes)) throw error
-    throw invalid('the cursor is not one that a scan gave out')
+    throw invalid('the cursor was not issued by a scan')
   }
 }
 

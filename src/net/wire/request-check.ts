@@ -1,8 +1,7 @@
 /**
- * Checks that protobuf does not make. It would take an enum number that this version does not know
- * for the default. If an integer is not exact, or a text is not UTF-8, it fails without naming the
- * field. The checks use tables that are generated from the proto files, so they cover new fields
- * and enums at once.
+ * Request validation beyond protobuf's. Protobuf would treat an unknown enum number as the default,
+ * and fails on an inexact integer or invalid UTF-8 without naming the field. The checks use tables
+ * generated from the proto files, so they cover new fields and enums automatically.
  */
 import { isUtf8 } from 'node:buffer'
 import { ENUMS, MESSAGES, REQUESTS } from '../../gen/schema.js'
@@ -17,10 +16,10 @@ const SINT64_BITS = 64n
 const VARINT_BYTES_MAX = 10
 
 type Fields = Readonly<Record<string, unknown>>
-/** Returns what is wrong, beginning with the path in the message; undefined = nothing. */
+/** Returns the problem, prefixed with the field path; undefined = valid. */
 type Check = (message: Fields) => string | undefined
 
-/** A unary request that could not be decoded, in place of its message. */
+/** Replaces the message of a unary request that could not be decoded. */
 export class UndecodableRequest {
   readonly error: RingKvError
 
@@ -65,8 +64,8 @@ export function tooLarge(size: number, bytesMax: number): RingKvError {
 }
 
 /**
- * Why the bytes of a message could not be decoded, with the field's name where an integer or a text
- * is at fault.
+ * The error for a message that could not be decoded. It names the field if an integer or a string
+ * is invalid.
  */
 export function undecodable(type: string, bytes: Uint8Array, error: unknown): RingKvError {
   const reason = error instanceof Error ? error.message : String(error)
@@ -92,7 +91,7 @@ export function unknownEnumInBody(request: Fields & { body?: string }): RingKvEr
 
 const checks = new Map<string, Check | undefined>()
 
-/** The check of a message type; undefined where neither it nor anything in it has an enum. */
+/** The check for a message type; undefined if the type contains no enum at any depth. */
 function checkOf(type: string): Check | undefined {
   if (checks.has(type)) return checks.get(type)
   checks.set(type, undefined)
@@ -118,7 +117,7 @@ function checkOf(type: string): Check | undefined {
   return check
 }
 
-/** Made at first use: clients import this file and check nothing. */
+/** Built at first use, because clients import this file but check nothing. */
 let bodyChecks: ReadonlyMap<string, Check> | undefined
 
 function checksOfBodies(): ReadonlyMap<string, Check> {
@@ -133,7 +132,7 @@ function checksOfBodies(): ReadonlyMap<string, Check> {
 
 type ValueCheck = (value: unknown) => string | undefined
 
-/** A path is put together only for a request that is wrong. */
+/** Prepends a path step. Paths are built only for invalid requests. */
 function behind(step: string, problem: string | undefined): string | undefined {
   return problem === undefined ? undefined : step + problem
 }
@@ -160,12 +159,13 @@ function enumCheck(name: string): ValueCheck {
   return (value) =>
     value === null || value === undefined || numbers.has(value)
       ? undefined
-      : ` has the number ${Number(value)}, which ${name} does not have; known are ${known.join(', ')}`
+      : ` has the number ${Number(value)}, which ${name} does not define; ` +
+        `valid values: ${known.join(', ')}`
 }
 
 // ---- integers and texts -------------------------------------------------------------------------
 
-/** Only after decoding has failed. Undefined if no integer or text is at fault. */
+/** Called only after decoding has failed. Returns undefined if no integer or string is invalid. */
 function scalarProblem(type: string, bytes: Uint8Array): string | undefined {
   try {
     return scalarsOf(type, wireReader(bytes), bytes.length, '')
@@ -214,7 +214,7 @@ function integer(reader: WireReader, kind: 'uint64' | 'sint64', path: string): s
     if (byte < 0x80) break
   }
   if (kind === 'uint64' && value > UINT64_MAX) {
-    return `${path} is ${value}, more than ${UINT64_MAX} (2^53 - 1), the largest that RingKV takes`
+    return `${path} is ${value}, more than ${UINT64_MAX} (2^53 - 1), the largest that RingKV accepts`
   }
   return value >> SINT64_BITS > 0n ? `${path} does not fit 64 bits` : undefined
 }

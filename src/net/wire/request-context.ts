@@ -1,8 +1,8 @@
 /**
- * What decoding a request depends on besides its bytes: which keyspaces exist, and the limits in
- * force. Every check that needs no stored data happens here, at the edge, so that bad input is
- * refused before it costs a shard anything (docs/design/10-operations.md "Limits before work").
- * Shards check again at apply, with the limits in the entry.
+ * The state that request decoding depends on: the existing keyspaces and the current limits. Every
+ * check that needs no stored data happens here, at the edge, so that bad input is rejected before
+ * it costs a shard anything. Shards check again at apply time, with the limits recorded in the log
+ * entry.
  */
 import { RingKvError } from '../../base/errors.ts'
 import { keyOfBytes, keyText, type Key, type KeyspaceId } from '../../base/ids.ts'
@@ -11,7 +11,7 @@ import { textPrefix } from '../../base/text.ts'
 import type { Limits } from '../../shard/messages/command.ts'
 import { actorProblem } from '../../versions/actor.ts'
 
-/** A keyspace as requests need it. */
+/** The keyspace fields that request decoding needs. */
 export interface KeyspaceRef {
   readonly id: KeyspaceId
   readonly partition: PartitionRule
@@ -47,8 +47,8 @@ export function keyspaceOf(context: RequestContext, name: string | null | undefi
 }
 
 /**
- * This node knows no keyspace of this name. One may have been created just now through another
- * node, even if an earlier one of this name was dropped.
+ * This node knows no keyspace of this name. It may just have been created through another node,
+ * even if an earlier keyspace of this name was dropped.
  */
 export class UnheardKeyspace extends RingKvError {
   readonly keyspace: string
@@ -69,7 +69,7 @@ export function unknownKeyspace(
   return new RingKvError('KEYSPACE_UNKNOWN', message)
 }
 
-/** @throws RingKvError KEY_INVALID for an empty or too long key */
+/** @throws RingKvError KEY_INVALID if the key is empty or too long */
 export function keyOf(context: RequestContext, bytes: Uint8Array | null | undefined): Key {
   const size = bytes?.length ?? 0
   if (size === 0 || size > context.limits.keyBytes) {

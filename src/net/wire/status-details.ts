@@ -1,4 +1,6 @@
-/** The text of a gRPC status, which travels percent-encoded in the `grpc-message` trailer. */
+/**
+ * Sanitizes the text of a gRPC status, which is sent percent-encoded in the `grpc-message` trailer.
+ */
 import { wellFormed } from '../../base/text.ts'
 
 /**
@@ -8,9 +10,9 @@ import { wellFormed } from '../../base/text.ts'
 const ENCODED_BYTES_MAX = 2048
 const ELLIPSIS_BYTES = encodeURI('…').length
 
-/** Any text, changed so that gRPC can send it: valid Unicode of bounded size. */
+/** Converts any text to one that gRPC can send: valid Unicode of bounded size. */
 export function statusDetails(text: string): string {
-  // A pair that this cut splits lies beyond the size limit, so it is removed below.
+  // A surrogate pair that this slice splits is beyond the size limit, so it is removed below.
   const valid = wellFormed(text.slice(0, ENCODED_BYTES_MAX + 1))
   if (encodeURI(valid).length <= ENCODED_BYTES_MAX) return valid
   let kept = ''

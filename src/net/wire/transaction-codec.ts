@@ -1,8 +1,7 @@
 /**
- * Transactions between the wire and the domain: one-shot ones (`Transact`), the end of interactive
- * ones (`Commit`), and the question for the outcome of one (`Resolve`). Limits are checked while
- * decoding, so a transaction that is too large is refused before anything is prepared. The error
- * names the limit and the value found (docs/design/05-transactions.md "Limits").
+ * Decodes one-shot transactions (`Transact`), commits of interactive ones (`Commit`), and outcome
+ * queries (`Resolve`). Limits are checked while decoding, so an oversized transaction is rejected
+ * before anything is prepared. The error states the limit and the actual value.
  */
 import { RingKvError } from '../../base/errors.ts'
 import {
@@ -44,20 +43,20 @@ export interface CommitSet {
   readonly writes: readonly WriteOperation[]
   /** As in `OneShot`. */
   readonly age: Timestamp
-  /** Why it cannot commit any more. An earlier request with the same id may have committed. */
+  /**
+   * Why the transaction can no longer commit. An earlier request with the same id may have
+   * committed.
+   */
   readonly outdated: RingKvError | undefined
 }
 
-/** A key that an operation names, for asking what became of it. */
+/** A key of an operation whose outcome is being resolved. */
 export interface NamedKey {
   readonly keyspace: KeyspaceId
   readonly key: Key
 }
 
-/**
- * Rows that one range of a read set may hold (docs/design/05-transactions.md "Interactive
- * transactions live in the client").
- */
+/** Maximum rows in one range of a read set. */
 const RANGE_ROWS_MAX = 1000
 
 type Relation = '=' | '!=' | '<' | '>'
@@ -116,8 +115,8 @@ export function decodeCommit(
 }
 
 /**
- * The keyspace that was read must be the one that its name means now. A keyspace that was dropped
- * and made again has other partitions and other rows.
+ * Detects a keyspace that was dropped and recreated since it was read: the new one has other
+ * partitions and rows.
  */
 function replacedKeyspace(
   context: RequestContext,
@@ -125,7 +124,7 @@ function replacedKeyspace(
 ): RingKvError | undefined {
   for (const { keyspace, keyspaceId } of read) {
     if (!keyspaceId || keyspaceOf(context, keyspace).id === keyspaceId) continue
-    const message = `the keyspace "${keyspace ?? ''}" was dropped and made again while the transaction ran`
+    const message = `the keyspace "${keyspace ?? ''}" was dropped and recreated during the transaction`
     return new RingKvError('RETRY', message)
   }
   return undefined
@@ -154,7 +153,7 @@ function decodeOperation(
 ): TransactOperation {
   const { get } = operation
   if (get === null || get === undefined) return decodeWrite(context, operation)
-  if ((get.at ?? 0) !== 0) throw invalid('a get inside a transaction reads at no other time')
+  if ((get.at ?? 0) !== 0) throw invalid('a get inside a transaction cannot specify a read time')
   const keyspace = keyspaceOf(context, get.keyspace).id
   return { op: 'get', keyspace, key: keyOf(context, get.key) }
 }
@@ -171,7 +170,7 @@ function decodeWrite(
   if (operation.listRemove) return decodeListEdit(context, 'remove', operation.listRemove)
   throw invalid(
     operation.get
-      ? 'a commit takes writes only; what was read goes into its read set'
+      ? 'a commit accepts only writes; reads belong in its read set'
       : 'an operation is missing, or of a kind that this server does not know',
   )
 }
@@ -289,15 +288,17 @@ function operationBytes(operation: TransactOperation): number {
   }
 }
 
-/** What a transaction did, as the gateway knows it. */
+/** The outcome of a transaction at the gateway. */
 export interface TransactOutcome {
   readonly succeeded: boolean
   /** One per operation of the branch, in order. */
   readonly results: readonly (WriteResult | ReadRow)[]
   readonly timestamp: Timestamp
-  /** True for a repeated answer whose results are not known exactly any more, and are left out. */
+  /**
+   * True in the response to a retry if the results are no longer known exactly, and are omitted.
+   */
   readonly resultsForgotten?: boolean
-  /** True if the transaction happened but its results are too large for an answer. */
+  /** True if the transaction committed but its results exceed the response size limit. */
   readonly resultsTooLarge?: boolean
 }
 

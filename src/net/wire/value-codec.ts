@@ -1,7 +1,7 @@
 /**
- * Values between the wire and the domain. Byte strings are passed on as views, in both directions:
- * a value that a request brings is encoded into a command within the same turn, and a value that an
- * answer carries is never changed.
+ * Wire encoding of values. Byte strings are passed as views in both directions. That is safe
+ * because a request's value is encoded into a command within the same event loop turn, and a
+ * response's value is never modified.
  */
 import { unreachable } from '../../base/assert.ts'
 import type { Scalar, Value } from '../../versions/value.ts'

@@ -1,6 +1,6 @@
 /**
- * Watches between the wire and the domain. For each part of the ring, a resume token says up to
- * which timestamp everything was sent. It names tokens of the ring, not shards, so that it is valid
+ * Decodes watch requests, and encodes resume tokens. A resume token records a resolved timestamp
+ * for each range of the ring. It refers to ring positions and not to shards, so it stays valid
  * after splits and on every node.
  */
 import { ByteReader, ByteWriter, MalformedBytes } from '../../base/bytes.ts'
@@ -34,7 +34,7 @@ export interface Watch {
   /** Exclusive; empty = unbounded. */
   readonly end: Key
   /**
-   * Where to go on, in ring order and without gaps: the whole ring, or the one token of a single
+   * Where to resume, in ring order and without gaps: the whole ring, or the position of a single
    * key.
    */
   readonly from: readonly ResolvedRange[]
@@ -49,7 +49,7 @@ interface ResumeToken {
 /** The first version did not name the keyspace. */
 const TOKEN_VERSION_BARE = 1
 const TOKEN_VERSION = 2
-/** Most ranges of a token. Beyond that neighbours are joined, and more events are repeated. */
+/** Maximum ranges per token. Beyond it, adjacent ranges are merged, so more events are repeated. */
 export const TOKEN_RANGES_MAX = 256
 
 /**
@@ -61,7 +61,7 @@ export function decodeWatch(
   request: wire.WatchRequest.$Properties,
   cluster?: number,
 ): Watch {
-  // First, so that a token of another cluster is reported as that whatever else is wrong.
+  // Decoded first, so that a token from another cluster is reported ahead of any other error.
   const resume = decodeResumeToken(bytesOf(request.token), cluster)
   const keyspace = keyspaceOf(context, request.keyspace)
   const key = boundOf(context, request.key)
@@ -70,13 +70,13 @@ export function decodeWatch(
   const end = boundOf(context, request.end)
   const chosen = [key !== '', prefix !== '', start !== '' || end !== '']
   if (chosen.filter(Boolean).length > 1) {
-    throw invalid('a watch takes a key, or a prefix, or start and end, only one of them')
+    throw invalid('a watch takes only one of key, prefix, or start and end')
   }
   const { id } = keyspace
   if (resume?.keyspace !== undefined && resume.keyspace !== id) {
     throw new RingKvError(
       'KEYSPACE_UNKNOWN',
-      'the keyspace that was watched was dropped, and another one has its name now: watch that from now on',
+      'the watched keyspace was dropped and recreated: start a new watch',
     )
   }
   if (key !== '') {
@@ -104,7 +104,7 @@ function rangesOf(
       resolved,
     }))
   if (ranges[0]?.start !== start || ranges.at(-1)?.end !== end) {
-    throw invalid('the token is of a watch that did not cover these keys')
+    throw invalid('the token belongs to a watch that did not cover these keys')
   }
   return ranges
 }
@@ -130,7 +130,7 @@ function atMost(count: number, ranges: readonly ResolvedRange[]): readonly Resol
   return Array.from({ length: count }, (_, part) => joined(ranges.slice(cut(part), cut(part + 1))))
 }
 
-/** Joins the neighbours whose timestamps are closest, which repeats the fewest events. */
+/** Merges the adjacent ranges whose timestamps are closest, which repeats the fewest events. */
 function withSpaceForMark(ranges: readonly ResolvedRange[]): readonly ResolvedRange[] {
   const parts = [...ranges]
   while (parts.length > TOKEN_RANGES_MAX - MARK_RANGES) {
@@ -177,6 +177,6 @@ function readToken(bytes: Uint8Array): ResumeToken {
     return { keyspace, ranges }
   } catch (error) {
     if (!(error instanceof MalformedBytes)) throw error
-    throw invalid('the token is not one that a watch gave out')
+    throw invalid('the token was not issued by a watch')
   }
 }

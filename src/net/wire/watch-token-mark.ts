@@ -2,19 +2,18 @@
  * The mark of a resume token: a fingerprint of the cluster id, and a nonce.
  *
  * Nodes of earlier releases reject a token with an unknown version or with extra bytes, and a watch
- * must be able to move to such a node during a rolling upgrade. So the mark is written as five
- * extra ranges, whose widths are 1, three numbers, and 1. They have the timestamp of the range next
- * to them. To an earlier release they are only more cuts in the ring.
+ * must be able to move to such a node during a rolling upgrade. The mark is therefore encoded as
+ * five extra ranges, whose widths are 1, three numbers, and 1. They have the timestamp of the
+ * adjacent range, so to an earlier release they are just a finer division of the ring.
  *
- * In a token of the whole ring they are cut from the first range. A token of one ring position has
- * them before that position, or behind it if there is no space before.
+ * In a token for the whole ring they are carved out of the first range. A token for one ring
+ * position has them before that position, or after it if there is no space before.
  */
 import { createHash } from 'node:crypto'
 import { timestamp, TOKEN_END, type Timestamp } from '../../base/ids.ts'
 
 /**
- * A part of the ring, [start, end), and up to which timestamp it is resolved; 0 = it is watched
- * from the beginning of the watch.
+ * A range of the ring, [start, end), and its resolved timestamp; 0 = from the start of the watch.
  */
 export interface ResolvedRange {
   readonly start: number
@@ -76,7 +75,7 @@ export function withoutMark(ranges: readonly ResolvedRange[]): {
   return { ranges: trailing === undefined ? ranges : ranges.slice(0, 1), cluster: trailing }
 }
 
-/** One range that covers these adjacent ones, and claims no more than any of them. */
+/** Merges adjacent ranges into one, with the minimum of their resolved timestamps. */
 export function joined(ranges: readonly ResolvedRange[]): ResolvedRange {
   const resolved = timestamp(Math.min(...ranges.map((range) => range.resolved)))
   return { start: ranges[0]!.start, end: ranges.at(-1)!.end, resolved }

@@ -1,7 +1,7 @@
 /**
- * Single-key writes between the wire and the domain, and what they answer. Every function that
- * decodes throws a `RingKvError` (KEYSPACE_UNKNOWN, KEY_INVALID, VALUE_TOO_LARGE or
- * INVALID_ARGUMENT) for input that no shard would accept.
+ * Decodes single-key writes and encodes their results. Every decoder throws a `RingKvError`
+ * (KEYSPACE_UNKNOWN, KEY_INVALID, VALUE_TOO_LARGE or INVALID_ARGUMENT) for input that no shard
+ * would accept.
  */
 import { unreachable } from '../../base/assert.ts'
 import { timestamp, type OperationId } from '../../base/ids.ts'
@@ -18,8 +18,8 @@ import { decodeScalars, decodeValue, encodeValue } from './value-codec.ts'
 const NO_DOTS: readonly number[] = []
 
 /**
- * How many offline edits of one key a client may make between two reads of it: no shard should
- * search a longer list.
+ * Maximum own dots per write, which limits the offline commits of one key between two reads of it.
+ * It bounds the list that a shard must search.
  */
 const OWN_DOTS_MAX = 1024
 
@@ -90,7 +90,10 @@ export function decodeListEdit(
   return { op, keyspace, key, elements }
 }
 
-/** undefined = none named: the keyspace's own. @throws RingKvError INVALID_ARGUMENT */
+/**
+ * Returns undefined for the keyspace's own policy.
+ * @throws RingKvError INVALID_ARGUMENT
+ */
 export function decodePolicy(policy: wire.ConflictPolicy | null | undefined): Policy | undefined {
   const number: number = policy ?? 0
   if (number < 0 || number >= POLICY_OF_WIRE.length) {
@@ -103,11 +106,12 @@ function decodeOwnDots(dots: readonly number[] | null | undefined): readonly num
   if (dots === null || dots === undefined || dots.length === 0) return NO_DOTS
   if (dots.length > OWN_DOTS_MAX) {
     throw invalid(
-      `${dots.length} own dots, more than the limit of ${OWN_DOTS_MAX}; read the key again and go on from there`,
+      `${dots.length} own dots, more than the limit of ${OWN_DOTS_MAX}; ` +
+        'read the key again and continue from that version',
     )
   }
   for (let i = 1; i < dots.length; i++) {
-    if (dots[i]! <= dots[i - 1]!) throw invalid('own dots must rise')
+    if (dots[i]! <= dots[i - 1]!) throw invalid('own dots must be increasing')
   }
   return dots
 }
@@ -127,7 +131,7 @@ export function encodePolicy(policy: Policy): wire.ConflictPolicy {
   }
 }
 
-/** `minted` is the id that the gateway made because the request brought none. */
+/** `generatedId` is the id that the gateway generated because the request had none. */
 export function encodeWriteResult(
   result: WriteResult,
   minted?: OperationId,
