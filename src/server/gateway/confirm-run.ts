@@ -1,6 +1,7 @@
 /**
- * A transaction that only reads: each shard confirms that what was read of it was the newest at one
- * moment. Nothing is logged or locked.
+ * Commits a read-only transaction by validation, as in optimistic concurrency control: each shard
+ * confirms that the versions read from it were still the latest at one common point in time.
+ * Nothing is locked, and the transaction writes no record to the Raft log.
  */
 import { RingKvError } from '../../base/errors.ts'
 import { keyText } from '../../base/ids.ts'
@@ -16,7 +17,7 @@ export class ConfirmRun {
   private readonly context: GatewayContext
   private readonly caller: TransactionCaller
   private readonly plan: ConfirmPlan
-  /** Parts that are not confirmed yet. */
+  /** Number of fragments that are not confirmed yet. */
   private open: number
   private over = false
 
@@ -46,7 +47,7 @@ export class ConfirmRun {
   }
 
   private asked(part: Part, result: RoutedResult): void {
-    if (result.kind === 'scattered') {
+    if (result.kind === 'spans-shards') {
       this.askAgain(part)
       return
     }
@@ -54,18 +55,18 @@ export class ConfirmRun {
     if (reply instanceof RingKvError) this.end(reply)
     else if (reply.changed !== undefined) {
       const name = shown(keyText(reply.changed))
-      this.end(new RingKvError('RETRY', `key "${name}" that the transaction read has changed`))
+      this.end(new RingKvError('RETRY', `key "${name}" has changed since the transaction read it`))
     } else if (--this.open === 0) this.end(undefined)
   }
 
-  /** A split has come between: several shards own the part now. */
+  /** Regroups a fragment that spans several shards after a split. */
   private askAgain({ reads, ranges }: Part): void {
     try {
       const parts = partsOf(this.context, reads, ranges, [])
       this.open += parts.length - 1
       for (const part of parts) this.ask(part)
     } catch (error) {
-      // A keyspace was dropped since.
+      // A keyspace has been dropped in the meantime.
       this.end(error)
     }
   }

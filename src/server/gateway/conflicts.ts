@@ -1,7 +1,7 @@
 /**
- * Reads the conflicts of a key from the log of its shard. If the client asks for one conflict, the
- * gateway also brings what the log had to cut: base, theirs and the result of a merge are versions,
- * and history has them by their timestamps.
+ * Reads a key's entries from its shard's conflict log. The log truncates large values. When the
+ * client requests a single conflict, the gateway restores them: base, theirs and the merge result
+ * are all versions of the key, so it reads them from MVCC history at their timestamps.
  */
 import { RingKvError } from '../../base/errors.ts'
 import { decodeConflictsRead, encodeLoggedConflict } from '../../net/wire/conflict-codec.ts'
@@ -65,7 +65,10 @@ export class GatewayConflicts {
     })
   }
 
-  /** Brings each side with its whole value if history still has it, else as it was. */
+  /**
+   * Restores the full value of each truncated side. A side that history no longer has stays
+   * truncated.
+   */
   private wholeSides(
     { keyspace, key }: ConflictRecord,
     sides: readonly (ConflictSide | undefined)[],

@@ -1,4 +1,7 @@
-/** All parts of the gateway share this: time, ids, routing, and the way of errors to clients. */
+/**
+ * State and helpers shared by all request handlers of the gateway: clocks and deadlines, operation
+ * ids, routing, and the encoding of errors for clients.
+ */
 import { assert } from '../../base/assert.ts'
 import type { Clock } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
@@ -26,9 +29,10 @@ import type { ShardRouter } from '../routing/shard-router.ts'
 import type { TransactionRunner } from './transaction-runner.ts'
 import { UnaryWriter } from './unary-writer.ts'
 
-/** 24 days. A timer of more than 2^31 ms would fire at once. */
+/** Maximum request timeout: 24 days. A timer of more than 2^31 ms would fire immediately. */
 const TIMEOUT_MS_MAX = 24 * 86_400_000
-const EXPIRY_ADVICE = 'expired values stop counting by themselves, usually within a minute or two'
+const EXPIRY_ADVICE =
+  'expired values stop counting toward the quota automatically, usually within a minute or two'
 
 export interface GatewayOptions {
   readonly cluster: ClusterState
@@ -37,37 +41,46 @@ export interface GatewayOptions {
   readonly transactions: TransactionRunner
   readonly commits: CommitLine
   readonly clock: HybridClock
-  /** Whether this node knows how late it is. */
+  /** Whether this node has established cluster time. */
   readonly timeKnown: () => boolean
-  /** Whether it only guesses: no node that it hears has seen a majority of clocks agree. */
+  /**
+   * Whether cluster time is only an estimate: no reachable node has seen a majority of clocks
+   * agree.
+   */
   readonly timeGuessed: () => boolean
-  /** How far `clock` may be behind after a suspend of the machine, microseconds. */
+  /** Upper bound on how far `clock` may lag after a machine suspend, in microseconds. */
   readonly possibleLagMicros: () => number
-  /** Its wall clock is the time that nodes agree on, not what this machine shows. */
+  /** Its wall clock reports cluster time, not the local machine's time. */
   readonly monotonic: Clock
   readonly requestTimeoutMs: number
-  /** Bytes of open client requests on this node. Each watch keeps one request open. */
+  /**
+   * Memory limit for in-flight client requests on this node, in bytes. Each watch keeps one request
+   * open.
+   */
   readonly requestsMax: number
   readonly clusterId: string
-  /** Names this gateway in ids that it mints: 32 random hexadecimal digits, new at every start. */
+  /**
+   * The client id in operation ids that this gateway mints: 32 hexadecimal digits, random for each
+   * process run.
+   */
   readonly clientId: string
-  /** A request has failed by a bug of this program. */
+  /** Called when a request fails with an internal error. */
   readonly onBug: (error: unknown) => void
 }
 
-/** Identity of one write request. */
+/** Identifies one write request for deduplication. */
 export interface Identified {
   readonly id: OperationId
   readonly lowWater: number
   readonly resent: boolean
   readonly author: string
-  /** The id, if the gateway minted it: the client must hear of it. */
+  /** Set if the gateway minted the id; the response must then include it. */
   readonly minted: OperationId | undefined
 }
 
 export class GatewayContext {
   readonly options: GatewayOptions
-  /** For unary calls that bring no id. */
+  /** Mints operation ids for unary calls that supply none. */
   private readonly ids: OperationIds
 
   constructor(options: GatewayOptions) {
@@ -95,22 +108,28 @@ export class GatewayContext {
   }
 
   /**
-   * The error for a client's timestamp that lies too far ahead. A node that guesses the time cannot
-   * judge that: the timestamp may be one that the cluster gave out.
+   * The error for a client timestamp that is too far in the future. A node that only estimates
+   * cluster time cannot blame the client, because the cluster may have issued that timestamp.
    */
   aheadOfTime(message: string): RingKvError {
     return this.options.timeGuessed()
-      ? new RingKvError('NO_QUORUM', 'this node does not know the time: it hears too few others')
+      ? new RingKvError(
+          'NO_QUORUM',
+          'this node cannot determine cluster time: too few other nodes are reachable',
+        )
       : new RingKvError('CLOCK_AHEAD', message)
   }
 
-  /** The sender of a write as `identify` needs it. Every answer must go through it. */
+  /**
+   * Wraps the sender of a write for use with `identify`. Every response must go through the result.
+   */
   writerOf(from: Requester): Requester {
     return from.client === '' ? new UnaryWriter(from, this.ids) : from
   }
 
   /**
-   * @param from what `writerOf` has given
+   * Determines the operation id and author of a write, and mints an id if the request has none.
+   * @param from the result of `writerOf`
    * @throws RingKvError INVALID_ARGUMENT, CLOCK_AHEAD, NO_QUORUM
    */
   identify(
@@ -124,7 +143,7 @@ export class GatewayContext {
     if (decoded.id !== undefined) {
       return { id: this.storedId(from, decoded.id), lowWater, resent, author, minted: undefined }
     }
-    assert(from instanceof UnaryWriter, 'a write without an id on a session')
+    assert(from instanceof UnaryWriter, 'a write on a session has no operation id')
     const sent = from.mint()
     const minted = this.ids.operationId(sent)
     const id = this.storedId(from, minted)
@@ -132,15 +151,15 @@ export class GatewayContext {
   }
 
   /**
-   * The id under which shards store an operation of this caller. Every id from a request must pass
-   * through here.
+   * The id under which shards store this caller's operation; in a secure cluster it is bound to the
+   * user. Every id from a request must pass through here.
    * @throws RingKvError CLOCK_AHEAD, NO_QUORUM
    */
   storedId(from: Requester, id: OperationId): OperationId {
     const { access, clock, cluster } = this.options
     if (id.expiry > clock.peek() + EXPIRY_MICROS_MAX) {
       throw this.aheadOfTime(
-        'the operation id expires more than 10 minutes from now; mint its expiry from a cluster clock reading',
+        'the operation id expires more than 10 minutes from now; derive its expiry from cluster time',
       )
     }
     if (!access.isSecure) return id
@@ -156,27 +175,34 @@ export class GatewayContext {
     return tokenOf(keyspace, key, rules.partition)
   }
 
-  /** @throws RingKvError CLOCK_AHEAD, NO_QUORUM if a client wants to read too far ahead */
+  /** @throws RingKvError CLOCK_AHEAD, NO_QUORUM if the read timestamp is too far in the future */
   checkReadTime(at: Timestamp): void {
     const { clock, cluster } = this.options
     if (!clock.isNear(at, cluster.limits.clockMaxAheadMicros)) {
       throw this.aheadOfTime(
-        `time ${at} is more than ${cluster.limits.clockMaxAheadMicros / 1000} ms ahead of this node; read at a time the cluster gave out`,
+        `timestamp ${at} is more than ${cluster.limits.clockMaxAheadMicros / 1000} ms ahead of this node's clock; use a timestamp issued by the cluster`,
       )
     }
   }
 
-  /** @param operation the id of the request, so that an unknown outcome says what to resolve */
+  /**
+   * @param operation the request's operation id, which `OUTCOME_UNKNOWN` includes so that the
+   *   client can resolve it
+   */
   respondError(from: Requester, id: number, error: unknown, operation?: OperationId): void {
     const known = asRingKvError(error)
     if (known.code === 'INTERNAL') this.options.onBug(error)
     from.respond(id, { error: this.encodeError(known, operation) })
   }
 
-  /** Adds what a client needs: the names of keyspaces, and the id of what may have happened. */
+  /**
+   * Encodes an error for a client, adding keyspace names and, for an unknown outcome, the operation
+   * id.
+   */
   encodeError(error: RingKvError, operation?: OperationId): wire.Error.$Properties {
     const names = (keyspace: KeyspaceId): string => this.cluster.keyspaceName(keyspace)
-    // The shard's own text is replicated state, and must be the same in every release.
+    // The advice is added here because the shard's message is replicated state and must be
+    // identical in every release.
     if (error.code === 'QUOTA_EXCEEDED') {
       return { ...encodeError(error), message: `${error.message}; ${EXPIRY_ADVICE}` }
     }

@@ -1,10 +1,10 @@
 /**
- * Deletes a range. Apply reads the whole range on every replica, so the gateway counts its rows
- * first, and a range that is far too large never gets to apply.
+ * Executes a range delete. Applying the command reads the whole range on every replica, so the
+ * gateway counts the rows first, and a range far above the limit never reaches the state machine.
  *
- * The refusal is logged all the same, by the command that fences an id. So it is final also for a
- * request that was sent twice. If an earlier attempt has deleted the range already, that command
- * finds it.
+ * That rejection still goes through the Raft log, as an `abort` command that fences the operation
+ * id. It is therefore final even if the request was sent twice. If an earlier attempt has already
+ * deleted the range, the `abort` returns that outcome.
  */
 import { RingKvError } from '../../base/errors.ts'
 import { timestamp, type Key } from '../../base/ids.ts'
@@ -83,7 +83,7 @@ export class DeleteRangeRun {
     else this.log({ kind: 'delete-range', id, lowWater, author, ...this.range })
   }
 
-  /** Nothing happens now, but an earlier attempt may have deleted the range. */
+  /** Counting failed. This attempt has no effect, but an earlier one may have deleted the range. */
   private notLooked(error: RingKvError): void {
     const { id, resent } = this.identified
     const details = { operation: id }
@@ -120,7 +120,8 @@ export class DeleteRangeRun {
         if (reply.answer.kind === 'committed') this.answer(reply.answer.at, undefined)
         else if (reply.answer.kind === 'refused') this.fail(errorOfRefusal(reply.answer.refusal))
         else {
-          const message = 'the operation id expired, or its outcome was seen: nothing happens now'
+          const message =
+            'the operation id has expired or its outcome was acknowledged; this request had no effect'
           this.fail(new RingKvError('OUTCOME_EXPIRED', message))
         }
         break

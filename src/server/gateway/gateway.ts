@@ -1,7 +1,8 @@
 /**
- * The gateway: every node answers every client (docs/design/01-architecture.md). It takes requests
- * from sessions and unary calls, decodes and checks them, and hands them to the part that knows
- * their kind. Sessions that ask for it are told where shards and leaders are.
+ * The gateway: the client-facing entry point of a node. Any node can serve any request. The gateway
+ * receives requests from streaming sessions and unary calls, authorizes them, and dispatches them
+ * to the handler for their kind. Sessions can subscribe to updates of the shard map and of shard
+ * leaders.
  */
 import { RingKvError } from '../../base/errors.ts'
 import { unknownRequest } from '../../base/version.ts'
@@ -30,11 +31,20 @@ import { GatewayWatches, stopping } from './watches.ts'
 import { GatewayWrites, type WriteBody } from './writes.ts'
 import type { RouteFeed } from './route-feed.ts'
 
-/** How often a request that came before the shard map looks whether it is there. */
+/**
+ * Interval at which a request that arrived during startup checks whether the node is ready, in
+ * milliseconds.
+ */
 const MAP_PAUSE_MS = 25
-/** How long news of a keyspace may be on their way from placement to a gateway. */
+/**
+ * How long a new keyspace may take to propagate from the placement group to a gateway, in
+ * milliseconds.
+ */
 const KEYSPACE_NEWS_MS = 1000
-/** A request that has waited until its deadline keeps so much, as 0 would mean no deadline. */
+/**
+ * The timeout left to a request that has waited until its deadline, in milliseconds. 0 would select
+ * the default timeout.
+ */
 const TIMEOUT_MS_MIN = 0.5
 
 type RequestBody = NonNullable<wire.Request['body']>
@@ -51,10 +61,10 @@ export class Gateway implements SessionHandler {
   private readonly handlers: RequestHandlers
   private readonly routes: RouteFeed
   private readonly sessions = new Set<SessionRequester>()
-  /** The node stops soon. */
+  /** The node is shutting down gracefully. */
   private leaving = false
   private refusing = false
-  /** Most other nodes do not answer this one. */
+  /** A majority of the other nodes is unreachable from this one. */
   private isCutOff = false
 
   constructor(options: GatewayOptions, routes: RouteFeed) {
@@ -64,31 +74,33 @@ export class Gateway implements SessionHandler {
     this.routes = routes
   }
 
-  /** The node stops. */
+  /** Ends all watches at shutdown. */
   close(): void {
     this.watches.close()
   }
 
-  /** The node stops soon: it sends its clients to other nodes, and still answers their requests. */
+  /**
+   * Starts a graceful shutdown: redirects clients to other nodes, but keeps serving their requests.
+   */
   leave(): void {
     this.leaving = true
     for (const session of this.sessions) session.sayLeaving()
     this.watches.leave()
   }
 
-  /** Clients ask other nodes, if they can, while most of those do not answer this one. */
+  /** While this node is partitioned from the majority, clients prefer other nodes. */
   setCutOff(isCutOff: boolean): void {
     if (isCutOff === this.isCutOff) return
     this.isCutOff = isCutOff
     for (const session of this.sessions) session.sayCutOff(isCutOff)
   }
 
-  /** What these users have open must end: they may do something else now, or nothing. */
+  /** Ends the sessions and watches of users whose permissions have changed or were revoked. */
   rightsChanged(users: ReadonlySet<string>): void {
     this.dismiss((identity) => !users.has(identity?.user ?? ''))
   }
 
-  /** Call once a second: ends what was opened by a certificate or a token that has expired. */
+  /** Call once per second. Ends sessions and watches whose certificate or token has expired. */
   tick(): void {
     const { access } = this.context.options
     if (access.isSecure) this.dismiss((identity) => access.stands(identity))
@@ -99,12 +111,12 @@ export class Gateway implements SessionHandler {
     this.watches.dismiss(({ identity }) => stands(identity))
   }
 
-  /** Every request is refused from now on. */
+  /** Rejects every request from now on. */
   refuse(): void {
     this.refusing = true
   }
 
-  /** Sessions that their clients have not ended. */
+  /** Number of sessions that their clients have not closed. */
   get sessionCount(): number {
     return this.sessions.size
   }
@@ -127,7 +139,8 @@ export class Gateway implements SessionHandler {
   }
 
   request(from: Requester, request: wire.Request): void {
-    // A watch is known by its sender, from request to request. It writes nothing.
+    // A watch is identified by its sender across requests, so the sender must not be wrapped. It
+    // writes nothing.
     this.take(request.body === 'watch' ? from : this.context.writerOf(from), request)
   }
 
@@ -148,15 +161,15 @@ export class Gateway implements SessionHandler {
     }
   }
 
-  /** The request has waited: takes that off its time. */
+  /** Reduces the request's timeout by the time it has spent waiting. */
   private spendTime(request: wire.Request, deadlineMs: number): void {
     const leftMs = deadlineMs - this.context.options.monotonic.monotonicMs()
     request.timeoutMs = Math.max(TIMEOUT_MS_MIN, leftMs)
   }
 
   /**
-   * The keyspace may have been made through another node a moment ago: the request waits a little
-   * for the news.
+   * The keyspace may just have been created through another node, so the request waits briefly for
+   * the update.
    */
   private awaitKeyspace(from: Requester, request: wire.Request, name: string): void {
     const { cluster, router, options } = this.context
@@ -179,13 +192,13 @@ export class Gateway implements SessionHandler {
     const timer = router.options.scheduler.after(waitMs, goOn)
   }
 
-  /** Whether this node knows the shards and the time. */
+  /** Whether this node has the shard map, cluster time and the access control state. */
   private get isReady(): boolean {
     const { cluster, options } = this.context
     return cluster.view.shards.size > 0 && options.timeKnown() && options.access.isReady
   }
 
-  /** The node has just started: the request waits until it is ready, within its deadline. */
+  /** Holds a request that arrived during startup until the node is ready or the deadline passes. */
   private awaitMap(from: Requester, request: wire.Request, deadlineMs: number): void {
     const { cluster, router, options } = this.context
     const pauseMs = Math.min(MAP_PAUSE_MS, deadlineMs - options.monotonic.monotonicMs())
@@ -198,8 +211,8 @@ export class Gateway implements SessionHandler {
       else {
         const message =
           cluster.view.shards.size === 0
-            ? 'this node does not know the shard map yet: the cluster is still starting, or placement is unreachable'
-            : 'this node has not compared its clock with the other nodes yet: none of them can be reached'
+            ? 'this node has no shard map yet: the cluster is still starting, or the placement group is unreachable'
+            : 'this node has not synchronized its clock with the other nodes yet: none of them is reachable'
         this.context.respondError(from, request.id, new RingKvError('NO_QUORUM', message))
       }
     })
@@ -210,18 +223,18 @@ export class Gateway implements SessionHandler {
     if (body === undefined) {
       throw new RingKvError(
         'UNIMPLEMENTED',
-        unknownRequest('a request without a body, or with a new one'),
+        unknownRequest('a request with a missing or unknown body'),
       )
     }
     const { access } = this.context.options
     if (access.isSecure) access.checkRequest(from, request)
-    // The handler of a body takes that body: see `RequestHandlers`.
+    // `RequestHandlers` guarantees that the handler matches the body's type.
     const handle = this.handlers[body] as Handler<unknown>
     handle(from, request, request[body])
   }
 }
 
-/** Which part of the gateway handles which request. */
+/** The dispatch table from request kind to handler. */
 function handlersOf(context: GatewayContext, watches: GatewayWatches): RequestHandlers {
   const { cluster } = context
   const reads = new GatewayReads(context)

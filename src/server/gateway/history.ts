@@ -1,7 +1,7 @@
 /**
- * Reads the versions of a key, newest first. At the time right before a version, the one that it
- * superseded was the newest. So ordinary reads in the past find them one by one, until there is no
- * earlier version, or none that is kept.
+ * Lists the MVCC versions of a key, newest first. A read just below a version's timestamp returns
+ * the version that it superseded. Ordinary historical reads therefore find the versions one by one,
+ * until there is no earlier version or it has been garbage collected.
  */
 import { RingKvError } from '../../base/errors.ts'
 import { timestamp, type Timestamp } from '../../base/ids.ts'
@@ -16,7 +16,7 @@ import type { RoutedResult } from '../routing/routed-request.ts'
 
 const VERSIONS_DEFAULT = 20
 const VERSIONS_MAX = 100
-/** An answer ends with the version that reaches this size, so that no answer is much larger. */
+/** A response ends with the version that brings its values to this many bytes. */
 const VALUE_BYTES_MAX = 2 << 20
 
 export function readHistory(
@@ -49,7 +49,7 @@ export function readHistory(
   const done = (result: RoutedResult): void => {
     const reply = expectReply(result, 'rows')
     if (!(reply instanceof RingKvError)) take(reply.rows[0]!)
-    // The oldest version may have been collected while its successors were read.
+    // The oldest version may have been garbage collected while the newer ones were read.
     else if (reply.code === 'SNAPSHOT_TOO_OLD' && rows.length > 0) answer(true)
     else context.respondError(from, request.id, reply)
   }

@@ -1,4 +1,7 @@
-/** A transaction whose keys one shard owns: one command, one log entry. */
+/**
+ * One-phase commit: a transaction whose keys all belong to one shard runs as a single command in
+ * one Raft entry.
+ */
 import { RingKvError } from '../../base/errors.ts'
 import type { Token } from '../../base/ids.ts'
 import type { Command } from '../../shard/messages/command.ts'
@@ -40,7 +43,7 @@ export class OneShardRun implements RoutedRequest {
   }
 
   done(result: RoutedResult): void {
-    if (result.kind === 'scattered') {
+    if (result.kind === 'spans-shards') {
       this.scattered(result.maybeLogged)
       return
     }
@@ -54,7 +57,7 @@ export class OneShardRun implements RoutedRequest {
     } else this.known(reply)
   }
 
-  /** A split has come between: several shards own the keys now. */
+  /** Handles a split that has spread the keys over several shards. */
   private scattered(maybeLogged: boolean): void {
     if (maybeLogged && !isReadOnly(this.call.request.transaction)) {
       this.call.resolve()
@@ -68,8 +71,8 @@ export class OneShardRun implements RoutedRequest {
   }
 
   /**
-   * The id is known. Another sending may have come to the other branch, and to more shards than
-   * this one.
+   * The shard already knows the operation id. Another attempt may have taken the other branch,
+   * which may involve more shards than this one.
    */
   private known(reply: Extract<CommandReply, { kind: 'recorded' | 'participant' }>): void {
     const { context, request } = this.call
@@ -80,7 +83,7 @@ export class OneShardRun implements RoutedRequest {
   }
 }
 
-/** The leader, on another node, could not send what the operations said. */
+/** Whether a remote leader omitted the results because they were too large to send. */
 function lacksResults(
   { succeeded, results }: Extract<CommandReply, { kind: 'transacted' }>,
   { then, otherwise }: Pick<Transaction, 'then' | 'otherwise'>,

@@ -1,6 +1,4 @@
-/**
- * What each shard gets of a transaction, by the shard map of this moment. Pure functions.
- */
+/** Groups the keys of a transaction by shard, using the current shard map. Pure functions. */
 import type { Key, KeyspaceId, Token } from '../../base/ids.ts'
 import { appended } from '../../base/short-list.ts'
 import type { ShardMap } from '../../placement/map.ts'
@@ -12,26 +10,26 @@ export interface Located {
   readonly key: Key
 }
 
-/** Where keys lie. */
+/** Maps keys to tokens and tokens to shards. */
 export interface Places {
   readonly shards: ShardMap
   /** @throws RingKvError KEYSPACE_UNKNOWN if the keyspace was dropped */
   tokenOf(keyspace: KeyspaceId, key: Key): Token
 }
 
-/** What one participant gets of a transaction. */
+/** The reads, ranges and writes of a transaction that belong to one participant. */
 export interface Part {
   readonly participant: Participant
-  /** Of all its keys and ranges. */
+  /** The tokens of all its keys and ranges. */
   tokens: Token[]
   reads: ReadCheck[]
   ranges: RangeCheck[]
   writes: WriteOperation[]
-  /** Position of each write among the writes of the transaction. */
+  /** The index of each write among all writes of the transaction. */
   positions: number[]
 }
 
-/** Names a key in maps. */
+/** A string that identifies a key across keyspaces, for use as a map key. */
 export function locatedKey(keyspace: KeyspaceId, key: Key): string {
   return `${keyspace}/${key}`
 }
@@ -40,7 +38,7 @@ export function tokensOf(places: Places, named: readonly Located[]): Token[] {
   return named.map(({ keyspace, key }) => places.tokenOf(keyspace, key))
 }
 
-/** Each key once, in the order in which they are named. */
+/** The distinct keys of each keyspace, in order of first occurrence. */
 export function keysByKeyspace(named: readonly Located[]): Map<KeyspaceId, Set<Key>> {
   const byKeyspace = new Map<KeyspaceId, Set<Key>>()
   for (const { keyspace, key } of named) {
@@ -59,7 +57,7 @@ export function areTogether(shards: ShardMap, tokens: readonly Token[]): boolean
   return true
 }
 
-/** One for each shard that owns any of these tokens. */
+/** One participant for each shard that owns any of these tokens. */
 export function participantsOf(shards: ShardMap, tokens: readonly Token[]): readonly Participant[] {
   const participants = new Map<number, Participant>()
   for (const token of tokens) {
@@ -69,7 +67,10 @@ export function participantsOf(shards: ShardMap, tokens: readonly Token[]): read
   return [...participants.values()]
 }
 
-/** @throws RingKvError KEYSPACE_UNKNOWN */
+/**
+ * Returns one fragment for each shard that the transaction touches.
+ * @throws RingKvError KEYSPACE_UNKNOWN
+ */
 export function partsOf(
   places: Places,
   reads: readonly ReadCheck[],

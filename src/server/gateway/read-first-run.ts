@@ -1,6 +1,7 @@
 /**
- * A one-shot transaction over several shards: reads what decides and what is asked for, which says
- * the branch. What was read is validated when the branch commits.
+ * The read phase of a one-shot transaction that spans several shards. It reads the compared keys
+ * and the keys of all gets, and chooses the branch from them. These reads are validated when the
+ * branch commits.
  */
 import { timestamp, type Key, type KeyspaceId, type Timestamp } from '../../base/ids.ts'
 import type { ReadRow } from '../../shard/messages/request.ts'
@@ -15,7 +16,7 @@ export class ReadFirstRun {
   private readonly since: Timestamp
   private readonly rows = new Map<string, ReadRow>()
   private readAt = timestamp(0)
-  /** Keyspaces of which keys are still to come. */
+  /** Number of keyspaces whose reads are still in flight. */
   private open = 0
   private failed = false
 
@@ -36,18 +37,18 @@ export class ReadFirstRun {
   private ask(keyspace: KeyspaceId, keys: readonly Key[]): void {
     const { context, caller } = this.call
     const read = { kind: 'get', keyspace, keys, at: timestamp(0) } as const
-    readKeys(context, read, caller.deadlineMs, (found) => this.found(keyspace, found))
+    readKeys(context, read, caller.deadlineMs, (result) => this.found(keyspace, result))
   }
 
-  private found(keyspace: KeyspaceId, found: FoundKeys): void {
+  private found(keyspace: KeyspaceId, result: FoundKeys): void {
     if (this.failed) return
-    if ('error' in found) {
+    if ('error' in result) {
       this.failed = true
-      this.call.caller.fail(found.error)
+      this.call.caller.fail(result.error)
       return
     }
-    for (const row of found.rows) this.rows.set(locatedKey(keyspace, row.key), row)
-    if (found.readAt > this.readAt) this.readAt = found.readAt
+    for (const row of result.rows) this.rows.set(locatedKey(keyspace, row.key), row)
+    if (result.readAt > this.readAt) this.readAt = result.readAt
     if (--this.open === 0) this.choose()
   }
 
@@ -57,7 +58,7 @@ export class ReadFirstRun {
       const branch = planBranch(call.context, call.request.transaction, { rows, readAt, since })
       this.ways.run(call, branch)
     } catch (error) {
-      // A keyspace was dropped between reading and committing.
+      // A keyspace was dropped between the read phase and the commit.
       call.caller.fail(error)
     }
   }

@@ -1,4 +1,7 @@
-/** Reads keys of any shards for one answer. */
+/**
+ * Scatter-gather for point reads: groups keys by shard, reads the shards in parallel and
+ * reassembles the rows.
+ */
 import { RingKvError } from '../../base/errors.ts'
 import { timestamp, type Key, type Timestamp, type Token } from '../../base/ids.ts'
 import { ANSWER_BYTES_MAX, answerTooLarge } from '../../net/wire/answer-size.ts'
@@ -10,7 +13,7 @@ import type { GatewayContext } from './context.ts'
 import { areTogether } from './parts.ts'
 import { expectReply } from './replies.ts'
 
-/** Rows in the order of their keys. */
+/** The rows, in the order of the requested keys, or an error. */
 export type FoundKeys =
   | {
       readonly rows: readonly ReadRow[]
@@ -22,8 +25,8 @@ export type FoundKeys =
   | { readonly error: RingKvError }
 
 /**
- * Over several shards this is not one cut unless `read.at` is set. It never throws: if the keyspace
- * was dropped since, `done` gets that as an error.
+ * The result is not a consistent snapshot across shards unless `read.at` is set. Never throws: if
+ * the keyspace has been dropped, `done` receives the error.
  */
 export function readKeys(
   context: GatewayContext,
@@ -43,7 +46,7 @@ class KeysRead {
   private readonly rowsReadAt: Timestamp[]
   private readAt = 0
   private bytes = 0
-  /** Shards that have not answered. */
+  /** Number of shards that have not responded yet. */
   private open = 0
   private failed = false
 
@@ -78,7 +81,7 @@ class KeysRead {
     this.ask(tokens, keys, [...keys.keys()])
   }
 
-  /** @param positions of these keys in the answer */
+  /** @param positions the indexes of these keys in the result */
   ask(tokens: readonly Token[], keys: readonly Key[], positions: readonly number[]): void {
     const { shards } = this.context
     const parts = new Map<number, KeysOfShard>()
@@ -96,7 +99,7 @@ class KeysRead {
 
   answered(part: KeysOfShard, result: RoutedResult): void {
     if (this.failed) return
-    if (result.kind === 'scattered') {
+    if (result.kind === 'spans-shards') {
       this.open--
       this.ask(part.tokens, part.read.keys, part.positions)
       return
@@ -130,7 +133,7 @@ class KeysRead {
   }
 }
 
-/** The keys that one shard owns. */
+/** The request for the keys that one shard owns. */
 class KeysOfShard implements RoutedRequest {
   readonly command = undefined
   readonly resent = false

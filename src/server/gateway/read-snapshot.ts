@@ -1,10 +1,10 @@
 /**
- * Reads keys of any shards as one snapshot, and finds the timestamp of that snapshot.
+ * Reads keys of any number of shards as one consistent snapshot, and determines its timestamp.
  *
- * A read without a time gets the newest rows from each leader. A row is valid from its last change
- * up to the read timestamp of its shard. Usually all these intervals overlap, and one round is
- * enough. Otherwise the shards that were read before the latest change are read again at the time
- * of that change. This can only make their rows newer, so each key stays linearizable.
+ * A read without a timestamp gets the latest rows from each leader. A row is valid from its last
+ * change up to its shard's read timestamp. Usually all these intervals overlap, and one round trip
+ * is enough. Otherwise the shards that were read before the latest change are read again at the
+ * timestamp of that change. This can only make their rows newer, so each key stays linearizable.
  */
 import type { RingKvError } from '../../base/errors.ts'
 import { timestamp, type Timestamp } from '../../base/ids.ts'
@@ -15,7 +15,7 @@ import { rowsBytes } from '../calls/row-bytes.ts'
 import type { GatewayContext } from './context.ts'
 import { readKeys } from './read-keys.ts'
 
-/** Rows in the order of their keys, all as of `readAt`. */
+/** The rows as of `readAt`, in the order of the requested keys, or an error. */
 export type Snapshot =
   | { readonly rows: readonly ReadRow[]; readonly readAt: Timestamp }
   | { readonly error: RingKvError }

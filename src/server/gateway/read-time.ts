@@ -1,10 +1,11 @@
 /**
- * Chooses the time of a read that need not be strict (docs/design/05-transactions.md "Guarantees").
- * All shards that it touches get the same time, so that it is one consistent cut.
+ * Chooses the timestamp of a snapshot read or a bounded-staleness read. All shards that the read
+ * touches use the same timestamp, so the result is a consistent snapshot.
  *
- * A `snapshot` read without a time reads now. A `stale` read takes the newest time that the
- * replicas on this node have closed, if that is fresh enough. Else it takes the oldest time that
- * the client accepts: leaders can nearly always answer that without logging anything.
+ * A `snapshot` read without a timestamp reads at the current time. A `stale` read uses the closed
+ * timestamp of the local replicas if that is recent enough, and is then served as a follower read.
+ * Otherwise it uses the oldest timestamp that the client accepts, which a leader can almost always
+ * serve without writing to its log.
  */
 import { RingKvError } from '../../base/errors.ts'
 import { timestamp, type Timestamp } from '../../base/ids.ts'
@@ -12,12 +13,15 @@ import { wire } from '../../net/wire/protobuf.ts'
 import { invalid } from '../../net/wire/request-context.ts'
 import type { GatewayContext } from './context.ts'
 
-/** How old a stale read may be where the client does not say. */
+/** Default staleness bound of a stale read, in milliseconds. */
 const STALENESS_DEFAULT_MS = 10_000
 
 const { CONSISTENCY_STRICT, CONSISTENCY_SNAPSHOT } = wire.Consistency
 
-/** What every read request says of its time. */
+/**
+ * The consistency fields common to all read requests. `floor` is the client's minimum timestamp:
+ * the newest one that it has seen.
+ */
 export interface AskedConsistency {
   readonly at?: number | null
   readonly consistency?: wire.Consistency | null
@@ -30,7 +34,7 @@ export function isStrict({ consistency }: AskedConsistency): boolean {
 }
 
 /**
- * @param tokens one in each shard that is read
+ * @param tokens one token in each shard that is read
  * @throws RingKvError INVALID_ARGUMENT, CLOCK_AHEAD, NO_QUORUM
  */
 export function readTime(
@@ -46,7 +50,10 @@ export function readTime(
     checkClockIsCurrent(context)
     return timestamp(Math.max(context.options.clock.now(), floor))
   }
-  if (at !== 0) throw invalid('a stale read chooses its time itself; read at a time by a snapshot')
+  if (at !== 0)
+    throw invalid(
+      'a stale read chooses its own timestamp; use snapshot consistency to read at a given timestamp',
+    )
   const stalenessMs = asked.maxStalenessMs ?? 0
   const leftMicros = stalenessLeft(context, stalenessMs === 0 ? STALENESS_DEFAULT_MS : stalenessMs)
   const now = context.options.clock.peek()
@@ -55,7 +62,7 @@ export function readTime(
 }
 
 /**
- * Call before this node's clock chooses the time of a read that must not be stale.
+ * Call before using this node's clock as the timestamp of a read that must not be stale.
  * @throws RingKvError NO_QUORUM if the clock may be behind after a suspend
  */
 export function checkClockIsCurrent(context: GatewayContext): void {
@@ -63,7 +70,7 @@ export function checkClockIsCurrent(context: GatewayContext): void {
 }
 
 /**
- * The accepted staleness minus the possible lag of this node's clock, microseconds.
+ * The accepted staleness minus the possible lag of this node's clock, in microseconds.
  * @throws RingKvError NO_QUORUM if the lag alone may exceed it
  */
 function stalenessLeft({ options }: GatewayContext, stalenessMs: number): number {
@@ -75,7 +82,10 @@ function stalenessLeft({ options }: GatewayContext, stalenessMs: number): number
   )
 }
 
-/** The time up to which replicas on this node have closed all these shards; 0 if one is missing. */
+/**
+ * The minimum closed timestamp of the local replicas of these shards; 0 if a shard has no local
+ * replica.
+ */
 function closedUpTo(context: GatewayContext, tokens: Iterable<number>): number {
   const { shards } = context.cluster.view
   const { local } = context.router.options

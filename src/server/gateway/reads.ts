@@ -1,4 +1,7 @@
-/** Point reads, batch reads and scans at the gateway: decodes them, and chooses their time. */
+/**
+ * The gateway's handlers for point reads, batch reads and scans. They decode the request and choose
+ * its read timestamp.
+ */
 import { RingKvError } from '../../base/errors.ts'
 import type { Timestamp, Token } from '../../base/ids.ts'
 import { wire } from '../../net/wire/protobuf.ts'
@@ -52,7 +55,7 @@ export class GatewayReads {
     })
   }
 
-  /** Reads one page over as many shards as it takes, all at one time. */
+  /** Reads one page from as many shards as needed, all at the same timestamp. */
   scan(from: Requester, request: wire.Request, body: wire.ScanRequest.$Properties): void {
     const { context } = this
     const page = decodeScan(context.cluster, body)
@@ -60,11 +63,13 @@ export class GatewayReads {
     new ScanRun(context, from, request, this.timed(page, body)).start()
   }
 
-  /** Gives a page its time if it need not be strict. Later pages have the time of the first. */
+  /**
+   * Chooses the read timestamp of a non-strict scan. Later pages reuse the timestamp of the first.
+   */
   private timed(page: ScanPage, body: wire.ScanRequest.$Properties): ScanPage {
     const { context } = this
     if (isStrict(body)) {
-      // A scan of several shards reads at this node's time.
+      // A multi-shard scan takes its timestamp from this node's clock.
       if (page.at === 0 && page.token === undefined) checkClockIsCurrent(context)
       return page
     }
@@ -84,7 +89,7 @@ function anyReplicaAt(read: PointRead, at: Timestamp): PointRead {
   return { ...read, at, anyReplica: true }
 }
 
-/** Reads one key. This is the hot path of reads: each request makes one object. */
+/** A single-key read. This is the hot path, so each request allocates just this one object. */
 class PointGet implements RoutedRequest {
   readonly command = undefined
   readonly resent = false

@@ -1,10 +1,11 @@
 /**
- * Finds out why writes were refused, for an answer that is given again. Outcome records keep only
- * the code and a short text. The rest is in the conflict log of each key's shard. The client goes
- * on from the context of the version that its write met: a newer context would cover changes that
- * the client has not seen.
+ * Attaches conflict details to a `CONFLICT` error, and reconstructs them when a retry is
+ * deduplicated. An outcome record stores only the error code and a short message; the details are
+ * in the conflict log of each key's shard. The client must continue from the context of the version
+ * that its write conflicted with, because a newer context would cover changes that the client has
+ * not seen.
  *
- * The answer leaves out what the log has dropped, or history does not have any more.
+ * Conflicts that the conflict log or MVCC history no longer has are omitted.
  */
 import { operationKey, timestamp, type OperationId, type Timestamp } from '../../base/ids.ts'
 import { RingKvError } from '../../base/errors.ts'
@@ -17,22 +18,22 @@ import type { RoutedResult } from '../routing/routed-request.ts'
 import { locatedKey } from './parts.ts'
 import { errorOfRefusal, expectReply } from './replies.ts'
 
-/** Newest conflicts of a key among which a refused write is looked for. */
+/** Number of a key's most recent conflicts that are searched for the rejected write. */
 const CONFLICTS_SEARCHED = 1000
-/** Keys of one transaction whose conflicts are looked for. */
+/** Maximum number of keys per transaction whose conflicts are looked up. */
 const KEYS_MAX = 100
 
-/** A request that was refused. */
 export interface RefusedRequest {
   readonly id: OperationId
-  /** The writes of all branches to which it may have come. */
+  /** The writes of every branch that the request may have taken. */
   readonly writes: readonly WriteOperation[]
   readonly deadlineMs: number
 }
 
 /**
- * Gives `done` the error with one conflict for each key, in the order of the writes. It is the same
- * whether the conflicts came with the error or are looked for, and whichever shard answers first.
+ * Passes `done` the error with one conflict per key, in the order of the writes. The result is the
+ * same whether the conflicts arrived with the error or are looked up, and whichever shard responds
+ * first.
  */
 export function explainConflicts(
   context: GatewayContext,

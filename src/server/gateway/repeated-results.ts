@@ -1,13 +1,12 @@
 /**
- * Finds the results of a transaction again, for an answer that is given again
- * (docs/design/05-transactions.md "One identity for every write"). The record says when the
- * transaction took effect, and what became of each write. It keeps no values: they are computed and
- * read again from the rows as they were just before the transaction and just after it. A later
- * version of a row never shows.
+ * Reconstructs the results of a committed transaction for a deduplicated retry. The outcome record
+ * has the commit timestamp and the outcome of each write, but no values. The values are recomputed
+ * from MVCC reads just before and at the commit timestamp, so later versions of a row are never
+ * visible.
  *
- * The answer is the first one byte for byte, or it says that its results are no longer known. That
- * is so where history is gone. It is also so where a value stood between two writes of one key and
- * cannot be computed from what is kept.
+ * The response either equals the original byte for byte or reports that the results are no longer
+ * available. That happens when the history has been garbage collected, or when an intermediate
+ * value between two writes to one key cannot be computed from the stored versions.
  */
 import { RingKvError } from '../../base/errors.ts'
 import { timestamp, type OperationId, type Timestamp } from '../../base/ids.ts'
@@ -25,16 +24,18 @@ import { isWrite, resultsOf, type Rows } from './transaction-answers.ts'
 
 type Results = readonly (WriteResult | ReadRow)[]
 type Outcomes = readonly WriteOutcome[]
-/** Why there are no results: they are not known any more, or would not fit into an answer. */
+/**
+ * Why the results are unavailable: they cannot be reconstructed, or they exceed the response size
+ * limit.
+ */
 type Lost = 'forgotten' | 'too-large'
 
-/** A transaction that has happened. */
 export interface Happened {
   readonly id: OperationId
   readonly at: Timestamp
-  /** Empty if it happened in one shard, by one entry. */
+  /** Empty for a one-phase commit. */
   readonly participants: readonly Participant[]
-  /** Of the branch that ran. */
+  /** The operations of the branch that ran. */
   readonly operations: readonly TransactOperation[]
   readonly deadlineMs: number
 }
@@ -49,7 +50,7 @@ export class RepeatedResults {
   }
 
   /**
-   * @param recorded one for each write, in order; undefined = the shards of the writes have them
+   * @param recorded the outcome of each write, in order; undefined = query the shards for them
    * @throws RingKvError KEYSPACE_UNKNOWN
    */
   rebuild(recorded: Outcomes | undefined, done: (results: Results | Lost) => void): void {
@@ -63,7 +64,7 @@ export class RepeatedResults {
     else this.askOutcomes(writes, found)
   }
 
-  /** Asks the shards of the writes what they have on record. */
+  /** Queries the shards that own the writes for their recorded outcomes. */
   private askOutcomes(
     writes: readonly WriteOperation[],
     done: (outcomes: Outcomes | undefined) => void,
@@ -113,7 +114,7 @@ export class RepeatedResults {
     })
   }
 
-  /** Rows that cannot be read (any more) are missing. */
+  /** Rows that cannot be read are missing from the result. */
   private readRows(
     at: Timestamp,
     wanted: readonly Located[],
@@ -136,15 +137,16 @@ export class RepeatedResults {
   }
 }
 
-/** What became of each write; undefined if the shard has no record of the transaction. */
+/** The outcome of each write; undefined if the shard has no record of the transaction. */
 function outcomesOf(answer: ParticipantAnswer | undefined): Outcomes | undefined {
   if (answer?.kind === 'committed') return answer.outcomes
   return answer?.kind === 'prepared' ? answer.results.map(({ outcome }) => outcome) : undefined
 }
 
 /**
- * @param positions of the writes whose keys the shard has now
- * @param found one for each write that the shard had when the transaction took effect
+ * Copies one shard's outcomes into the transaction's list.
+ * @param positions the indexes of the writes whose keys the shard owns now
+ * @param found one outcome for each write that the shard owned at commit time
  */
 function placeOutcomes(
   outcomes: (WriteOutcome | undefined)[],
@@ -154,7 +156,8 @@ function placeOutcomes(
   if (found === undefined) return
   const isWhole = found.length === outcomes.length
   const isPart = found.length === positions.length
-  // After a split the record has more writes than the shard has keys, and does not say which.
+  // After a split, the record covers more writes than the shard still owns, and does not identify
+  // them.
   const isUniform = found.every((outcome) => outcome === 'APPLIED')
   positions.forEach((position, i) => {
     if (isPart) outcomes[position] = found[i]
@@ -163,7 +166,7 @@ function placeOutcomes(
   })
 }
 
-/** Rows that gets saw, and rows from which the values of operations were computed. */
+/** The keys to read before the commit: those of gets, and the inputs of computed values. */
 function neededBefore(operations: readonly TransactOperation[], outcomes: Outcomes): Located[] {
   const later = laterWrites(operations)
   let write = 0
@@ -174,8 +177,8 @@ function neededBefore(operations: readonly TransactOperation[], outcomes: Outcom
 }
 
 /**
- * Rows that the last writes of their keys left, if their values were in the answer or a get came
- * after them.
+ * The keys to read at the commit timestamp: those whose last write returns a value, may be a
+ * duplicate, or is followed by a get.
  */
 function neededAfter(operations: readonly TransactOperation[], outcomes: Outcomes): Located[] {
   const later = laterWrites(operations)
@@ -187,7 +190,7 @@ function neededAfter(operations: readonly TransactOperation[], outcomes: Outcome
   })
 }
 
-/** For each operation: whether a later one writes its key. */
+/** For each operation, whether a later operation writes its key. */
 function laterWrites(operations: readonly TransactOperation[]): boolean[] {
   const written = new Set<string>()
   const later = new Array<boolean>(operations.length).fill(false)
@@ -200,10 +203,10 @@ function laterWrites(operations: readonly TransactOperation[]): boolean[] {
   return later
 }
 
-/** A key's value on the way through the transaction; `lost` = it cannot be computed. */
+/** A key's value partway through the transaction; `lost` = it cannot be computed. */
 type Passing = Value | 'absent' | 'lost'
 
-/** One result for each write, as in the first answer; undefined if one is not known. */
+/** The result of each write as in the original response; undefined if any of them is unknown. */
 function writtenAgain(
   { operations, participants, at }: Happened,
   outcomes: Outcomes,
@@ -221,7 +224,8 @@ function writtenAgain(
     passing.set(name, value)
     const row = after.get(name)
     if (!returnsValue(operation, outcome)) {
-      // One shard answers a write that had been applied before with the time of that.
+      // For a write that had already been applied, a one-phase commit returns the original
+      // timestamp.
       const isOld = participants.length === 0 && mayBeDuplicate(operation)
       if (isOld && (row === undefined || later[i]!)) return undefined
       written.push({ outcome, timestamp: isOld ? row!.timestamp : at, value: undefined })
@@ -259,12 +263,12 @@ function isBlind({ context, ownDots }: Extract<WriteOperation, { op: 'put' | 'de
   return context.length === 0 && ownDots.length === 0
 }
 
-/** Whether the write may have been anything but applied. */
+/** Whether the write carries a context, so that its outcome may be other than `APPLIED`. */
 function isCompared(operation: WriteOperation): boolean {
   return (operation.op === 'put' || operation.op === 'delete') && !isBlind(operation)
 }
 
-/** Whether it may have been applied before, under another id. */
+/** Whether the write may have been applied earlier under another operation id. */
 function mayBeDuplicate(operation: WriteOperation): boolean {
   return (operation.op === 'put' || operation.op === 'delete') && operation.ownDots.length > 0
 }
@@ -273,7 +277,10 @@ function returnsValue({ op }: WriteOperation, outcome: WriteOutcome): boolean {
   return (op !== 'put' && op !== 'delete') || outcome === 'MERGED'
 }
 
-/** Gets show rows from before with own writes on top, as the gateway that ran it made them. */
+/**
+ * As in the gateway's original response, a get returns the row before the commit, overlaid with the
+ * transaction's own writes.
+ */
 function severalShards(
   operations: readonly TransactOperation[],
   written: readonly WriteResult[],
@@ -285,7 +292,10 @@ function severalShards(
   return operations.every(isThere) ? resultsOf(operations, written, before, at) : undefined
 }
 
-/** Gets show whole rows, also of own writes, as the shard made them. */
+/**
+ * As in the shard's original reply, a get returns the complete stored row, even after the
+ * transaction's own write.
+ */
 function oneShard(
   operations: readonly TransactOperation[],
   written: readonly WriteResult[],
@@ -302,7 +312,7 @@ function oneShard(
       return written[write++]
     }
     if (!own.has(name)) return before.get(name)
-    // What stood between two writes is in no row.
+    // An intermediate value between two writes is not stored in any version.
     return later[i]! ? undefined : after.get(name)
   })
   return results.includes(undefined) ? undefined : (results as Results)

@@ -1,4 +1,6 @@
-/** Replies of shards, and the errors that clients get instead. */
+/**
+ * Narrows a routed result to the expected shard reply, or converts it to the error for the client.
+ */
 import { refusalError, RingKvError, type ErrorCode } from '../../base/errors.ts'
 import type { CommandReply, ReadReply } from '../../shard/messages/request.ts'
 import type { Refusal } from '../../txn/types.ts'
@@ -7,8 +9,8 @@ import type { RoutedResult } from '../routing/routed-request.ts'
 type Reply = CommandReply | ReadReply
 
 /**
- * The reply, if it is of a kind that the request can have; else the error that the client gets. The
- * kinds are single parameters, so that no request makes a list of them.
+ * Returns the reply if it has one of the expected kinds, and otherwise the error for the client.
+ * The kinds are separate parameters to avoid allocating an array per request.
  */
 export function expectReply<Kind extends Reply['kind']>(
   result: RoutedResult,
@@ -18,7 +20,7 @@ export function expectReply<Kind extends Reply['kind']>(
   fourth: Kind = kind,
 ): Extract<Reply, { readonly kind: Kind }> | RingKvError {
   if (result.kind === 'failed') return errorOfResult(result)
-  if (result.kind === 'scattered') return unexpectedReply(result.kind)
+  if (result.kind === 'spans-shards') return unexpectedReply(result.kind)
   const { reply } = result
   const is = reply.kind
   return is === kind || is === second || is === third || is === fourth
@@ -36,7 +38,7 @@ function errorOfResult(result: Extract<RoutedResult, { kind: 'failed' }>): RingK
   return refusalError(code, message, retryAfterMs > 0 ? { retryAfterMs } : undefined)
 }
 
-/** A reply of another kind is a bug. */
+/** A reply of any other kind indicates a bug. */
 function unexpectedReply(kind: string): RingKvError {
   return new RingKvError<unknown>('INTERNAL' satisfies ErrorCode, `unexpected reply ${kind}`)
 }

@@ -1,7 +1,7 @@
 /**
- * Tells sessions where shards and their leaders are, so that clients can send each request straight
- * to the right node. These are only hints: the gateway routes the requests of a client that is
- * wrong or does not listen.
+ * Pushes the shard map and leader changes to sessions, so that clients can send each request
+ * directly to the shard leader. These are only hints: the gateway still routes the requests of a
+ * client whose routes are stale or that does not subscribe.
  */
 import type { Scheduler, Timer } from '../../base/clock.ts'
 import type { ShardId } from '../../base/ids.ts'
@@ -11,7 +11,10 @@ import type { SessionRequester } from '../../net/session/request-handler.ts'
 import type { ClusterState } from '../cluster/cluster-state.ts'
 import type { ShardRouter } from '../routing/shard-router.ts'
 
-/** How long changes gather before they go out: an election moves many leaders at once. */
+/**
+ * How long changes are coalesced before a push, in milliseconds. Elections move many leaders at
+ * once.
+ */
 const PUSH_DELAY_MS = 50
 
 export class RouteFeed {
@@ -47,7 +50,10 @@ export class RouteFeed {
     this.schedule()
   }
 
-  /** Every frame to a client tells the time, and an idle client gets none: this sends one. */
+  /**
+   * Every frame to a client carries cluster time. An idle client receives no frames, so this sends
+   * one.
+   */
   timeChanged(): void {
     this.schedule()
   }

@@ -1,19 +1,18 @@
 /**
- * Reads one page of a scan, over as many shards as it takes, all at one time
- * (docs/design/06-placement.md "Ring"). Several shards are read at once, because a shard without
- * traffic first has to promise the time through its log, which takes a round of consensus. Their
- * rows are put together in ring order.
+ * Reads one page of a scan from as many shards as needed, all at one timestamp, and merges the rows
+ * in ring order. Several shards are read in parallel, because an idle shard must first raise its
+ * read-timestamp bound, which costs a Raft round.
  *
- * Few shards are read at first, and one more at a time with each that brought less than the page
- * wants. Where the page before ended within a shard, that shard is read alone at first: it mostly
- * fills the page. Rows behind the end of the page are dropped, and the next page reads them again.
+ * The read-ahead window starts small and grows by one for each shard that does not fill the page.
+ * If the previous page ended inside a shard, that shard is first read alone, since it usually fills
+ * the page. Rows beyond the end of the page are discarded and read again for the next page.
  *
- * A full page tells how much of the ring makes one. So the client gets the rest in parts of that
- * size, and can read them at the same time.
+ * A full page shows how much of the ring yields one page. The response divides the remainder into
+ * segments of that size (`parts` on the wire), which the client can read in parallel.
  *
- * A shard may split while it is read. Ranges only shrink, so a reply covers at least the range that
- * the map gives *now* to the shard at the part's first token. Rows behind that are dropped, and the
- * rest of the part is read for itself.
+ * A shard may split while it is being read. Ranges only shrink, so a reply covers at least the
+ * range that the _current_ map assigns to the shard at the sub-scan's first token. Rows beyond that
+ * range are discarded, and a new sub-scan reads the remainder.
  */
 import { RingKvError } from '../../base/errors.ts'
 import { timestamp, type Key, type Timestamp, type Token } from '../../base/ids.ts'
@@ -33,33 +32,36 @@ import { expectReply } from './replies.ts'
 import { rowBytes } from '../calls/row-bytes.ts'
 import type { RoutedResult } from '../routing/routed-request.ts'
 
-/** Bytes of a page, give or take the last row. The same holds for what one shard brings. */
+/** Byte limit of a page, and of one shard's reply. The last row may exceed it. */
 const PAGE_BYTES = 1 << 20
 /**
- * How many shards are read at once: at first, and at most. In the worst case each brings the bytes
- * of a page.
+ * Initial and maximum number of shards read in parallel. In the worst case each returns a full
+ * page.
  */
 const WINDOW_FIRST = 4
 const WINDOW_MAX = 16
 const RING_END = 2 ** 32
 /**
- * Parts that a page names. The last one has the whole rest, and the client cannot read beyond it
- * before it has come: so there are more than a client reads at once.
+ * Maximum number of segments in a response. The last one covers the whole remainder, and the client
+ * cannot read past it until it arrives, so this exceeds the client's parallelism.
  */
 const PARTS = 16
-/** Of the ring that made the last page: a part should not need a second page for a few rows. */
+/**
+ * Size of a segment relative to the token span of the last page. It is below 1 so that a segment
+ * rarely needs a second page for a few rows.
+ */
 const PART_SHARE = 0.9
-/** Older nodes know no cursors of parts. */
+/** The first cluster version whose nodes understand segment cursors. */
 const PARTS_SINCE = 2
 
 type Page = Extract<ReadReply, { kind: 'page' }>
 
-/** The part of a page that one shard is asked for. */
+/** The read of one shard for a page. */
 interface Part {
-  /** Tokens from here on, as far as the shard goes. */
+  /** The first token; the sub-scan extends to the end of the shard that owns it. */
   readonly token: number
   readonly after: ScanPosition | undefined
-  /** Where the next part begins. */
+  /** The first token of the next sub-scan. */
   readonly end: number
   result: RoutedResult | undefined
 }
@@ -74,10 +76,10 @@ export class ScanRun {
   private readonly rows: ReadRow[] = []
   private bytes = 0
   private at: Timestamp
-  /** Parts that are on their way or have come, in ring order. */
+  /** Sub-scans that are in flight or not yet merged, in ring order. */
   private parts: Part[] = []
   private window: number
-  /** First token that no part covers. */
+  /** The first token that no sub-scan covers. */
   private nextToken: number
   private taking = false
   private finished = false
@@ -89,12 +91,12 @@ export class ScanRun {
     this.page = page
     this.deadlineMs = context.deadlineOf(request)
     this.until = page.until ?? RING_END
-    // A scan that goes on within a shard mostly finds a whole page there, and so does a part.
+    // A scan that resumes inside a shard usually finds a full page there, and so does a segment.
     const isBegun = page.after !== undefined && (page.after.key !== '' || page.until !== undefined)
     this.window = isBegun ? 1 : WINDOW_FIRST
     this.nextToken = page.after?.token ?? page.token ?? 0
-    // One partition lies in one shard, whose leader may choose the time; several shards need one
-    // time for all.
+    // A partition belongs to one shard, whose leader can choose the timestamp. A multi-shard scan
+    // needs a common one.
     this.at = page.at === 0 && page.token === undefined ? context.options.clock.now() : page.at
   }
 
@@ -109,8 +111,8 @@ export class ScanRun {
   }
 
   /**
-   * Asks further shards, as many as may be read at once.
-   * @param after where to begin in the first of them
+   * Starts sub-scans until the window is full.
+   * @param after the start position within the first of them
    */
   private readAhead(after?: ScanPosition): void {
     let position = after
@@ -119,7 +121,7 @@ export class ScanRun {
       this.nextToken = this.endOfShard(token)
       const part: Part = { token, after: position, end: this.nextToken, result: undefined }
       position = undefined
-      // First in line, then asked: a leader on this node may answer at once.
+      // Enqueue before sending: a local leader may respond synchronously.
       this.parts.push(part)
       this.ask(part)
     }
@@ -155,7 +157,7 @@ export class ScanRun {
     })
   }
 
-  /** Takes the parts that have come, up to the first gap. */
+  /** Merges completed sub-scans in ring order, up to the first one that is still in flight. */
   private takeInOrder(): void {
     if (this.finished || this.taking) return
     this.taking = true
@@ -203,7 +205,10 @@ export class ScanRun {
     else if (this.isFull) this.endAt({ token: rest, key: '' as Key })
   }
 
-  /** This is a method because the compiler does not see that other calls change the field. */
+  /**
+   * A method rather than a field access, because the compiler's narrowing ignores that other calls
+   * change the field.
+   */
   private isOver(): boolean {
     return this.finished
   }
@@ -212,12 +217,12 @@ export class ScanRun {
     return this.rows.length >= this.page.limit || this.bytes >= PAGE_BYTES
   }
 
-  /** First token behind the shard that owns `token`, as the map is now. */
+  /** The exclusive end token of the shard that owns `token` in the current map. */
   private endOfShard(token: number): number {
     return this.context.cluster.view.shards.byToken(token as Token)?.range.end ?? RING_END
   }
 
-  /** How many of the rows lie before the token. They are in ring order. */
+  /** The number of rows before `token`. The rows are in ring order. */
   private countBefore(token: number, rows: readonly ReadRow[]): number {
     let [low, high] = [0, rows.length]
     while (low < high) {
@@ -232,7 +237,10 @@ export class ScanRun {
     return { token: this.tokenOf(row), key: row.key }
   }
 
-  /** Uses the rule that the page came with, as the keyspace may have been dropped since. */
+  /**
+   * Uses the partition rule captured with the request, because the keyspace may have been dropped
+   * since.
+   */
   private tokenOf({ key }: ReadRow): number {
     const { token, keyspace, rule } = this.page
     return token ?? tokenOf(keyspace, key, rule)
@@ -243,7 +251,7 @@ export class ScanRun {
     this.context.respondError(this.from, this.request.id, error)
   }
 
-  /** The page is complete; the next one, if there is any, goes on behind `position`. */
+  /** Sends the page. The next page, if any, continues after `position`. */
   private endAt(position: ScanPosition | undefined): void {
     this.finished = true
     const { keyspace, token, rule, until } = this.page
@@ -259,7 +267,9 @@ export class ScanRun {
     })
   }
 
-  /** Cursors that divide the rest of the scan, if it has so much that this is of use. */
+  /**
+   * Cursors that divide the remainder of the scan into segments; empty if dividing would not help.
+   */
   private partsFrom(position: ScanPosition): wire.ScanPart.$Properties[] {
     const { keyspace, token, after } = this.page
     const knowsParts = this.context.cluster.view.clusterVersion.number >= PARTS_SINCE
@@ -267,18 +277,18 @@ export class ScanRun {
     const partTokens = Math.floor(pageTokens * PART_SHARE)
     const divides = token === undefined && this.until === RING_END && partTokens > 0
     if (!knowsParts || !divides || !this.isFull) return []
-    const parts: wire.ScanPart.$Properties[] = []
+    const segments: wire.ScanPart.$Properties[] = []
     const add = (begin: ScanPosition, end: number): void => {
       const cursor = encodeCursor(keyspace, begin, this.at, end)
-      parts.push({ cursor, token: begin.token })
+      segments.push({ cursor, token: begin.token })
     }
     let begin = position
-    for (let end = position.token + partTokens; parts.length < PARTS - 1; end += partTokens) {
+    for (let end = position.token + partTokens; segments.length < PARTS - 1; end += partTokens) {
       if (end >= RING_END) break
       add(begin, end)
       begin = { token: end, key: '' as Key }
     }
     add(begin, RING_END)
-    return parts
+    return segments
   }
 }

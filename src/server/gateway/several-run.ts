@@ -1,4 +1,7 @@
-/** A transaction over several shards: each prepares its part, and then all commit. */
+/**
+ * Two-phase commit for a transaction that spans several shards: builds one prepare per participant,
+ * hands them to the coordinator and converts its outcome to the client's response.
+ */
 import { RingKvError } from '../../base/errors.ts'
 import type { Timestamp } from '../../base/ids.ts'
 import type { Participant } from '../../txn/types.ts'
@@ -6,7 +9,11 @@ import { areTogether, type Part } from './parts.ts'
 import { errorOfOutcome, gather, resultsOf } from './transaction-answers.ts'
 import type { TransactionCall } from './transaction-call.ts'
 import type { SeveralPlan } from './transaction-plan.ts'
-import type { TransactionPart, TransactionResult } from './transaction-runner.ts'
+import type {
+  PlannedTransaction,
+  TransactionPart,
+  TransactionResult,
+} from './transaction-runner.ts'
 
 export class SeveralRun {
   private readonly call: TransactionCall
@@ -30,7 +37,7 @@ export class SeveralRun {
     }
     const age = request.age > 0 ? request.age : context.options.clock.peek()
     const participants = parts.map(({ participant }) => participant)
-    const planned = {
+    const planned: PlannedTransaction = {
       id: identified.id,
       participants,
       plan: digest,
@@ -77,8 +84,8 @@ export class SeveralRun {
     const { parts, succeeded, operations, rows } = this.plan
     const { at } = outcome
     const written = gather(parts, results)
-    // Votes that were not seen, or for another plan: what happened is on record, but not what was
-    // read here.
+    // Some votes were not seen, or belong to another attempt. This attempt's reads may not be the
+    // ones that committed, so the results are rebuilt from the record.
     if (written === undefined) call.repeat(outcome)
     else {
       const answered = resultsOf(operations, written, rows, at)

@@ -1,6 +1,6 @@
 /**
- * What the client of a transaction gets: one result for each operation, put together from the votes
- * of participants, and errors of outcomes. Pure functions.
+ * Builds the client's view of a transaction: one result per operation, assembled from the
+ * participants' votes, or the error for an outcome other than commit. Pure functions.
  */
 import { RingKvError } from '../../base/errors.ts'
 import { timestamp, type Timestamp } from '../../base/ids.ts'
@@ -13,15 +13,15 @@ import type { Value } from '../../versions/value.ts'
 import { locatedKey, type Part } from './parts.ts'
 import { errorOfRefusal } from './replies.ts'
 
-/** By the names of their keys (`locatedKey`). */
+/** Rows by `qualifiedKey`. */
 export type Rows = ReadonlyMap<string, ReadRow>
 
 const NO_CONTEXT = Buffer.alloc(0)
 
 /**
- * One result for each write of the transaction, in order; undefined if the vote of a participant
- * was not seen.
- * @param votes by participant, in the order of the parts
+ * The result of each write of the transaction, in order; undefined if any participant's vote was
+ * not seen.
+ * @param votes the results in each participant's vote, in the order of `fragments`
  */
 export function gather(
   parts: readonly Part[],
@@ -39,8 +39,8 @@ export function gather(
 }
 
 /**
- * One result for each operation. A get that comes after own writes of its key sees them.
- * @param written one for each write among the operations, in order
+ * The result of each operation. A get sees the transaction's earlier writes to its key.
+ * @param written the result of each write among the operations, in order
  */
 export function resultsOf(
   operations: readonly TransactOperation[],
@@ -69,8 +69,9 @@ export function isWrite(operation: TransactOperation): operation is WriteOperati
 }
 
 /**
- * @param computed the value that an operation or a merge left
- * @param before the row to which the operation applied, if that was read
+ * The row that a write leaves behind.
+ * @param computed the value produced by an increment, a list edit or a merge
+ * @param before the row that the write was applied to, if it was read
  */
 function rowAfter(
   operation: WriteOperation,
@@ -80,13 +81,16 @@ function rowAfter(
 ): ReadRow {
   const { key, op } = operation
   const value = computed ?? (op === 'put' ? operation.value : undefined)
-  // Operations keep the expiry of what they apply to.
+  // Increments and list edits preserve the existing expiry.
   const kept = before?.value === undefined ? timestamp(0) : before.expiry
   const expiry = op === 'put' ? operation.expiry : op === 'delete' ? timestamp(0) : kept
   return { key, timestamp: at, value, expiry, author: '', context: NO_CONTEXT }
 }
 
-/** @param conflicts of all participants that refused; the outcome has those of one */
+/**
+ * @param conflicts the conflicts of all participants that voted no; the outcome has those of only
+ *   one
+ */
 export function errorOfOutcome(
   outcome: Exclude<Outcome, { kind: 'committed' }>,
   conflicts: readonly RefusedWrite[],
@@ -101,7 +105,7 @@ export function errorOfOutcome(
     case 'expired':
       return new RingKvError(
         'OUTCOME_EXPIRED',
-        'the operation id expired: whether the transaction happened can no longer be told',
+        'the operation id has expired: the outcome of the transaction can no longer be determined',
       )
     case 'unknown':
       return unknownOutcome()
@@ -111,6 +115,6 @@ export function errorOfOutcome(
 export function unknownOutcome(): RingKvError {
   return new RingKvError(
     'OUTCOME_UNKNOWN',
-    'the outcome was not known in time; it may have happened: resolve the id',
+    'the outcome was not known by the deadline and the transaction may have committed: resolve its operation id',
   )
 }

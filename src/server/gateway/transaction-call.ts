@@ -1,10 +1,10 @@
 /**
- * One transaction of a client, from its request to its answer, whichever way it takes between them.
+ * The state of one client transaction from request to response, shared by all execution strategies.
  *
- * A request may have been sent before, perhaps through another gateway, whether or not it says so
- * (`resent`). Then the answer is the first one again, or says that its results are no longer known.
- * So everything that the answer needs of the request is here, for every branch to which another
- * sending may have come.
+ * The request may be a duplicate, possibly of one sent through another gateway, whether or not it
+ * is marked `resent`. The response must then repeat the original one or report that its results are
+ * no longer available. This class therefore keeps everything that the response needs, for every
+ * branch that another attempt may have taken.
  */
 import type { RingKvError } from '../../base/errors.ts'
 import type { Timestamp, Token } from '../../base/ids.ts'
@@ -21,26 +21,26 @@ import { errorOfOutcome, isWrite } from './transaction-answers.ts'
 import type { TransactionCaller } from './transaction-caller.ts'
 import type { ResolvePlan, Transaction, TransactionPlan } from './transaction-plan.ts'
 
-/** What a client asks for. */
+/** A decoded transaction request. */
 export interface TransactionRequest {
   readonly transaction: Transaction
-  /** Of everything that it compares, reads or writes in any branch. */
+  /** The tokens of every key that any branch compares, reads or writes. */
   readonly tokens: readonly Token[]
-  /** Start of the first attempt; 0 = now. */
+  /** Start time of the first attempt, which is the transaction's wait-die priority; 0 = now. */
   readonly age: Timestamp
 }
 
-/** A transaction that has happened, as it is on record. */
+/** The record of a committed transaction. */
 interface Committed {
   readonly at: Timestamp
   readonly succeeded: boolean
-  /** Empty if it happened in one shard, by one entry. */
+  /** Empty for a one-phase commit. */
   readonly participants: readonly Participant[]
 }
 
-/** How one way goes over into another. */
+/** Lets one execution strategy hand the transaction over to another. */
 export interface TransactionWays {
-  /** Plans the whole transaction by the map of this moment, and runs it. */
+  /** Plans the whole transaction with the current shard map, and executes the plan. */
   start(call: TransactionCall): void
   run(call: TransactionCall, plan: TransactionPlan): void
 }
@@ -63,7 +63,7 @@ export class TransactionCall {
     this.request = request
   }
 
-  /** Results that exceed an answer are left out. */
+  /** Responds with success. Results that exceed the response size limit are omitted. */
   happened(outcome: TransactOutcome): void {
     const isTooLarge =
       outcome.resultsTooLarge === true || resultsBytes(outcome.results) > ANSWER_BYTES_MAX
@@ -71,7 +71,7 @@ export class TransactionCall {
       this.caller.succeed(outcome)
       return
     }
-    // What only read has changed nothing: without its rows there is nothing to say.
+    // A read-only branch has no effect, so without its rows there is no success to report.
     if (this.operationsOf(outcome).some(isWrite)) {
       this.caller.succeed({ ...outcome, results: [], resultsTooLarge: true })
     } else this.caller.fail(answerTooLarge())
@@ -86,9 +86,9 @@ export class TransactionCall {
   }
 
   /**
-   * It was sent before, or may have been logged. What became of that is the answer; the branch that
-   * ran is on record beside it. Only if nothing is on record may the client begin again
-   * (docs/design/05-transactions.md: "the gateway recovers that id").
+   * Resolves a transaction that was sent before or may be in a Raft log, by running recovery for
+   * its operation id. The recorded outcome, which includes the branch that ran, becomes the
+   * response. The client may start over only if no attempt has committed.
    */
   resolve({ otherwise }: Omit<ResolvePlan, 'kind'> = {}): void {
     const { id } = this.identified
@@ -104,8 +104,8 @@ export class TransactionCall {
   }
 
   /**
-   * The answer to a transaction that happened before.
-   * @param outcomes one for each write, in order; undefined = the participants have them
+   * Responds for a transaction that has already committed, rebuilding its results.
+   * @param outcomes the outcome of each write, in order; undefined = query the participants
    */
   repeat(committed: Committed, outcomes?: readonly WriteOutcome[]): void {
     const { at, succeeded, participants } = committed
@@ -122,7 +122,7 @@ export class TransactionCall {
         })
       })
     } catch (error) {
-      // A keyspace was dropped since.
+      // A keyspace has been dropped in the meantime.
       this.caller.fail(error)
     }
   }

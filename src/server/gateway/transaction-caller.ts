@@ -1,4 +1,4 @@
-/** The client of a transaction waits for one answer, until its deadline. */
+/** The client side of a transaction: its deadline and the channel for its single response. */
 import { encodeTransactOutcome, type TransactOutcome } from '../../net/wire/transaction-codec.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import type { Requester } from '../../net/session/request-handler.ts'
@@ -12,8 +12,8 @@ export class TransactionCaller {
   private readonly identified: Identified | undefined
 
   /**
-   * @param identified undefined if the request changes nothing: then it needs no identity, as it
-   *   may be asked as often as one likes
+   * @param writeIdentity undefined for a read-only request, which is idempotent and needs no operation
+   *   id
    */
   constructor(
     context: GatewayContext,

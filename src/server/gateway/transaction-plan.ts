@@ -1,14 +1,16 @@
 /**
- * The way that a transaction takes, chosen by where its keys lie at this moment
- * (docs/design/05-transactions.md "Commit"). Pure functions: what they return is what is run.
+ * Chooses the execution strategy of a transaction from the shards that currently own its keys. Pure
+ * functions: the returned plan is exactly what is executed.
  *
- * - _one-shard_: one shard owns all keys. One command does it, in one log entry.
- * - _resolve_: it can write, and says that it was sent before. What became of that sending is the
- *   answer.
- * - _read-first_: several shards own the keys, and what is read decides or is asked for. Then the
- *   branch is known, and gets a plan of its own.
- * - _several_: several shards prepare and commit it.
- * - _confirm_: it only reads. All that was read must have been the newest at one moment.
+ * - `one-shard`: one shard owns all keys. A one-phase commit runs the transaction in one Raft
+ *   entry.
+ * - `resolve`: the transaction spans shards, may write, and is marked as resent. The outcome of the
+ *   earlier attempt becomes the response.
+ * - `read-first`: the transaction spans shards and has compares or gets. A read phase determines
+ *   the branch, which then gets its own plan.
+ * - `multi-shard`: two-phase commit.
+ * - `confirm`: the transaction is read-only. Its reads are validated to have been the latest
+ *   versions at one point in time.
  */
 import { timestamp, type Timestamp, type Token } from '../../base/ids.ts'
 import type { RingKvError } from '../../base/errors.ts'
@@ -29,7 +31,7 @@ import {
 } from './parts.ts'
 import { isWrite, resultsOf, type Rows } from './transaction-answers.ts'
 
-/** All that a client asks for in one transaction, and what one shard can do as one command. */
+/** The body of a transaction, in the form that a single shard can execute as one command. */
 export type Transaction = Pick<
   Extract<Command, { kind: 'transact' }>,
   'reads' | 'ranges' | 'compares' | 'then' | 'otherwise'
@@ -38,46 +40,49 @@ export type Transaction = Pick<
 export interface OneShardPlan {
   readonly kind: 'one-shard'
   readonly transaction: Transaction
-  /** Of everything that takes part; at least one. */
+  /** The tokens of all keys involved; never empty. */
   readonly tokens: readonly Token[]
 }
 
 export interface SeveralPlan {
-  readonly kind: 'several'
+  readonly kind: 'multi-shard'
   readonly parts: readonly Part[]
-  /** Which branch it is; true for everything without a condition. */
+  /** Whether the `then` branch was chosen; always true without compares. */
   readonly succeeded: boolean
-  /** Of what was read to choose the branch. */
+  /** Digest of the reads from which the branch was chosen. */
   readonly digest: Plan
   readonly witness: Witness
-  /** Of the branch. */
+  /** The operations of the chosen branch. */
   readonly operations: readonly TransactOperation[]
-  /** What the gets among them have found. */
+  /** The rows read for the branch's gets. */
   readonly rows: Rows
 }
 
 export interface ConfirmPlan {
   readonly kind: 'confirm'
   readonly parts: readonly Part[]
-  /** What the client gets if nothing has changed. Its timestamp is that of the newest read. */
+  /** The client's result if validation succeeds. Its timestamp is that of the newest read. */
   readonly answer: TransactOutcome
 }
 
 export interface ResolvePlan {
   readonly kind: 'resolve'
-  /** The answer if no earlier sending has left anything. */
+  /** The error to return if no earlier attempt took effect. */
   readonly otherwise?: RingKvError
 }
 
 export type TransactionPlan =
   OneShardPlan | SeveralPlan | ConfirmPlan | ResolvePlan | { readonly kind: 'read-first' }
 
-/** The newest rows that a transaction needs to choose its branch. */
+/** The result of the read phase: the latest rows needed to choose the branch. */
 export interface FoundRows {
   readonly rows: Rows
-  /** Greatest clock reading by which any of them was read. */
+  /** The greatest read timestamp of these rows. */
   readonly readAt: Timestamp
-  /** Not above any of the reads: absence is valid only while nothing was collected since. */
+  /**
+   * A timestamp at or below all of the reads. A key's absence can be validated only if nothing has
+   * been garbage collected since.
+   */
   readonly since: Timestamp
 }
 
@@ -89,7 +94,7 @@ export function isReadOnly({ then, otherwise }: Pick<Transaction, 'then' | 'othe
 }
 
 /**
- * @param tokens of everything that the transaction compares, reads or writes in any branch
+ * @param tokens the tokens of every key that any branch compares, reads or writes
  * @throws RingKvError KEYSPACE_UNKNOWN
  */
 export function planTransaction(
@@ -104,7 +109,7 @@ export function planTransaction(
   const writes = then.filter(isWrite)
   if (compares.length > 0 || writes.length < then.length) return { kind: 'read-first' }
   return {
-    kind: 'several',
+    kind: 'multi-shard',
     parts: partsOf(places, reads, ranges, writes),
     succeeded: true,
     digest: NO_PLAN,
@@ -115,7 +120,7 @@ export function planTransaction(
 }
 
 /**
- * The branch to which a one-shot transaction comes by what was read.
+ * Chooses the branch of a one-shot transaction from the result of its read phase, and plans it.
  * @throws RingKvError KEYSPACE_UNKNOWN
  */
 export function planBranch(
@@ -129,7 +134,7 @@ export function planBranch(
   )
   const operations = succeeded ? then : otherwise
   const checks = checksOf(compares, operations, found)
-  // A branch that could have written leaves a record, also if the one that runs only reads.
+  // If either branch writes, the outcome must be recorded, even when the chosen branch only reads.
   if (isReadOnly({ then, otherwise })) {
     const results = resultsOf(operations, [], rows, found.readAt)
     const answer = { succeeded, results, timestamp: found.readAt }
@@ -137,19 +142,21 @@ export function planBranch(
   }
   const tokens = tokensOf(places, [...compares, ...operations])
   if (areTogether(places.shards, tokens)) {
-    // The branch lies in one shard although the whole did not. The id still belongs to one entry.
-    // That comes to the same branch, as everything that was compared is validated, and records it.
+    // The chosen branch fits in one shard although the whole transaction does not, so one entry
+    // decides the operation id. The shard validates all compared keys, and therefore takes the same
+    // branch and records it.
     const reads = checksOf(compares, [], found)
     const chosen = succeeded ? { then, otherwise: [] } : { then: [], otherwise }
     return { kind: 'one-shard', transaction: { reads, ranges: [], compares, ...chosen }, tokens }
   }
   return {
-    kind: 'several',
+    kind: 'multi-shard',
     parts: partsOf(places, checks, [], operations.filter(isWrite)),
     succeeded,
     digest: digestOf(checks, rows, succeeded),
-    // The first check is of a compared key. So the first participant is its shard, named by its
-    // token: after a split that still finds the shard to which every branch comes.
+    // The first check is for a compared key, so the first participant is that key's shard, which
+    // every branch includes. It is identified by the key's token, which stays correct after a
+    // split.
     witness: compares.length > 0 ? 0 : 'any',
     operations,
     rows,
@@ -157,7 +164,7 @@ export function planBranch(
 }
 
 /**
- * An interactive transaction that has written nothing.
+ * Plans the validation of an interactive transaction that has no writes.
  * @throws RingKvError KEYSPACE_UNKNOWN
  */
 export function planConfirmation(
@@ -169,7 +176,7 @@ export function planConfirmation(
   return { kind: 'confirm', parts: partsOf(places, reads, ranges, []), answer }
 }
 
-/** Everything that was compared or asked for must still be so at commit. */
+/** The read set to validate at commit: every key that was compared or returned by a get. */
 function checksOf(
   compares: readonly Compare[],
   operations: readonly TransactOperation[],
@@ -187,9 +194,9 @@ function checksOf(
 }
 
 /**
- * Digest of what a one-shot transaction had read when it chose its branch: versions and whether
- * they were alive. Two gateways that run the same request come to the same number only if they have
- * read the same.
+ * Digest of the reads from which a one-shot transaction chose its branch: each version's timestamp
+ * and whether it had a value. Two gateways that run the same request compute the same digest only
+ * if they read the same versions.
  */
 function digestOf(checks: readonly ReadCheck[], rows: Rows, succeeded: boolean): Plan {
   if (checks.length === 0) return NO_PLAN
@@ -209,7 +216,7 @@ function digestOf(checks: readonly ReadCheck[], rows: Rows, succeeded: boolean):
   return (high >>> 12) * 2 ** 32 + (low >>> 0) + 1
 }
 
-/** Greatest timestamp of anything that was read, and of the times at which it was read. */
+/** The maximum over all version timestamps and read timestamps in the read set. */
 function latestOf(reads: readonly ReadCheck[], ranges: readonly RangeCheck[]): Timestamp {
   let latest = 0
   for (const read of reads) latest = Math.max(latest, read.readAt, read.timestamp)

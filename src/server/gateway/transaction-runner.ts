@@ -1,9 +1,10 @@
 /**
- * Runs the state machines of the commit protocol (txn/coordinator.ts, txn/recovery.ts). It sends
- * their messages, and wakes them when they ask for it. The machines decide.
+ * Drives the sans-I/O state machines of the commit protocol (txn/coordinator.ts, txn/recovery.ts).
+ * It sends their messages and runs their timers; all decisions are made by the state machines.
  *
- * A machine's actions happen inside its events and must not re-enter it, but a local leader may
- * answer at once. So answers that come during an event wait until it is over.
+ * A state machine issues actions from inside its event handlers and is not reentrant, but a local
+ * leader may respond synchronously. Responses that arrive during an event are therefore queued
+ * until the event has finished.
  */
 import { BusyMap } from '../../base/busy-map.ts'
 import type { Clock, Scheduler, Timer } from '../../base/clock.ts'
@@ -27,50 +28,59 @@ import { Deadlines, type Expiring } from '../calls/deadlines.ts'
 import type { RoutedResult } from '../routing/routed-request.ts'
 import type { ShardRouter } from '../routing/shard-router.ts'
 
-/** How long a message of the protocol may take before its machine hears that it failed. */
+/**
+ * Timeout of one protocol message, in milliseconds. After it the state machine is notified of a
+ * failure.
+ */
 const STEP_TIMEOUT_MS = 2_000
 const TICK_MS = 20
-/** How long after a stale route the run looks at the map again. */
+/** Delay between a stale route and the next lookup in the shard map, in milliseconds. */
 const REROUTE_PAUSE_MS = 50
-/** How long ids gather for one `forget`. Every replica keeps their outcomes until then. */
+/**
+ * How long ids are batched for one `forget` command, in milliseconds. Every replica keeps their
+ * outcomes until then.
+ */
 const FORGET_AFTER_MS = 100
 const RECOVERY_TIMEOUT_MS = 10_000
-/** Most recoveries of overdue transactions at once. Later sweeps bring the others again. */
+/**
+ * Maximum number of concurrent recoveries of overdue transactions. Later sweeps report the rest
+ * again.
+ */
 const RECOVERIES_MAX = 64
 /**
- * Most commits that are delivered again at once. A node that died can have left thousands that the
- * shards have to forget.
+ * Maximum number of concurrent commit redeliveries. A crashed node can leave thousands of commits
+ * that the shards still have to forget.
  */
 const DELIVERIES_MAX = 256
 
-/** How a transaction over several shards ended. */
+/** The result of a two-phase commit. */
 export interface TransactionResult {
   readonly outcome: Outcome
   /**
-   * By participant, the results that its vote named; undefined if no vote was seen, or only one for
-   * another sending of the same transaction.
+   * The write results in each participant's vote; undefined if no vote was seen, or only one for
+   * another attempt of the same transaction.
    */
   readonly results: readonly (readonly WriteResult[] | undefined)[]
-  /** The conflicts for which participants refused. */
+  /** The conflicts that made participants vote no. */
   readonly conflicts: readonly RefusedWrite[]
 }
 
 /** A transaction that is ready to be prepared. */
 export interface PlannedTransaction {
   readonly id: OperationId
-  /** The participants of the parts, in their order, as each prepare names them. */
+  /** The participant list that every prepare carries, in the order of `prepares`. */
   readonly participants: readonly Participant[]
-  /** The digest that each prepare names. */
+  /** The read digest that every prepare carries. */
   readonly plan: Plan
   readonly witness: Witness
   readonly parts: readonly TransactionPart[]
 }
 
-/** One participant's part of a transaction. */
+/** The prepare command for one participant. */
 export interface TransactionPart {
   readonly participant: Participant
   readonly prepare: Extract<Command, { kind: 'prepare' }>
-  /** Whether one shard still owns all its keys. */
+  /** Whether one shard still owns all keys of the prepare. */
   readonly whole: () => boolean
 }
 
@@ -79,7 +89,7 @@ export interface TransactionRunnerOptions {
   readonly scheduler: Scheduler
   readonly random: Random
   readonly router: ShardRouter
-  /** An invariant of the protocol is broken: this must be reported. */
+  /** Reports a violated protocol invariant. */
   readonly contradiction: (message: string) => void
 }
 
@@ -87,23 +97,23 @@ type Machine = Coordinator | Recovery
 
 export class TransactionRunner {
   readonly options: TransactionRunnerOptions
-  /** How many transactions of clients are not over at every participant. */
+  /** Number of client transactions that have not finished at every participant. */
   committing = 0
   private readonly running = new BusyMap<Run, true>()
-  /** Runs whose client waits for an answer by its deadline. Ticks are too coarse for that. */
+  /** Executions with a client deadline. The periodic tick is too coarse to enforce it. */
   private readonly deadlines: Deadlines<Run>
-  /** Ids that are being recovered here, so that ten sweeps start one recovery. */
+  /** Ids under recovery on this node, so that repeated sweeps start only one recovery. */
   private readonly recovering = new Set<string>()
   /**
-   * Ids of commits that are delivered again here. They have a limit of their own, so that held
-   * locks need not wait behind them.
+   * Ids whose commit is being redelivered. They have a separate limit, so that recoveries, which
+   * release locks, do not wait behind them.
    */
   private readonly delivering = new Set<string>()
-  /** Ids that are committed everywhere, which the shards may forget. */
+  /** Ids that have committed at every participant and that the shards may now forget. */
   private forgets: { readonly id: OperationId; readonly token: Token }[] = []
-  /** Runs while there are such ids. */
+  /** Set while `forgets` is not empty. */
   private forgetTimer: Timer | undefined
-  /** Runs while a transaction is under way. */
+  /** Set while any transaction is in flight. */
   private tickTimer: Timer | undefined
   private isClosed = false
 
@@ -113,7 +123,7 @@ export class TransactionRunner {
     this.deadlines = new Deadlines(clock, scheduler)
   }
 
-  /** Commits over several shards; `done` is called exactly once, by the deadline at the latest. */
+  /** Runs two-phase commit. `done` is called exactly once, at the deadline at the latest. */
   commit(
     { id, participants, plan, witness, parts }: PlannedTransaction,
     deadlineMs: number,
@@ -139,7 +149,9 @@ export class TransactionRunner {
     this.begin(run, coordinator, () => coordinator.start(now))
   }
 
-  /** Finds out what became of an id, and finishes it on the way. */
+  /**
+   * Determines the outcome of an operation id, and completes the transaction if it is unfinished.
+   */
   recover(
     id: OperationId,
     participants: readonly Participant[],
@@ -158,7 +170,10 @@ export class TransactionRunner {
     this.begin(run, recovery, () => recovery.start(this.options.clock.monotonicMs()))
   }
 
-  /** Recovers an id that holds locks for too long, unless this node is at it already. */
+  /**
+   * Recovers a transaction that has held its locks for too long, unless this node is already doing
+   * so.
+   */
   recoverOverdue(id: OperationId, participants: readonly Participant[]): void {
     this.background(this.recovering, RECOVERIES_MAX, id, participants, (recovery, now) =>
       recovery.start(now),
@@ -166,8 +181,8 @@ export class TransactionRunner {
   }
 
   /**
-   * The `forget` of this commit was lost. Delivers the commit again, so that the shards can forget
-   * it once every participant has surely applied it.
+   * Handles a commit whose `forget` was lost. Redelivers the commit, so that the shards can forget
+   * it once every participant is known to have applied it.
    */
   deliverAgain({ id, outcome }: UnforgottenCommit): void {
     this.background(this.delivering, DELIVERIES_MAX, id, outcome.participants, (recovery, now) =>
@@ -220,12 +235,12 @@ export class TransactionRunner {
     this.deadlines.drop()
   }
 
-  /** For runs only. */
+  /** Called only by `ProtocolExecution`. */
   ended(run: Run): void {
     this.running.delete(run)
   }
 
-  /** For runs only. */
+  /** Called only by `ProtocolExecution`. */
   forget(id: OperationId, participants: readonly Participant[]): void {
     if (this.isClosed) return
     for (const { token } of participants) this.forgets.push({ id, token })
@@ -267,8 +282,8 @@ export class TransactionRunner {
     this.forgets = []
     this.forgetTimer = undefined
     for (const { token, ids } of byShard.values()) {
-      // A lost forget is not repeated. Past the expiry of the id, the leaders of the shards that
-      // still know it have the commit delivered again.
+      // A lost `forget` is not retried. After the id expires, the leaders of the shards that still
+      // have the record trigger a redelivery of the commit.
       router.send({
         token,
         command: { kind: 'forget', ids },
@@ -282,10 +297,10 @@ export class TransactionRunner {
   }
 }
 
-/** One machine, and its messages that are under way. */
+/** One coordinator or recovery state machine, and its in-flight messages. */
 class Run implements RecoveryActions, Expiring {
   machine!: Machine
-  /** When the client gets what is known by then, in monotonic milliseconds. */
+  /** Monotonic time at which the client receives whatever is known by then, in milliseconds. */
   deadlineMs = Infinity
   decide: (outcome: Outcome) => void = () => undefined
   ended: () => void = () => undefined
@@ -303,7 +318,7 @@ class Run implements RecoveryActions, Expiring {
     this.parts = parts
   }
 
-  /** Runs one event of the machine, then the events that came during it. */
+  /** Runs one event of the state machine, followed by any events that were queued during it. */
   event(run: () => void): void {
     if (!this.isAbandoned) runInScope(this.scope, () => this.runEvents(run))
   }
@@ -318,7 +333,8 @@ class Run implements RecoveryActions, Expiring {
       run()
       for (let next = this.queued.shift(); next !== undefined; next = this.queued.shift()) next()
     } catch (error) {
-      // As after a crash of this gateway, the participants' recovery finishes the transaction.
+      // Recovery by the participants completes the transaction, as it would after a crash of this
+      // gateway.
       this.isAbandoned = true
       this.done()
       throw error
@@ -328,12 +344,13 @@ class Run implements RecoveryActions, Expiring {
   }
 
   expired(): void {
-    // The machine must see that its deadline has passed, also if the clock reads a little less.
+    // The state machine must see that its deadline has passed, even if the timer fired slightly
+    // early.
     const nowMs = Math.max(this.now, this.deadlineMs)
     this.event(() => this.machine.tick(nowMs))
   }
 
-  // ---- actions of the machine
+  // ---- actions of the state machine
 
   prepare(ticket: number, index: number): void {
     const { participant, prepare } = this.parts[index]!
@@ -341,7 +358,7 @@ class Run implements RecoveryActions, Expiring {
   }
 
   reroute(ticket: number, index: number): void {
-    // The new map may be on its way: give it time to come.
+    // Allow time for the new shard map to arrive.
     this.runner.options.scheduler.after(REROUTE_PAUSE_MS, () => {
       const { machine } = this
       if (machine.over || !(machine instanceof Coordinator)) return
@@ -386,7 +403,7 @@ class Run implements RecoveryActions, Expiring {
     this.ended = () => undefined
   }
 
-  // ----
+  // ---- messaging
 
   private get now(): number {
     return this.runner.options.clock.monotonicMs()
@@ -427,7 +444,7 @@ class Run implements RecoveryActions, Expiring {
         machine.answer(now, ticket, { kind: 'stale-epoch' })
         break
       case 'refused':
-        // A limit or an unknown keyspace: the shard said no to the whole prepare.
+        // The shard rejected the whole prepare, because of a limit or an unknown keyspace.
         if (machine instanceof Coordinator) machine.refusedUnlogged(now, ticket, reply.refusal)
         else machine.failed(now, ticket)
         break
@@ -441,7 +458,7 @@ class Run implements RecoveryActions, Expiring {
   }
 }
 
-/** Whether a leader refused; false if no leader answered. */
+/** Whether a leader rejected the request, as opposed to no leader responding. */
 function isRefusal(result: Extract<RoutedResult, { kind: 'failed' }>): boolean {
   return !['NO_QUORUM', 'DEADLINE', 'OUTCOME_UNKNOWN', 'INTERNAL'].includes(result.code)
 }

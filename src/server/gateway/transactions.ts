@@ -1,7 +1,7 @@
 /**
- * Transactions at the gateway (docs/design/05-transactions.md "Commit"): decodes a request, plans
- * it (transaction-plan.ts), and runs the plan. Each way is a class of its own: one-shard-run.ts,
- * read-first-run.ts, several-run.ts, confirm-run.ts. What they share is in transaction-call.ts.
+ * The gateway's transaction handlers. They decode a request, plan it (transaction-plan.ts) and
+ * execute the plan. Each strategy has its own class: `OnePhaseCommit`, `TransactionReadPhase`,
+ * `TwoPhaseCommit` and `ReadOnlyValidation`. Their shared state is in `TransactionCall`.
  */
 import { timestamp } from '../../base/ids.ts'
 import { decodeOperationId } from '../../net/wire/operation-id-codec.ts'
@@ -44,7 +44,7 @@ export class GatewayTransactions implements TransactionWays {
       case 'read-first':
         new ReadFirstRun(this, call).start()
         break
-      case 'several':
+      case 'multi-shard':
         new SeveralRun(call, plan).start()
         break
       case 'confirm':
@@ -56,7 +56,10 @@ export class GatewayTransactions implements TransactionWays {
     }
   }
 
-  /** An interactive transaction begins: it reads at this time. Or a client probes this node. */
+  /**
+   * Returns the read timestamp for a new interactive transaction. Clients also use this request as
+   * a latency probe; with `behindCommits` it waits behind the commit backlog.
+   */
   begin(from: Requester, request: wire.Request, body: wire.BeginRequest.$Properties): void {
     const { clock, commits, monotonic, router } = this.context.options
     const floor = timestamp(body.floor ?? 0)
@@ -82,10 +85,10 @@ export class GatewayTransactions implements TransactionWays {
     const { context } = this
     const asked = decodeTransact(context.cluster, body)
     const { compares, then, age } = asked
-    // Without a condition there is no other branch, and its keys take no part.
+    // Without compares the `otherwise` branch can never run, so its keys are ignored.
     const otherwise = compares.length > 0 ? asked.otherwise : []
     const named = [...compares, ...then, ...otherwise]
-    if (named.length === 0) throw invalid('a transaction needs at least one operation to do')
+    if (named.length === 0) throw invalid('a transaction needs at least one operation')
     const identified = context.identify(from, body.header, body.actor)
     const caller = new TransactionCaller(context, from, request, identified)
     const transaction = { reads: [], ranges: [], compares, then, otherwise }
@@ -97,7 +100,7 @@ export class GatewayTransactions implements TransactionWays {
     const { context } = this
     const { reads, ranges, writes, age, outdated } = decodeCommit(context.cluster, body)
     if (reads.length + ranges.length + writes.length === 0) {
-      throw invalid('nothing was read or written')
+      throw invalid('the transaction has no reads or writes to commit')
     }
     if (writes.length === 0) {
       if (outdated !== undefined) throw outdated
@@ -116,7 +119,7 @@ export class GatewayTransactions implements TransactionWays {
     else this.run(call, { kind: 'resolve', otherwise: outdated })
   }
 
-  /** The client asks what became of a transaction. */
+  /** Reports the outcome of a transaction by its operation id. */
   resolve(from: Requester, request: wire.Request, body: wire.ResolveRequest.$Properties): void {
     const { context } = this
     const id = context.storedId(from, decodeOperationId(body.id, from.client))

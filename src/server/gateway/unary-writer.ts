@@ -1,7 +1,8 @@
 /**
- * A unary call, which may write without operation ids. Then the gateway mints them, and so is
- * their client. Like any other it must tell the shards which outcomes it has seen. Else they would
- * remember each for a minute, and a few large batches would fill their tables.
+ * Wraps a unary call, which may write without operation ids. The gateway then mints the ids and
+ * acts as their client. Like any client, it must acknowledge the outcomes it has seen by advancing
+ * its low-water mark. Otherwise the shards would keep each outcome for a minute, and a few large
+ * batches would fill their deduplication tables.
  */
 import type { OperationIds, SentId } from '../../base/operation-ids.ts'
 import { currentScope } from '../../base/request-scope.ts'
@@ -33,9 +34,9 @@ export class UnaryWriter implements Requester {
     return this.call.connected
   }
 
-  /** An id that is open until this call is answered. */
+  /** Mints an id that stays outstanding until this call responds. */
   mint(): SentId {
-    // An id that stays open would hold back the low-water mark for good.
+    // An id that is never released would hold back the low-water mark forever.
     if (this.minted.length === 0) currentScope()?.onFailure?.(() => this.release(true))
     const id = this.ids.mint(0)
     this.minted.push(id)
@@ -43,7 +44,7 @@ export class UnaryWriter implements Requester {
   }
 
   respond(requestId: number, response: wire.Response.$Properties): void {
-    // An error names an id if its outcome is unknown. The caller may then ask for it.
+    // An error includes an id if its outcome is unknown, and the caller may resolve that id later.
     const results = response.batchPut?.results ?? [response]
     this.release(results.some(({ error }) => Boolean(error?.id) || error?.name === 'INTERNAL'))
     this.call.respond(requestId, response)

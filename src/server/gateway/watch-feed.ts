@@ -1,11 +1,11 @@
 /**
- * A feed is one watch of a whole keyspace that many watches of a gateway share. Without it, each
- * prefix watch needs a lane to every shard. With it, a watch is only a cursor into the feed's log
- * of recent events, and the leaders see one watcher per gateway.
+ * A feed is a single watch on a whole keyspace that is multiplexed to many watches of one gateway.
+ * Without it, each prefix watch needs a poller for every shard. With it, a watch is only a cursor
+ * into the feed's log of recent events, and each leader sees one watcher per gateway.
  *
- * The log is bounded. Its _floor_ says, for each range, above which timestamp every event received
- * so far is still in the log. A watch can subscribe from any position at or after the floor. A
- * subscriber whose next event is evicted has to catch up with lanes of its own.
+ * The log is bounded. For each range, `evictedUpTo` is the timestamp above which every event
+ * received so far is still in the log. A watch can subscribe from any position at or after it. A
+ * subscriber whose next event is evicted must catch up with its own pollers.
  */
 import type { RingKvError } from '../../base/errors.ts'
 import type { Key, KeyspaceId, Timestamp } from '../../base/ids.ts'
@@ -24,9 +24,9 @@ import {
   type WatchSource,
 } from './watch-source.ts'
 
-/** Bytes of events that each lane of a feed requests at a time. */
+/** Bytes of events that each poller of a feed requests at a time. */
 const LANE_BYTES = 2 ** 18
-/** Estimated bytes of a log entry besides its row's encoding. */
+/** Estimated memory overhead of a log entry in bytes, in addition to its encoded row. */
 const ENTRY_BYTES = 640
 const ALL_KEYS = { start: '' as Key, end: '' as Key }
 
@@ -39,11 +39,11 @@ interface Entry {
 export interface FeedOptions {
   readonly keyspace: KeyspaceId
   readonly partition: PartitionRule
-  /** Where the feed begins; no timestamp is 0. */
+  /** The start position of the feed; none of its timestamps is 0. */
   readonly from: readonly ResolvedRange[]
-  /** The current limit of the log. */
+  /** The current size limit of the log, in bytes. */
   readonly logBytesMax: () => number
-  /** A retry cannot help. */
+  /** Called with an error that is not retryable. */
   readonly failed: (error: RingKvError) => void
 }
 
@@ -74,7 +74,7 @@ export class WatchFeed implements SourceListener {
     this.lanes = new WatchLanes(pool, { keyspace, ...ALL_KEYS, from }, this, LANE_BYTES)
   }
 
-  /** Where the feed began. */
+  /** The position at which the feed started. */
   get origin(): readonly ResolvedRange[] {
     return this.options.from
   }
@@ -154,7 +154,7 @@ export class WatchFeed implements SourceListener {
   }
 }
 
-/** One watch's place in a feed. It holds no events itself. */
+/** One watch's position in a feed. It holds no events itself. */
 export class FeedCursor implements WatchSource {
   readonly hasBegun = true
   readonly start: Key
@@ -227,7 +227,7 @@ export class FeedCursor implements WatchSource {
   }
 
   refill(): void {
-    // A cursor drops nothing.
+    // A cursor never drops events.
   }
 
   close(): void {

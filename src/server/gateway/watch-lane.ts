@@ -1,11 +1,11 @@
 /**
- * A lane is the part of a watch that lies in one shard. It long-polls the shard's leader, and stops
- * while it holds events that have not been taken. The protocol is in calls/watch-protocol.ts.
+ * Long-polls one shard's leader for the events of a watch. It pauses while it holds events that
+ * have not been taken, which applies backpressure. The protocol is in calls/watch-protocol.ts.
  *
  * A leader of an earlier release reuses response numbers when it restarts a watcher. If such a
- * leader executes two copies of a request, it can take the acknowledgement of one response for that
- * of the other, and skip events. So when a request may have been duplicated and its response has a
- * reusable number, the lane continues under a new watcher name, from its resolved timestamp.
+ * leader executes two copies of a request, it can mistake the acknowledgment of one response for
+ * that of the other, and skip events. So when a request may have been duplicated and its response
+ * has a reusable number, the poller continues from its resolved timestamp under a new watcher name.
  */
 import { RingKvError } from '../../base/errors.ts'
 import { timestamp, type Timestamp } from '../../base/ids.ts'
@@ -19,30 +19,33 @@ import { expectReply } from './replies.ts'
 
 /** Timeout of a request, in milliseconds. */
 const REQUEST_MS = LONG_POLL_MS + 5_000
-/** Timeout for learning where a lane begins; the client's first response waits for it. */
+/**
+ * Timeout of the request that determines the start timestamp, in milliseconds. The client's first
+ * response waits for it.
+ */
 const START_MS = 300
 const CANCEL_MS = 2_000
-/** A live leader responds sooner than this, even if nothing changes. */
+/** A live leader responds within this many milliseconds, even if nothing changes. */
 const LEADER_SILENT_MS = LONG_POLL_MS + 1_000
-/** Pause after a failed request. */
+/** Delay before retrying a failed request, in milliseconds. */
 const PAUSE_MS = 200
 const NO_ROWS: readonly ReadRow[] = []
 
 type Changes = Extract<ReadReply, { kind: 'changes' }>
 
-/** The set of lanes that a lane belongs to. */
+/** The set that a poller belongs to. */
 export interface LaneOwner {
   readonly context: GatewayContext
   readonly watch: Watch
   /** Bytes of events to request at a time. */
   readonly laneBytes: number
-  /** A time below every timestamp that any leader will assign from now on. */
+  /** A timestamp below every one that any leader will assign from now on. */
   readonly beginning: Timestamp
   /** A watcher name that no gateway has used. */
   newName(): string
-  /** The shard ends at `end`, before the lane does. */
+  /** Reports that the shard now ends at `end`, before the end of the poller's range. */
   split(lane: WatchLane, end: number): void
-  /** The lane has begun, or has received events. */
+  /** Reports that the poller has started or has received events. */
   changed(lane: WatchLane): void
   failed(error: RingKvError): void
 }
@@ -50,11 +53,14 @@ export interface LaneOwner {
 export class WatchLane {
   readonly start: number
   end: number
-  /** Every event at or below this has been received. */
+  /** Every event at or below this timestamp has been received. */
   at: Timestamp
-  /** Every event at or below this has been taken; 0 = the lane has not begun. */
+  /**
+   * Every event at or below this timestamp has been taken; 0 = the start timestamp is not known
+   * yet.
+   */
   told: Timestamp
-  /** The greatest timestamp of any event received. It can be above `at`. */
+  /** The greatest timestamp of any event received. It can be above `receivedUpTo`. */
   newest = 0
   /** Events that have not been taken, and their estimated bytes. */
   rows = NO_ROWS
@@ -79,7 +85,7 @@ export class WatchLane {
     this.name = owner.newName()
   }
 
-  /** Whether the lane's leader is not known to be there. */
+  /** Whether the shard currently has no leader that is known to respond. */
   isUncovered(nowMs: number): boolean {
     const { askedMs } = this
     return !this.isAnswered || (askedMs !== undefined && nowMs - askedMs >= LEADER_SILENT_MS)
@@ -106,7 +112,10 @@ export class WatchLane {
     })
   }
 
-  /** Hands out the events. If there were any, the caller must call `ask` afterwards. */
+  /**
+   * Removes and returns the buffered events. If there were any, the caller must call `poll`
+   * afterwards.
+   */
   take(): readonly ReadRow[] {
     const { rows } = this
     this.told = this.at
@@ -137,7 +146,7 @@ export class WatchLane {
 
   private done(result: RoutedResult): void {
     this.askedMs = undefined
-    if (result.kind === 'scattered') return
+    if (result.kind === 'spans-shards') return
     const reply = expectReply(result, 'changes')
     if (!(reply instanceof RingKvError)) this.receive(reply)
     else if (this.isClosed) return
@@ -149,7 +158,7 @@ export class WatchLane {
     const { context, beginning } = this.owner
     const begins = this.told === 0
     this.isAnswered = false
-    // The request that failed may still arrive.
+    // The failed request may still reach the leader.
     this.mayBeDuplicated = true
     if (begins) this.at = this.told = beginning
     context.router.options.scheduler.after(Math.max(PAUSE_MS, retryAfterMs), () => this.ask())
@@ -184,14 +193,14 @@ export class WatchLane {
     this.mayBeDuplicated = false
   }
 
-  /** Best effort: a leader also removes a watcher that sends no more requests. */
+  /** Best effort: a leader also expires a watcher that stops polling. */
   private cancelWatcher(): void {
     if (!isUniqueResponseNumber(this.received)) return
     const { router, options } = this.owner.context
     router.send({
       token: this.start,
       command: undefined,
-      // From time 0, so that a new leader of an earlier release responds without a search.
+      // Timestamp 0, so that a new leader of an earlier release responds without searching history.
       read: this.readOf(timestamp(0), CANCEL_BYTES),
       deadlineMs: options.monotonic.monotonicMs() + CANCEL_MS,
       resent: false,
@@ -200,15 +209,18 @@ export class WatchLane {
     })
   }
 
-  private readOf(at: Timestamp, maxBytes: number): Read {
+  private readOf(since: Timestamp, maxBytes: number): Read {
     const { keyspace, start, end } = this.owner.watch
     const range = { start: this.start, end: this.end }
     const { name: watcher, received } = this
-    return { kind: 'changes', keyspace, range, start, end, at, watcher, received, maxBytes }
+    return { kind: 'changes', keyspace, range, start, end, at: since, watcher, received, maxBytes }
   }
 }
 
-/** A leader's limit of watchers is reported to the client, since it may last. */
+/**
+ * `OVERLOADED` means that the leader's watcher limit is reached. That may persist, so it is
+ * reported to the client.
+ */
 function isTransient({ retry, code }: RingKvError): boolean {
   return retry !== 'no' && code !== 'OVERLOADED'
 }

@@ -1,9 +1,10 @@
 /**
- * The lanes of one watch: one for each shard that it touches.
+ * The pollers of one watch: one for each shard that the watch covers.
  *
- * In a watch from now on, a lane whose leader responds in time begins where that leader says. Any
- * other lane begins a little before the request came, early enough that no leader's clock can be
- * behind it, and catches up when it has a leader again. Lanes that are ready deliver meanwhile.
+ * For a watch that starts now, a poller whose leader responds in time starts at that leader's
+ * resolved timestamp. Any other poller starts slightly before the request arrived, early enough
+ * that no leader's clock can be behind that time, and catches up once its shard has a leader again.
+ * The other pollers deliver events in the meantime.
  */
 import type { RingKvError } from '../../base/errors.ts'
 import { timestamp, type Timestamp } from '../../base/ids.ts'
@@ -13,19 +14,25 @@ import type { GatewayContext } from './context.ts'
 import { WatchLane, type LaneOwner } from './watch-lane.ts'
 import type { SourceListener, WatchSource } from './watch-source.ts'
 
-/** Bytes of events that a watch requests at a time. Its lanes share them, within these bounds. */
+/**
+ * Bytes of events that a watch requests at a time. They are divided among its pollers, within the
+ * bounds below.
+ */
 const WATCH_BYTES = 2 ** 18
 const LANE_BYTES_MIN = 2 ** 12
 const LANE_BYTES_MAX = 2 ** 16
-/** Bytes of events that all lanes of a gateway may hold. */
+/** Bytes of events that all pollers of a gateway may buffer. */
 const HELD_BYTES_MAX = 2 ** 25
-/** The resolved timestamp of a shard in which nothing was ever written. */
+/** The resolved timestamp of a shard that has never been written to. */
 export const NOTHING_WRITTEN = 1
 
-/** What all lanes of a gateway share: unique names, and the memory for events. */
+/**
+ * Resources shared by all pollers of a gateway: unique watcher names and the memory budget for
+ * events.
+ */
 export class LanePool {
   readonly context: GatewayContext
-  /** Lanes that hold events, with their bytes, oldest first. */
+  /** Pollers with buffered events and their sizes in bytes, oldest first. */
   private readonly holders = new Map<WatchLane, number>()
   private heldBytes = 0
   private names = 0
@@ -38,7 +45,10 @@ export class LanePool {
     return `${this.context.options.clientId}/${++this.names}`
   }
 
-  /** Over the limit, the events that have waited longest for their client are dropped. */
+  /**
+   * Charges a poller's buffered events to the budget. Over the limit, the oldest buffers are
+   * dropped.
+   */
   hold(lane: WatchLane): void {
     if (lane.bytes === 0 || this.holders.has(lane)) return
     this.holders.set(lane, lane.bytes)
@@ -63,10 +73,13 @@ export class WatchLanes implements WatchSource, LaneOwner {
   private readonly pool: LanePool
   private readonly listener: SourceListener
   private readonly lanes: WatchLane[]
-  /** The lane at which the next `take` starts, so that busy lanes do not starve later ones. */
+  /** The poller at which the next `take` starts, so that busy pollers do not starve later ones. */
   private turn = 0
 
-  /** @param laneBytes bytes of events that each lane requests at a time; default: by their count */
+  /**
+   * @param pollBytes bytes of events that each poller requests at a time; by default derived from
+   *   their number
+   */
   constructor(pool: LanePool, watch: Watch, listener: SourceListener, laneBytes?: number) {
     const { shards } = pool.context
     this.pool = pool
@@ -113,7 +126,7 @@ export class WatchLanes implements WatchSource, LaneOwner {
     return this.lanes.map(({ start, end, at }) => ({ start, end, resolved: at }))
   }
 
-  /** A leader on this node responds, and the listener is called, before this returns. */
+  /** A local leader responds synchronously, so the listener may be called before this returns. */
   start(): void {
     for (const lane of [...this.lanes]) lane.ask()
   }
@@ -122,7 +135,7 @@ export class WatchLanes implements WatchSource, LaneOwner {
     return this.lanes.filter((lane) => lane.isUncovered(nowMs)).map(rangeOf)
   }
 
-  /** The events of one lane stay together. */
+  /** Takes each poller's events as a whole. */
   take(maxBytes: number): ReadRow[] {
     const { lanes, turn } = this
     const rows: ReadRow[] = []
@@ -139,7 +152,7 @@ export class WatchLanes implements WatchSource, LaneOwner {
       }
       for (const row of lane.take()) rows.push(row)
     }
-    // Not now: a leader on this node could respond before the caller has passed these events on.
+    // Deferred: a local leader could respond before the caller has passed these events on.
     if (emptied.length > 0) {
       this.context.router.options.scheduler.endOfTurn(() => {
         for (const lane of emptied) lane.ask()
@@ -159,7 +172,7 @@ export class WatchLanes implements WatchSource, LaneOwner {
     }
   }
 
-  // ---- for the lanes
+  // ---- PollerOwner
 
   newName(): string {
     return this.pool.newName()
@@ -187,8 +200,8 @@ function rangeOf({ start, end, told }: WatchLane): ResolvedRange {
 }
 
 /**
- * Every node's wall clock is within `clockMaxAheadMs` of the others, behind as well as ahead. A
- * leader never stamps below its wall clock.
+ * Every node's wall clock is within `clockMaxAheadMs` of cluster time, in either direction, and a
+ * leader never assigns a timestamp below its wall clock.
  */
 function beginningOf({ options, cluster }: GatewayContext): Timestamp {
   const apart = 2 * cluster.limits.clockMaxAheadMicros

@@ -1,11 +1,12 @@
 /**
- * The client's side of one watch at its gateway (docs/design/05-transactions.md "Watch").
+ * The client-facing side of one watch on its gateway.
  *
  * The client long-polls. Each response has the events that the watch's source has received since
- * the previous one, and a token that names what is resolved once the client has that response. A
- * watch from now on gets its beginning once, with its first response, which comes at once.
+ * the previous response, and a resume token for the position that is resolved once the client has
+ * that response. A watch that starts now receives its start position in the first response, which
+ * is sent immediately.
  *
- * Nothing here has to survive: with its token the client can go on at any node.
+ * This state is not durable: the client can resume on any node with its token.
  */
 import type { Timer } from '../../base/clock.ts'
 import { refusalError, type RingKvError } from '../../base/errors.ts'
@@ -21,27 +22,29 @@ import type { GatewayContext } from './context.ts'
 import { NOTHING_WRITTEN } from './watch-lanes.ts'
 import { waitingSource, type SourceListener, type WatchSource } from './watch-source.ts'
 
-/** A deadline that is further away than timers can be set is no deadline. */
+/**
+ * A deadline further away than this many milliseconds exceeds the range of timers and is ignored.
+ */
 const ENDLESS_MS = 2 ** 30
-/** A response is closed when it reaches this size. */
+/** No more events are added to a response once it has reached this many bytes. */
 const RESPONSE_BYTES = 1 << 20
 /** Responses up to this size bypass the send window. */
 const SMALL_BYTES = 1024
-/** How many ranges without a leader one answer names. */
+/** Maximum number of leaderless ranges listed in one response. */
 const UNCOVERED_MAX = 100
 const NO_TOKEN = new Uint8Array(0)
 
-/** What the watches of a gateway share. */
+/** State shared by all watches of a gateway. */
 export interface RunHost {
   readonly context: GatewayContext
   readonly window: SendWindow
   /** Minimum interval between responses without events, in milliseconds. */
   readonly progressMs: number
-  /** A mark with a new nonce. */
+  /** Returns a token mark with a new nonce. */
   newMark(): TokenMark
 }
 
-/** A request of the client that waits for an answer. */
+/** A long poll that is waiting for its response. */
 interface Parked {
   readonly from: Requester
   readonly id: number
@@ -49,13 +52,13 @@ interface Parked {
 }
 
 export class WatchRun implements SourceListener {
-  /** The token of the last answer. */
+  /** The resume token of the last response. */
   token: Uint8Array = NO_TOKEN
-  /** Monotonic milliseconds at which the client last asked, or was answered. */
+  /** Monotonic time of the client's last request or response, in milliseconds. */
   heardMs: number
   /** The watch has failed, and the client has been sent the error. */
   hasReportedFailure = false
-  /** Monotonic milliseconds of the last response; 0 = none yet. */
+  /** Monotonic time of the last response, in milliseconds; 0 = none yet. */
   answeredMs = 0
   /** Replaced by `WatchSources`, always by one that continues from its position. */
   source: WatchSource
@@ -67,14 +70,14 @@ export class WatchRun implements SourceListener {
    */
   private mark: TokenMark
   private parked: Parked | undefined
-  /** Runs while a parked request has a deadline. */
+  /** Set while the parked request has a deadline. */
   private deadlineTimer: Timer | undefined
   private greeted: boolean
-  /** Ranges without a leader that the client was told of. */
+  /** The number of leaderless ranges in the last response. */
   private toldUncovered = 0
   private error: RingKvError | undefined
 
-  /** @param resumed the client has a token of this watch */
+  /** @param resumed whether the client already has a resume token for this watch */
   constructor(host: RunHost, { from, ...keys }: Watch, resumed: boolean) {
     this.host = host
     this.keys = keys
@@ -84,31 +87,31 @@ export class WatchRun implements SourceListener {
     this.heardMs = this.nowMs()
   }
 
-  /** Whether the client has a token of this watch. */
+  /** Whether the client has a resume token for this watch. */
   get isGreeted(): boolean {
     return this.greeted
   }
 
-  /** Whether a request of the client waits for a response. */
+  /** Whether a client request is waiting for a response. */
   get isAwaited(): boolean {
     return this.parked !== undefined
   }
 
   /**
-   * The client asks for what came since its last answer, and gets an answer by `deadlineMs` at the
+   * Handles a long poll for the events since the last response. It responds by `deadlineMs` at the
    * latest.
    */
   request(from: Requester, id: number, deadlineMs = Infinity): void {
     const nowMs = this.nowMs()
     this.heardMs = nowMs
     if (this.parked !== undefined) {
-      this.reject(refusalError('INVALID_ARGUMENT', 'the watch has a request open already'))
+      this.reject(refusalError('INVALID_ARGUMENT', 'the watch already has an open request'))
     }
     this.host.window.release(this)
     const parked: Parked = { from, id, sinceMs: nowMs }
     this.parked = parked
     const leftMs = deadlineMs - nowMs
-    // Most requests need no timer: `tick` answers them long before their deadline.
+    // Most requests need no timer, because `tick` responds long before their deadline.
     const needsTimer = leftMs < (this.source.hasBegun ? 1.5 * LONG_POLL_MS : ENDLESS_MS)
     if (needsTimer) this.endAt(parked, deadlineMs)
     this.source.refill()
@@ -127,7 +130,7 @@ export class WatchRun implements SourceListener {
     return source.hasProgress || source.uncovered(nowMs).length !== this.toldUncovered
   }
 
-  /** Answers the parked request, if there is one, with what is resolved. */
+  /** Responds to the parked request, if any, with the current resolved position. */
   reportProgress(): void {
     if (this.parked !== undefined) this.respondNow(this.parked)
   }
@@ -140,15 +143,16 @@ export class WatchRun implements SourceListener {
       this.reject(error)
       return
     }
-    // Before every lane has begun, a token would say of some that they begin later.
+    // Until every poller has its start timestamp, a token would make the remaining ones start
+    // later.
     if (!source.hasBegun) return
-    // The first response says where the watch begins, so that the client has a token before any
-    // event comes.
+    // The first response carries only the start position, so that the client has a token before any
+    // event.
     if (!this.greeted) this.respond(parked, [])
     else if (source.pendingBytes > 0 && this.mayTake()) this.respondWithEvents(parked)
   }
 
-  /** Answers the parked request, or else the next one, with this error. */
+  /** Fails the parked request, or the next one if none is parked. */
   failed(error: RingKvError): void {
     this.error ??= error
     this.changed()
@@ -156,16 +160,17 @@ export class WatchRun implements SourceListener {
 
   close(): void {
     this.host.window.forget(this)
-    // Maybe the client does not hear it any more, but a request that is never answered counts as
-    // under way for ever.
-    this.failed(refusalError('SHUTTING_DOWN', 'the watch has ended here: go on from its token'))
+    // The client may be gone, but a request without a response would count as in flight forever.
+    this.failed(
+      refusalError('SHUTTING_DOWN', 'the watch has ended on this node: resume it with its token'),
+    )
   }
 
   private nowMs(): number {
     return this.host.context.options.monotonic.monotonicMs()
   }
 
-  /** At its deadline the parked request gets what there is. */
+  /** At the deadline, responds to the parked request with whatever is available. */
   private endAt(parked: Parked, deadlineMs: number): void {
     const { scheduler } = this.host.context.router.options
     this.deadlineTimer = scheduler.after(Math.max(0, deadlineMs - this.nowMs()), () => {
@@ -174,13 +179,15 @@ export class WatchRun implements SourceListener {
       else {
         const { position } = this.source
         const unknown = position.filter(({ resolved }) => resolved === 0).length
-        const message = `the watch could not begin in time: the leaders of ${unknown} of its ${position.length} ranges did not answer`
+        const message = `the watch could not start in time: the leaders of ${unknown} of its ${position.length} ranges did not respond`
         this.reject(refusalError('NO_QUORUM', message))
       }
     })
   }
 
-  /** If not, `changed` is called when the send window has room. */
+  /**
+   * Whether events may be sent now. If not, `changed` is called when the send window has capacity.
+   */
   private mayTake(): boolean {
     if (this.source.pendingBytes <= SMALL_BYTES) return true
     return this.host.window.admits(this, () => this.changed())
@@ -210,7 +217,7 @@ export class WatchRun implements SourceListener {
     this.greeted = true
     this.answeredMs = this.heardMs = nowMs
     this.toldUncovered = uncovered.length
-    // Copied out of Node.js's buffer pool, of which it would keep a whole slab alive.
+    // Copied out of the Node.js buffer pool; a slice would keep a whole slab alive.
     this.token = new Uint8Array(encodeResumeToken(this.keys.keyspace, position, this.mark))
     let resolved = Infinity
     for (const range of position) resolved = Math.min(resolved, range.resolved)

@@ -1,4 +1,7 @@
-/** Where a watch gets its events: from lanes of its own, or from a feed that it shares. */
+/**
+ * The source of a watch's events: either its own shard pollers or a shared feed. This module also
+ * has the functions that compare and merge watch positions.
+ */
 import type { RingKvError } from '../../base/errors.ts'
 import type { ResolvedRange } from '../../net/wire/watch-codec.ts'
 import type { ReadRow } from '../../shard/messages/request.ts'
@@ -16,19 +19,19 @@ export interface WatchSource {
   uncovered(nowMs: number): readonly ResolvedRange[]
   /** Returns events of about `maxBytes` at most, and advances the position. */
   take(maxBytes: number): ReadRow[]
-  /** The client is waiting: fetches again whatever was dropped to free memory. */
+  /** Called when the client is waiting. Refetches any events that were dropped to free memory. */
   refill(): void
   close(): void
 }
 
 export interface SourceListener {
-  /** The source has begun, or has new events. */
+  /** Called when the source has started or has new events. */
   changed(): void
-  /** A retry cannot help. */
+  /** Called with an error that is not retryable. */
   failed(error: RingKvError): void
 }
 
-/** Stands in while a watch waits for a real source. */
+/** A placeholder that is used while a watch waits for a real source. */
 export function waitingSource(position: readonly ResolvedRange[]): WatchSource {
   return {
     hasBegun: position.every(({ resolved }) => resolved !== 0),
@@ -42,7 +45,7 @@ export function waitingSource(position: readonly ResolvedRange[]): WatchSource {
   }
 }
 
-/** The range that contains this ring position. `ranges` are in order and cover it. */
+/** The range that contains `token`. `ranges` must be sorted and cover it. */
 export function rangeAt<Range extends ResolvedRange>(
   ranges: readonly Range[],
   token: number,

@@ -1,15 +1,17 @@
 /**
- * Chooses the source of each watch of a gateway.
+ * Chooses the event source for each watch of a gateway.
  *
- * A watch of one key has one lane of its own. A watch of a range needs a lane to every shard, and
- * has its own while the gateway has few of them: leaders then send only the events that are wanted.
- * Beyond that, the range watches of a keyspace share a feed. One that is behind the feed's log
- * catches up with its own lanes first. Only a bounded number do so at a time; the others wait.
- * While a new feed searches history, watches that are up to date use their own lanes if they can.
+ * A single-key watch has one poller of its own. A range watch needs a poller for every shard. While
+ * the gateway has few range watches, each gets its own pollers, so that leaders send only the
+ * matching events. Beyond that, the range watches of a keyspace share a feed. A watch that is
+ * behind the feed's log first catches up with its own pollers. Only a bounded number do so at a
+ * time, and the others queue. While a new feed is still reading history, up-to-date watches use
+ * their own pollers if the limit allows.
  *
- * A watch from now on must not get events that were acknowledged before it, and the feed may not
- * have received those yet. So it starts at the result of a _probe_, which asks every leader for its
- * resolved timestamp. All watches that arrive during one probe share the next one.
+ * A watch that starts now must not receive events that were acknowledged before it started, and the
+ * feed may not have received those yet. It therefore starts at the result of a _probe_, which asks
+ * every leader for its resolved timestamp. All watches that arrive during one probe share the next
+ * one.
  */
 import { refusalError, type RingKvError } from '../../base/errors.ts'
 import { timestamp, TOKEN_END, type Key, type KeyspaceId } from '../../base/ids.ts'
@@ -20,13 +22,13 @@ import type { WatchRun } from './watch-run.ts'
 import { isAtOrAfter, laterOf, rangeAt, waitingSource, type WatchSource } from './watch-source.ts'
 
 export interface SourceLimits {
-  /** Range watches start to share feeds when they would have more lanes than this. */
+  /** Range watches start to share feeds when they would have more pollers than this in total. */
   readonly unsharedLanes: number
-  /** Most lanes that range watches may have of their own. */
+  /** Maximum total number of dedicated pollers of range watches. */
   readonly ownLanes: number
-  /** Most lanes of all feeds. */
+  /** Maximum total number of pollers of all feeds. */
   readonly feedLanes: number
-  /** Bytes of the logs of all feeds. */
+  /** Maximum total size of the logs of all feeds, in bytes. */
   readonly logBytes: number
 }
 
@@ -37,7 +39,7 @@ export const SOURCE_LIMITS: SourceLimits = {
   logBytes: 2 ** 24,
 }
 
-/** Waiting watches fail when no lanes have become free for this long, in milliseconds. */
+/** Queued watches fail when no pollers have become free for this long, in milliseconds. */
 const STALLED_MS = 40_000
 const RETRY_AFTER_MS = 1_000
 /**
@@ -54,9 +56,15 @@ interface Group {
   readonly keyspace: KeyspaceId
   readonly runs: Set<WatchRun>
   feed: WatchFeed | undefined
-  /** The probe's result when the feed was created. Until the feed is there, it reads history. */
+  /**
+   * The probe's result when the feed was created. The feed reads history until it reaches this
+   * position.
+   */
   liveFrom: readonly ResolvedRange[]
-  /** A feed has failed, perhaps because history was too short: the next one starts now. */
+  /**
+   * A feed has failed, possibly because its history was garbage collected, so the next one starts
+   * at the current time.
+   */
   hasFailed: boolean
   probe: WatchLanes | undefined
   /** Watches that wait for the next probe. */
@@ -67,10 +75,12 @@ export class WatchSources {
   private readonly pool: LanePool
   private readonly limits: SourceLimits
   private readonly groups = new Map<KeyspaceId, Group>()
-  /** Range watches that have lanes of their own, and those that wait for some, oldest first. */
+  /**
+   * Range watches that have dedicated pollers, and those that are queued for them, oldest first.
+   */
   private readonly owners = new Set<WatchRun>()
   private readonly queue = new Set<WatchRun>()
-  /** When a watch last got lanes of its own, in monotonic milliseconds. */
+  /** Monotonic time at which a watch was last granted dedicated pollers, in milliseconds. */
   private grantedMs = 0
   private feeds = 0
 
@@ -122,7 +132,7 @@ export class WatchSources {
       if (group.feed === undefined) continue
       for (const run of group.runs) {
         const { source } = run
-        // Only for a client that is waiting: it takes the events that the lanes fetch.
+        // Only if the client is waiting, because it must consume the events that the pollers fetch.
         if (source instanceof FeedCursor && source.isOverrun && run.isAwaited) this.enqueue(run)
       }
     }
@@ -174,7 +184,7 @@ export class WatchSources {
     run.changed()
   }
 
-  /** Moves a watch that has caught up from its own lanes to the feed. */
+  /** Moves a watch that has caught up from its dedicated pollers to the feed. */
   private join(run: WatchRun): void {
     const group = this.groups.get(run.keys.keyspace)
     if (group === undefined || this.avoidsFeed(group)) return
@@ -188,12 +198,12 @@ export class WatchSources {
     run.changed()
   }
 
-  /** Whether the feed would delay new events, and no watch is waiting for lanes. */
+  /** Whether the feed would delay new events, and no watch is queued for pollers. */
   private avoidsFeed({ feed, liveFrom }: Group): boolean {
     return feed !== undefined && this.queue.size === 0 && !isAtOrAfter(feed.position, liveFrom)
   }
 
-  // ---- the queue for lanes
+  // ---- the queue for dedicated pollers
 
   private enqueue(run: WatchRun): void {
     this.replace(run, waitingSource(run.source.position))
@@ -206,7 +216,7 @@ export class WatchSources {
       if (this.hasRoom(this.limits.ownLanes)) this.own(run)
       else if (this.nowMs() - this.grantedMs >= STALLED_MS) {
         this.queue.delete(run)
-        const message = 'this node has reached its limit of watches that catch up with history'
+        const message = 'this node has reached its limit of watches that are catching up on history'
         run.failed(refusalError('OVERLOADED', message, { retryAfterMs: RETRY_AFTER_MS }))
       } else return
     }
@@ -247,7 +257,8 @@ export class WatchSources {
       group.liveFrom = now
       this.startFeed(group, looksBack ? this.lookBack(now, resumed) : now)
     }
-    // A feed that began while a leader was missing may have its origin after that leader's time.
+    // A feed that started while a shard had no leader may have its origin after that shard's
+    // resolved timestamp.
     const start = laterOf(now, group.feed?.origin ?? now)
     for (const run of runs) {
       if (!group.runs.has(run)) continue
@@ -255,7 +266,10 @@ export class WatchSources {
     }
   }
 
-  /** Further back where all resumed watches are: the time of a quiet shard can be very old. */
+  /**
+   * The start position of a feed for resumed watches. It goes further back in ranges where all of
+   * them are older, since an idle shard's resolved timestamp can be very old.
+   */
   private lookBack(
     now: readonly ResolvedRange[],
     resumed: readonly WatchRun[],
@@ -268,7 +282,7 @@ export class WatchSources {
     })
   }
 
-  /** Without a feed, the group's watches queue for lanes of their own. */
+  /** If no feed can be started, the group's watches queue for dedicated pollers. */
   private startFeed(group: Group, from: readonly ResolvedRange[]): void {
     const { keyspace } = group
     const { cluster, router } = this.pool.context
@@ -277,7 +291,7 @@ export class WatchSources {
     const feed = new WatchFeed(this.pool, {
       ...{ keyspace, partition, from },
       logBytesMax: () => this.limits.logBytes / this.feeds,
-      // Later, since a leader on this node may reject the feed while it starts.
+      // Deferred, because a local leader may reject the feed while it is starting.
       failed: () => router.options.scheduler.endOfTurn(() => this.feedFailed(group, feed)),
     })
     group.feed = feed
@@ -286,8 +300,8 @@ export class WatchSources {
   }
 
   /**
-   * The error may not concern every subscriber, so each continues from its own position. Those that
-   * it concerns get it from their own lanes.
+   * The error may not affect every subscriber, so each one continues from its own position. Those
+   * that are affected get the error from their own pollers.
    */
   private feedFailed(group: Group, feed: WatchFeed): void {
     if (group.feed !== feed) return

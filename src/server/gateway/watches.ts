@@ -1,7 +1,7 @@
 /**
- * Keeps the watches of this gateway's clients. A client asks for changes again and again, each time
- * with the token of the last answer. As long as it asks here, the gateway remembers what it has
- * found already. A request with another token begins anew from there.
+ * The registry of this gateway's client watches. A client long-polls, each time with the resume
+ * token of the last response. As long as it polls this gateway, the watch keeps its state and
+ * buffered events. A request with any other token restarts the watch from that token.
  */
 import { ByteBudget } from '../../base/byte-budget.ts'
 import type { Timer } from '../../base/clock.ts'
@@ -20,10 +20,13 @@ import { WatchRun, type RunHost } from './watch-run.ts'
 import { SOURCE_LIMITS, WatchSources, type SourceLimits } from './watch-sources.ts'
 
 const TICK_MS = 250
-/** Most responses without events in one tick; more only if all would take over `TICKS_FOR_ALL`. */
+/**
+ * Maximum number of progress-only responses per tick. It is exceeded only if serving all watches
+ * would take more than `TICKS_FOR_ALL` ticks.
+ */
 const REPORTS_PER_TICK = 256
 const TICKS_FOR_ALL = 32
-/** A watch is forgotten if its client has not asked for so long. */
+/** A watch is removed when its client has not polled for this long, in milliseconds. */
 const SILENT_MS = 30_000
 /**
  * Each watch keeps a request open. Watches may take this share of the node's memory for requests,
@@ -35,7 +38,7 @@ const WINDOW_BYTES = 2 ** 24
 /** Bytes of one range in a resume token. */
 const TOKEN_RANGE_BYTES = 13
 const RETRY_AFTER_MS = 1_000
-/** How far ahead of this node's clock a watch may begin. */
+/** How far ahead of this node's clock a watch may start, in microseconds. */
 const FROM_AHEAD_MICROS = 60_000_000
 
 interface Remembered {
@@ -52,7 +55,7 @@ export class GatewayWatches implements RunHost {
   private readonly cluster: number
   private timer: Timer | undefined
   private size = 0
-  /** Starts at random, so that two gateways are unlikely to issue the same token. */
+  /** Starts at a random value, so that two gateways are unlikely to issue the same token. */
   private nonce: number
   private leaving = false
 
@@ -68,7 +71,7 @@ export class GatewayWatches implements RunHost {
     this.nonce = fingerprintOf(context.options.clientId)
   }
 
-  /** How many watches are remembered. */
+  /** Number of registered watches. */
   get count(): number {
     return this.size
   }
@@ -101,14 +104,17 @@ export class GatewayWatches implements RunHost {
     if (run.hasReportedFailure) this.remove(from, number)
   }
 
-  /** The client is gone. */
+  /** Removes the watches of a client that has disconnected. */
   forget(from: Requester): void {
     for (const number of [...(this.runs.get(from)?.keys() ?? [])]) this.remove(from, number)
   }
 
-  /** Ends the watches of callers whose identity does not stand any more. */
+  /** Ends the watches of callers whose credentials are no longer valid. */
   dismiss(stands: (from: Requester) => boolean): void {
-    const error = refusalError('UNAUTHENTICATED', 'what you have shown is not good any more')
+    const error = refusalError(
+      'UNAUTHENTICATED',
+      'your credentials are no longer valid, or your permissions have changed',
+    )
     for (const [from, runs] of [...this.runs]) {
       if (stands(from)) continue
       for (const { run } of [...runs.values()]) run.failed(error)
@@ -116,7 +122,7 @@ export class GatewayWatches implements RunHost {
     }
   }
 
-  /** The node stops soon: clients go on at another one, with the token that they have. */
+  /** Ends all watches for a graceful shutdown. Clients resume on another node with their tokens. */
   leave(): void {
     this.leaving = true
     const error = stopping()
@@ -137,7 +143,7 @@ export class GatewayWatches implements RunHost {
     if (!budget.take(bytes)) {
       throw refusalError(
         'OVERLOADED',
-        `this node has reached its limit of watches (${this.size}): end some, use another node, or raise its --memory`,
+        `this node has reached its limit of watches (${this.size}): close some, use another node, or raise its --memory`,
         { retryAfterMs: RETRY_AFTER_MS },
       )
     }
@@ -151,21 +157,21 @@ export class GatewayWatches implements RunHost {
     return run
   }
 
-  /** What the watch's open request is charged in the node's memory for requests. */
+  /** The bytes that the watch's open request is charged against the node's request memory. */
   private bytesOf({ start, end }: Watch, { key }: wire.WatchRequest.$Properties): number {
     const ranges = (key?.length ?? 0) > 0 ? 1 : Math.min(this.context.shards.size, TOKEN_RANGES_MAX)
     return REQUEST_BYTES + start.length + end.length + (MARK_RANGES + ranges) * TOKEN_RANGE_BYTES
   }
 
   /**
-   * A beginning that is a little ahead does no harm, as another node's clock may be ahead.
+   * A start slightly in the future is accepted, because another node's clock may be ahead.
    * @throws RingKvError CLOCK_AHEAD, NO_QUORUM
    */
   private checkFrom(from: number): void {
     const ahead = from - this.context.options.clock.peek()
     if (ahead <= FROM_AHEAD_MICROS) return
     throw this.context.aheadOfTime(
-      `a watch from ${from} would begin ${Math.round(ahead / 1e6)} s from now; a timestamp is in microseconds since 1970`,
+      `a watch from ${from} would start ${Math.round(ahead / 1e6)} s in the future; timestamps are in microseconds since 1970`,
     )
   }
 
@@ -181,7 +187,8 @@ export class GatewayWatches implements RunHost {
         if (!from.connected || run.hasReportedFailure || isSilent) this.remove(from, number)
       }
     }
-    // Watches that began together are due together, and answering all would stall the event loop.
+    // Watches that started together are due together, and responding to all at once would stall the
+    // event loop.
     const count = Math.max(REPORTS_PER_TICK, Math.ceil(this.size / TICKS_FOR_ALL))
     if (due.length > count) due.sort((a, b) => a.answeredMs - b.answeredMs)
     for (const run of due.slice(0, count)) run.reportProgress()
@@ -206,7 +213,7 @@ export class GatewayWatches implements RunHost {
 const NO_TOKEN = new Uint8Array(0)
 
 export function stopping(): RingKvError {
-  return new RingKvError('SHUTTING_DOWN', 'this node is stopping: ask another one')
+  return new RingKvError('SHUTTING_DOWN', 'this node is shutting down: retry on another node')
 }
 
 function sameBytes(token: Uint8Array, other: Uint8Array | null | undefined): boolean {

@@ -1,4 +1,7 @@
-/** Single-key writes at the gateway. */
+/**
+ * The gateway's handlers for non-transactional writes: single-key writes, batch puts and range
+ * deletes.
+ */
 import { decodeDeleteRange } from '../../net/wire/delete-range-codec.ts'
 import type { Token } from '../../base/ids.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
@@ -15,10 +18,10 @@ import { errorOfRefusal, expectReply } from './replies.ts'
 import { explainConflicts } from './repeated-conflicts.ts'
 import type { RoutedRequest, RoutedResult } from '../routing/routed-request.ts'
 
-/** Most puts of one `BatchPut`. */
+/** Maximum number of puts in one `BatchPut`. */
 const BATCH_PUTS_MAX = 10_000
 
-/** What all requests for a single write have in common. */
+/** The fields common to all single-write requests. */
 export interface WriteBody {
   readonly header?: wire.WriteHeader.$Properties | null
   readonly actor?: string | null
@@ -46,7 +49,7 @@ export class GatewayWrites {
     )
   }
 
-  /** Deletes all keys of a range of one partition. */
+  /** Deletes all keys in a range within one partition. */
   deleteRange(
     from: Requester,
     request: wire.Request,
@@ -58,7 +61,7 @@ export class GatewayWrites {
     new DeleteRangeRun(context, from, request, range, identified).start()
   }
 
-  /** Does many puts. Each has its own id and outcome. */
+  /** Executes many puts, not atomically: each has its own operation id and outcome. */
   batchPut(from: Requester, request: wire.Request, body: wire.BatchPutRequest.$Properties): void {
     const { context } = this
     const puts = body.puts ?? []
@@ -103,16 +106,19 @@ export class GatewayWrites {
   }
 }
 
-/** Sends a put and reports its end; with an error instead, the put must not be sent. */
+/**
+ * Sends a put and calls `done` with its result. If it is given an error instead, the put must not
+ * be sent.
+ */
 type Send = (done: ((result: WriteResult | RingKvError) => void) | RingKvError) => void
 
 /**
- * Lets the puts of one key in a batch go one by one, so that the last of them wins, whatever is
- * retried on the way.
+ * Serializes the puts to the same key within a batch, so that the last one wins regardless of
+ * retries.
  */
 class KeyLines {
   private readonly context: GatewayContext
-  /** By key: the puts that wait behind one that is under way. */
+  /** For each key with a put in flight, the puts that are queued behind it. */
   private readonly lines = new Map<string, Send[]>()
 
   constructor(context: GatewayContext) {
@@ -139,23 +145,25 @@ class KeyLines {
     }
     const next = line.shift()
     if (next === undefined) this.lines.delete(id)
-    // The scheduler comes between, as a long line of refusals would become a deep stack.
+    // Deferred, because a long run of synchronous rejections would overflow the stack.
     else this.context.router.options.scheduler.after(0, () => this.start(id, next))
   }
 }
 
 const NOT_SENT =
-  'this put was not sent: an earlier one of the same key in the batch may still happen, and must not come after it'
+  'this put was not sent: an earlier put to the same key in the batch has an unknown outcome and could overwrite it'
 
-/** For a put that was held back now, but whose earlier copy may have been applied. */
+/**
+ * The error for a resent put that is withheld now, but whose earlier copy may have been applied.
+ */
 function notSentAgain(): RingKvError {
   return new RingKvError(
     'OUTCOME_UNKNOWN',
-    'this put was not sent again, as the outcome of an earlier one of the same key in the batch is unknown; its first copy may have happened',
+    'this put was not resent, because an earlier put to the same key in the batch has an unknown outcome; its first copy may have been applied',
   )
 }
 
-/** One single-key write on its way. */
+/** One single-key write in flight. */
 class Write implements RoutedRequest {
   readonly read = undefined
   readonly step = false
@@ -200,8 +208,8 @@ class Write implements RoutedRequest {
   }
 
   /**
-   * The write had happened before. The value of an operation is read again as it was then
-   * (docs/design/05-transactions.md "One identity for every write").
+   * Handles a deduplicated write. The outcome record has no value, so a computed value is read back
+   * at the original write timestamp.
    */
   private recorded(reply: Extract<CommandReply, { kind: 'recorded' }>): void {
     const outcome = reply.outcomes[0] ?? 'APPLIED'
@@ -223,7 +231,7 @@ class Write implements RoutedRequest {
       done: (result) => {
         const found = expectReply(result, 'rows')
         const row = found instanceof RingKvError ? undefined : found.rows[0]
-        // If the version was collected since, the answer has no value.
+        // If that version has been garbage collected, the response has no value.
         this.settle(row?.timestamp === at ? { ...bare, value: row.value } : bare)
       },
     })

@@ -1,4 +1,7 @@
-/** A ring for tests of the gateway's pure parts: the token of a key is the number that it is. */
+/**
+ * A `KeyLocator` for tests of the gateway's pure functions. Keys are numbers, and each key is its
+ * own token.
+ */
 import { RingKvError } from '../../../src/base/errors.ts'
 import {
   keyText,
@@ -16,11 +19,11 @@ import type { Places } from '../../../src/server/gateway/parts.ts'
 
 export class NumberedPlaces implements Places {
   readonly shards = new ShardMap()
-  /** Whether the keyspaces were dropped. */
+  /** Whether all keyspaces count as dropped. */
   dropped = false
   private epoch = 0
 
-  /** @param starts where shards begin: 0, and these */
+  /** @param starts the start tokens of the shards after the first, which starts at 0 */
   constructor(...starts: number[]) {
     this.cut(...starts)
   }

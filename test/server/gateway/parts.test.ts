@@ -4,8 +4,8 @@ import { areTogether, participantsOf, partsOf } from '../../../src/server/gatewa
 import { KEYSPACE, put, readCheck } from '../../shard/replica.ts'
 import { NumberedPlaces } from './numbered-places.ts'
 
-describe('the parts of a transaction', () => {
-  it('are one for each shard, with what it owns, and the places of its writes', () => {
+describe('grouping a transaction by shard', () => {
+  it('yields one fragment per shard, with its keys and the positions of its writes', () => {
     const places = new NumberedPlaces(100)
     const range = {
       ...{ keyspace: KEYSPACE, token: token(150), start: '' as Key, end: '' as Key },
@@ -23,7 +23,7 @@ describe('the parts of a transaction', () => {
     ])
   })
 
-  it('stay together until a split comes between', () => {
+  it('reports a single shard until a split separates the tokens', () => {
     const places = new NumberedPlaces(100)
     const tokens = [token(20), token(30)]
     assert.equal(areTogether(places.shards, tokens), true)

@@ -6,7 +6,7 @@ import type { RoutedRequest } from '../../../src/server/routing/routed-request.t
 import { KEYSPACE } from '../../shard/replica.ts'
 import { NumberedPlaces } from './numbered-places.ts'
 
-describe('keys of several shards that are read together', () => {
+describe('a multi-key read across shards', () => {
   let places: NumberedPlaces
   let asked: RoutedRequest[]
   let answers: FoundKeys[]
@@ -28,7 +28,7 @@ describe('keys of several shards that are read together', () => {
     readKeys(context, wanted, 1_000, (found) => answers.push(found))
   }
 
-  /** The shard answers, with the number of the key as the time of its version. */
+  /** Responds as the shard, using each key's number as its version timestamp. */
   function answer(request: RoutedRequest, readAt: number): void {
     assert(request.read?.kind === 'get')
     const rows = request.read.keys.map((key) => ({
@@ -45,7 +45,7 @@ describe('keys of several shards that are read together', () => {
     return found.rows.map(({ timestamp: at }) => at)
   }
 
-  it('come in the order in which they were asked for', () => {
+  it('returns the rows in the order of the requested keys', () => {
     read('101', '1', '102')
     assert.equal(asked.length, 2)
     answer(asked[1]!, 5)
@@ -54,18 +54,18 @@ describe('keys of several shards that are read together', () => {
     assert.deepEqual(versions(), [101, 1, 102])
   })
 
-  it('are asked for again where a shard has split, also if the keyspace was dropped', () => {
+  it('regroups its keys after a split, even if the keyspace has been dropped', () => {
     read('1', '50', '101')
     places.dropped = true
     places.cut(25, 100)
     assert.equal(asked[0]!.whole?.(), false)
-    asked[0]!.done({ kind: 'scattered', maybeLogged: false })
+    asked[0]!.done({ kind: 'spans-shards', maybeLogged: false })
     assert.equal(asked.length, 4)
     for (const request of asked.slice(1)) answer(request, 5)
     assert.deepEqual(versions(), [1, 50, 101])
   })
 
-  it('of a keyspace that was dropped are an error, and nothing is thrown', () => {
+  it('reports a dropped keyspace as an error without throwing', () => {
     places.dropped = true
     read('1')
     const [found] = answers
@@ -73,7 +73,7 @@ describe('keys of several shards that are read together', () => {
     assert.equal(found.error.code, 'KEYSPACE_UNKNOWN')
   })
 
-  it('end with the first error', () => {
+  it('fails with the first error', () => {
     read('1', '101')
     const message = 'the disk is full'
     asked[0]!.done({ kind: 'failed', code: 'OVERLOADED', message, retryAfterMs: 7 })

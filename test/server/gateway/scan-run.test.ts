@@ -1,5 +1,5 @@
 /**
- * Pages of scans over many shards, put together from answers that come in any order, while shards
+ * Scan pages over many shards, assembled from responses that arrive in any order while shards
  * split.
  */
 import assert from 'node:assert/strict'
@@ -29,7 +29,7 @@ type ScanRead = Extract<Read, { kind: 'scan' }>
 type Place = { readonly token: number; readonly key: Key }
 type Response = wire.Response.$Properties
 
-/** A ring with rows, of which the shards answer when the test says so. */
+/** A ring of shards with rows. A shard responds only when the test tells it to. */
 class ScannedRing {
   readonly cluster = new ClusterState()
   readonly asked: RoutedRequest[] = []
@@ -55,7 +55,7 @@ class ScannedRing {
     return this.rows.map(({ key }) => key)
   }
 
-  /** The shard of this token becomes two. */
+  /** Splits the shard that owns this token. */
   split(token: number): void {
     if (this.cuts.includes(token)) return
     this.cuts = [...this.cuts, token].sort((a, b) => a - b)
@@ -73,7 +73,7 @@ class ScannedRing {
       options: { clock: { now: () => timestamp(77) } },
       router: { send: (request: RoutedRequest) => this.send(request) },
       deadlineOf: () => 1_000,
-      // The keyspace may be dropped while the scan is under way.
+      // The keyspace may be dropped while the scan is in progress.
       tokenOf: () => assert.fail('the cluster does not know the rule any more'),
       respondError: (_from: Requester, _id: number, error: unknown) => {
         throw error
@@ -88,7 +88,7 @@ class ScannedRing {
     new ScanRun(context, from, wire.Request.decode(new Uint8Array()), page).start()
   }
 
-  /** Answers the request as the shard that owns its token now. */
+  /** Responds to the request as the shard that currently owns its token. */
   answer(request: RoutedRequest): void {
     request.done({ kind: 'read', reply: this.replyTo(request) })
   }
@@ -170,7 +170,7 @@ function namesOf(response: Response): string[] {
 }
 
 describe('a scan over many shards', () => {
-  it('brings every row once, in ring order, whatever comes when and splits meanwhile', () => {
+  it('returns every row once, in ring order, under any response order and concurrent splits', () => {
     fc.assert(
       fc.property(fc.nat(), fc.integer({ min: 1, max: 20 }), fc.nat(60), (seed, shards, count) => {
         const random = new SeededRandom(seed)
@@ -187,16 +187,16 @@ describe('a scan over many shards', () => {
           while (response === undefined) {
             if (random.float() < 0.2) ring.split(random.integer(0, TOKEN_END - 1))
             const [next] = ring.asked.splice(random.integer(0, ring.asked.length - 1), 1)
-            assert(next !== undefined, 'it waits for nothing')
+            assert(next !== undefined, 'the scan is stuck with no request in flight')
             if (random.float() < 0.5) ring.answer(next)
             else {
-              // The answer was given before the split, and comes after it.
+              // The response is computed before the split and delivered after it.
               const reply = ring.replyTo(next)
               ring.split(random.integer(0, TOKEN_END - 1))
               next.done({ kind: 'read', reply })
             }
           }
-          // Whatever was read ahead comes too late, and changes nothing.
+          // Responses to read-ahead arrive after the page is complete and have no effect.
           for (const late of ring.asked.splice(0)) ring.answer(late)
           const names = namesOf(response)
           assert(names.length <= limit)
@@ -211,7 +211,7 @@ describe('a scan over many shards', () => {
     )
   })
 
-  it('can be read in parts, by who likes, and no row comes twice or is missing', () => {
+  it('can be read in parallel segments without duplicate or missing rows', () => {
     let divided = 0
     fc.assert(
       fc.property(fc.nat(), fc.integer({ min: 1, max: 20 }), fc.nat(200), (seed, shards, count) => {
@@ -236,10 +236,10 @@ describe('a scan over many shards', () => {
       }),
       { numRuns: 200 },
     )
-    assert(divided > 100, `only ${divided} pages named parts`)
+    assert(divided > 100, `only ${divided} pages returned segments`)
   })
 
-  it('is not divided while nodes take part that know no parts', () => {
+  it('is not divided into segments while the cluster version does not support them', () => {
     const ring = new ScannedRing(
       Array.from({ length: 100 }, (_, i) => `key-${i}`),
       1,
@@ -256,8 +256,8 @@ describe('a scan over many shards', () => {
     assert.deepEqual([partsOf(1), partsOf(2)], [0, 12])
   })
 
-  it('of one partition leaves out another that has the same token', () => {
-    // xxh32 with the default keyspace's seed gives both 2830245266.
+  it('of one partition omits another partition with the same token', () => {
+    // xxh32 with the default keyspace's seed hashes both to 2830245266.
     const ring = new ScannedRing(['p5360', 'p182429', 'other'], 3)
     let response: Response | undefined
     ring.begin(10, undefined, (answer) => (response = answer), 'p5360')
@@ -265,7 +265,7 @@ describe('a scan over many shards', () => {
     assert.deepEqual(namesOf(response!), ['p5360'])
   })
 
-  it('reads shards at once, more and more while they bring little', () => {
+  it('reads shards in parallel and widens the window while they return few rows', () => {
     const ring = new ScannedRing([], 64)
     let done = 0
     ring.begin(10, undefined, () => done++)
@@ -278,7 +278,7 @@ describe('a scan over many shards', () => {
     assert(rounds.every((round) => round <= 16))
   })
 
-  it('is content with few shards where the first ones fill the page', () => {
+  it('reads only a few shards if the first ones fill the page', () => {
     const ring = new ScannedRing(
       Array.from({ length: 500 }, (_, i) => `key-${i}`),
       50,
@@ -294,7 +294,7 @@ describe('a scan over many shards', () => {
     assert.deepEqual(namesOf(responses[0]!), ring.names.slice(0, 5))
   })
 
-  it('keeps a page below the bytes that a message may have', () => {
+  it('keeps a page below the message size limit', () => {
     const ring = new ScannedRing(
       Array.from({ length: 64 }, (_, i) => `key-${i}`),
       8,
@@ -315,7 +315,7 @@ describe('a scan over many shards', () => {
     assert.deepEqual(found, ring.names)
   })
 
-  it('works where every leader answers at once', () => {
+  it('works when every leader responds synchronously', () => {
     const ring = new ScannedRing(
       Array.from({ length: 100 }, (_, i) => `key-${i}`),
       40,

@@ -24,7 +24,7 @@ function transaction(parts: Partial<Transaction>): Transaction {
   return { reads: [], ranges: [], compares: [], then: [], otherwise: [], ...parts }
 }
 
-/** Rows of these keys, each written at this time; 0 = there is none. */
+/** Rows for these keys with the given version timestamps; 0 = the key does not exist. */
 function found(versions: Readonly<Record<string, number>>) {
   const rows = new Map<string, ReadRow>()
   for (const [name, at] of Object.entries(versions)) {
@@ -46,26 +46,26 @@ describe('the plan of a transaction', () => {
     return planTransaction(places, whole, tokensOf(places, named), resent).kind
   }
 
-  it('is one command where one shard owns all keys, also if it was sent before', () => {
+  it('is a one-phase commit if one shard owns all keys, even for a resent request', () => {
     const asked = { compares: [exists('1')], then: [put('2', 'a')], otherwise: [get('3')] }
     assert.equal(kindOf(asked), 'one-shard')
     assert.equal(kindOf(asked, true), 'one-shard')
   })
 
-  it('finds out what became of it where it was sent before to several shards', () => {
+  it('resolves the earlier attempt if a resent request spans several shards', () => {
     assert.equal(kindOf({ then: [put('1', 'a'), put('101', 'b')] }, true), 'resolve')
   })
 
-  it('reads first what decides and what is asked for', () => {
+  it('starts with a read phase if it has compares or gets', () => {
     assert.equal(kindOf({ compares: [exists('1')], then: [put('101', 'a')] }), 'read-first')
     assert.equal(kindOf({ then: [get('1'), put('101', 'a')] }), 'read-first')
   })
 
-  it('is prepared at once where its client has read already', () => {
+  it('prepares immediately if the client has already done the reads', () => {
     const asked = transaction({ reads: [readCheck('1', 5, 6)], then: [put('101', 'a')] })
     const tokens = tokensOf(places, [...asked.reads, ...asked.then])
     const plan = planTransaction(places, asked, tokens, false)
-    assert(plan.kind === 'several')
+    assert(plan.kind === 'multi-shard')
     assert.deepEqual(
       plan.parts.map(({ reads, writes }) => [reads.length, writes.length]),
       [
@@ -75,7 +75,7 @@ describe('the plan of a transaction', () => {
     )
   })
 
-  it('of reads alone confirms them at the greatest of all their times', () => {
+  it('validates a read-only transaction at the greatest timestamp of its reads', () => {
     const reads = [readCheck('1', 5, 60), readCheck('101', 70, 8)]
     assert.equal(planConfirmation(places, reads, []).answer.timestamp, 70)
   })
@@ -85,7 +85,7 @@ describe('the plan of a branch', () => {
   const places = new NumberedPlaces(100)
   const compares = [exists('1')]
 
-  it('is one command where its shard owns what was compared, which is validated', () => {
+  it('is a one-phase commit with validated compares if one shard owns the branch and the compared keys', () => {
     const asked = transaction({ compares, then: [put('2', 'a')], otherwise: [put('101', 'b')] })
     const plan = planBranch(places, asked, found({ 1: 7 }))
     assert(plan.kind === 'one-shard')
@@ -95,28 +95,28 @@ describe('the plan of a branch', () => {
     assert.deepEqual([then.length, otherwise.length], [1, 0])
   })
 
-  it('has the shard of the first compared key as its witness', () => {
+  it('uses the shard of the first compared key as its anchor participant', () => {
     const asked = transaction({ compares, then: [put('101', 'a')] })
     const plan = planBranch(places, asked, found({ 1: 7 }))
-    assert(plan.kind === 'several')
+    assert(plan.kind === 'multi-shard')
     assert.equal(plan.witness, 0)
     assert.equal(plan.parts[0]!.participant.shard, 1)
   })
 
-  it('that only reads is prepared all the same if the other one could have written', () => {
+  it('prepares a read-only branch if the other branch writes', () => {
     const then = [get('1'), get('101')]
     const rows = found({ 1: 7, 101: 8 })
     const reading = transaction({ compares, then })
     assert.equal(planBranch(places, reading, rows).kind, 'confirm')
     const writing = transaction({ compares, then, otherwise: [put('101', 'a')] })
-    assert.equal(planBranch(places, writing, rows).kind, 'several')
+    assert.equal(planBranch(places, writing, rows).kind, 'multi-shard')
   })
 
-  it('has a digest of its own for everything else that was read', () => {
+  it('has a different digest whenever the reads differ', () => {
     const asked = transaction({ compares, then: [put('101', 'a')], otherwise: [put('102', 'b')] })
     const digestOf = (versions: Record<string, number>): number => {
       const plan = planBranch(places, asked, found(versions))
-      assert(plan.kind === 'several')
+      assert(plan.kind === 'multi-shard')
       return plan.digest
     }
     const digests = [digestOf({ 1: 7 }), digestOf({ 1: 8 }), digestOf({ 1: 0 })]
