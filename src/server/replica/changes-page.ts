@@ -1,4 +1,4 @@
-/** Reads one page of what has changed (shard/reads/changes.ts) from a snapshot of the engine. */
+/** Reads one page of a watcher's catch-up scan (shard/reads/changes.ts) from an engine snapshot. */
 import {
   bytesOfChange,
   type Change,
@@ -9,11 +9,11 @@ import type { EngineReader } from '../../storage/engine.ts'
 
 export interface ChangesPage {
   readonly changes: readonly Change[]
-  /** The search goes on here; undefined = it has found all. */
+  /** The position at which the scan continues; undefined = the scan is complete. */
   readonly next: ChangesPosition | undefined
 }
 
-/** Looks once at a bounded number of heads. The last change may go beyond `maxBytes`. */
+/** Examines one bounded batch of heads (latest versions). The last change may exceed `maxBytes`. */
 export async function readChanges(
   plan: ChangesPlan,
   snapshot: EngineReader,

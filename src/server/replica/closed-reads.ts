@@ -1,15 +1,15 @@
 /**
- * Reads at a time that leaders have closed (docs/design/05-transactions.md "Closed timestamps").
- * Any replica that has applied what belongs to that time answers them, whichever leads. It may be
- * behind with the outcome that frees a lock: a read waits for that for a moment only, then the
- * leader is asked.
+ * Follower reads: reads at or below the closed timestamp. Any replica that has applied the log up
+ * to the index that belongs to that timestamp can serve them, whichever replica is the leader. A
+ * follower may not yet have applied the commit or abort that releases a lock, so a read waits only
+ * briefly for a lock and is then redirected to the leader.
  */
 import { assert } from '../../base/assert.ts'
 import type { ReadCall } from '../calls/calls.ts'
 import type { LedReplica } from './led-replica.ts'
 import { ShardRead, type ReadPlace, type Reason } from './read.ts'
 
-/** A read waits so long for a lock before the leader is asked. */
+/** How long a read waits for a lock before it is redirected to the leader, in milliseconds. */
 const LOCK_PATIENCE_MS = 500
 
 export class ClosedReads implements ReadPlace {
@@ -24,14 +24,14 @@ export class ClosedReads implements ReadPlace {
     this.replica = replica
   }
 
-  /** The caller has made sure that the read's time is closed here. */
+  /** The caller must have checked that the read's timestamp is closed on this replica. */
   submit(call: ReadCall): void {
     const patientUntilMs = this.replica.environment.monotonic.monotonicMs() + LOCK_PATIENCE_MS
     new ShardRead(this, call, Math.min(call.deadlineMs, patientUntilMs)).step()
   }
 
   wait(read: ShardRead, reason: Reason): void {
-    assert(reason === 'lock', () => `a read at a closed time waits for ${reason}`)
+    assert(reason === 'lock', () => `a read at a closed timestamp waits for ${reason}`)
     this.waiting.push(read)
   }
 
@@ -39,7 +39,7 @@ export class ClosedReads implements ReadPlace {
     if (this.waiting.length > 0) for (const read of this.waiting.splice(0)) read.unlocked()
   }
 
-  /** Sends reads elsewhere that have waited too long. */
+  /** Redirects reads that have waited too long. */
   tick(nowMs: number): void {
     if (this.waiting.length === 0) return
     for (const read of this.waiting.splice(0)) {
@@ -48,7 +48,7 @@ export class ClosedReads implements ReadPlace {
     }
   }
 
-  /** The replica leaves this node. */
+  /** Called when the replica is removed from this node. */
   end(): void {
     this.mayAnswer = false
     for (const read of this.waiting.splice(0)) read.sendElsewhere()

@@ -1,36 +1,39 @@
-/** What a replica asks its node, at the moment when it needs to know. */
+/**
+ * The node-level state that a replica consults: settings, clock status, disk space and peer health.
+ * Values are read at the time of use and must not be cached.
+ */
 import type { NodeId } from '../../base/ids.ts'
 import type { ShardSettings } from '../cluster/shard-settings.ts'
 
 export interface Conditions {
-  /** Limits, and the rules of keyspaces. */
+  /** Cluster limits and keyspace rules. */
   readonly settings: ShardSettings
   /**
-   * Whether this node knows how late it is: nothing is stamped or judged before
-   * (docs/design/05-transactions.md "Timestamps").
+   * Whether this node has established cluster time. Until then a leader assigns no timestamps and
+   * evaluates no expiry.
    */
   readonly isTimeKnown: boolean
-  /** Whether it only guesses, so that a later time may be right. */
+  /** Whether cluster time is only an estimate, so that a later timestamp may be legitimate. */
   readonly isTimeGuessed: boolean
-  /** The outcome table of one shard may take so many bytes. */
+  /** Size limit of one shard's outcome (deduplication) table, in bytes. */
   readonly outcomeBytesMax: number
-  /** Whether some data disk of the cluster has less free than its reserve. */
+  /** Whether any data disk in the cluster has less free space than its reserve. */
   readonly isAnyDiskShort: boolean
-  /** Whether this node's data disk has used up a good part of its reserve. */
+  /** Whether this node's data disk has used more than half of its reserve. */
   readonly isDiskNearlyOut: boolean
   /**
-   * Monotonic time of the last possible suspend of the machine: heartbeat rounds up to then grant
-   * no lease. Infinity while `isResuming`.
+   * Monotonic time of the last possible machine suspend. Heartbeat rounds that started before it
+   * grant no lease. Infinity while `isResuming`.
    */
   clockStepMs(): number
   /**
    * Whether the machine may have been suspended, and other nodes have not yet confirmed the time
-   * or, after a long suspend, the map. Leaders hold back writes and strict reads meanwhile: values
-   * may have expired, and the shard may have been replaced.
+   * or, after a long suspend, the shard map. Leaders hold back writes and strict reads meanwhile,
+   * because values may have expired and the shard may have been replaced.
    */
   isResuming(): boolean
   isDiskShort(node: NodeId): boolean
   lives(node: NodeId): boolean
-  /** Whether the node lives and could lead. */
+  /** Whether the node is live and eligible for leadership. */
   mayLead(node: NodeId): boolean
 }

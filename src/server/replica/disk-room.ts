@@ -1,15 +1,15 @@
 /**
- * Room on the data disks. A node whose disk has less free than the reserve leads nothing that
- * another node can lead, and takes nothing that grows. The reserve is for what is under way, for
- * deletes, and for what the node must write as a follower.
+ * Admission control by free disk space. A node whose data disk has less free space than the reserve
+ * gives up leadership wherever another node can lead, and rejects writes that add data. The reserve
+ * is for in-flight writes, for deletes, and for what the node must write as a follower.
  */
 import { refused, type Refused } from '../calls/calls.ts'
 import type { LedReplica } from './led-replica.ts'
 
-/** A node counts as well again when so much more than the reserve is free. */
+/** Hysteresis: a disk counts as healthy again when this multiple of the reserve is free. */
 const RECOVERED = 1.25
 
-/** The disk of this node. */
+/** Tracks the free space on this node's data disk. */
 export class DiskRoom {
   private readonly reserveBytes: number
   private short = false
@@ -25,20 +25,21 @@ export class DiskRoom {
     else if (freeBytes >= this.reserveBytes * RECOVERED) this.short = false
   }
 
-  /** Less is free than the reserve. */
+  /** Whether free space has fallen below the reserve and has not recovered yet. */
   get isShort(): boolean {
     return this.short
   }
 
-  /** A good part of the reserve is gone, too. */
+  /** Whether less than half of the reserve is left. */
   get isNearlyOut(): boolean {
     return this.freeBytes < this.reserveBytes / 2
   }
 }
 
 /**
- * Why the leader takes nothing that grows. It refuses also where its own disk has room but those of
- * a majority have none: every entry would need the reserve of one of them.
+ * The rejection for a write that adds data, or undefined if it is admitted. A leader with enough
+ * space also rejects it unless a majority of voters has enough, because every entry would otherwise
+ * consume some voter's reserve.
  */
 export function diskRefusal(replica: LedReplica): Refused | undefined {
   const { self, conditions } = replica.environment
@@ -51,13 +52,16 @@ export function diskRefusal(replica: LedReplica): Refused | undefined {
     if (!isShort) return undefined
     const others = places.filter((place) => place !== undefined && place !== self)
     if (others.some((place) => conditions.mayLead(place!))) {
-      return refused('NOT_LEADER', 'the disk of the leader is nearly full: another node takes over')
+      return refused(
+        'NOT_LEADER',
+        "the leader's disk is nearly full: leadership is moving to another node",
+      )
     }
   }
   const whose = isShort ? "the leader's disk is" : 'the disks of most replicas are'
   return refused(
     'DISK_FULL',
-    `${whose} nearly full: free space or add nodes; reads and deletes go on`,
+    `${whose} nearly full: free space or add nodes; reads and deletes still work`,
     { retryAfterMs: 1000 },
   )
 }

@@ -1,15 +1,18 @@
-/** Reads from the engine the rows that a shard machine asked for, and hands them over. */
+/**
+ * Loads the rows that a shard's state machine has requested from the storage engine, and passes
+ * them to it.
+ */
 import type { RowFetch } from '../../shard/reads/row-fetch.ts'
 import type { ShardMachine } from '../../shard/machine.ts'
 import type { EngineReader, Row } from '../../storage/engine.ts'
 
-/** Point keys that are read at once: values have up to 1 MiB each. */
+/** Number of point keys per engine read. Each value can be up to 1 MiB. */
 export const KEYS_AT_ONCE = 64
 const NO_RANGES: readonly (readonly Row[])[] = []
 
 /**
- * False: the values of the point keys have more than `bytesMax` together, and the machine was given
- * none.
+ * Returns false, without passing any rows to the state machine, if the values of the point keys
+ * exceed `bytesMax` in total.
  */
 export async function loadRows(
   engine: EngineReader,

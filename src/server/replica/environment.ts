@@ -1,4 +1,4 @@
-/** What a node gives its replicas of key-value shards: one object, handed down to all of them. */
+/** The services that a node provides to its key-value replicas. All replicas share one instance. */
 import type { Clock } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
 import type { HybridClock } from '../../base/hybrid-clock.ts'
@@ -19,34 +19,36 @@ export interface ReplicaEnvironment {
   readonly monotonic: Pick<Clock, 'monotonicMs'>
   readonly readMode: 'lease' | 'read-index'
   readonly batchBytesMax: number
-  /** The newest rules of evaluation that this software knows. */
+  /** The newest evaluation version that this release supports. */
   readonly newestEvaluation: number
   readonly conditions: Conditions
   readonly keeper: Pick<LogKeeper, 'durablyApplied'>
   readonly watched: WatchedShards
   readonly commits: CommitLine
-  /** Asks for a turn of the driver for this shard. */
+  /** Schedules a turn of the Raft driver for this shard. */
   wake(shard: ShardId): void
   tell(news: ReplicaNews): void
   /**
-   * A shard has split, and `child` is the other half, as of the entry that was just applied.
-   * Returns whether that begins here: then its first rows must go into the engine together with the
-   * next ones of the parent.
+   * Reports a split. `child` is the right-hand shard as of the entry that was just applied. Returns
+   * whether a replica of it is created on this node; its initial rows must then be written in the
+   * same engine batch as the parent's next rows.
    */
   splitOff(parent: ShardMachine, child: ShardMachine, isLed: boolean): boolean
-  /** The environment of the node has failed: the process must end. */
+  /** Reports an unrecoverable failure. The process must exit. */
   fatal(error: unknown): void
 }
 
-/** The engine refuses reads while the node stops; any other error ends the node. */
+/**
+ * Handles a failed engine read. The engine rejects reads during shutdown; any other error is fatal.
+ */
 export function readFailed(environment: ReplicaEnvironment, error: unknown): void {
   if (error instanceof RingKvError && error.code === 'SHUTTING_DOWN') return
   environment.fatal(error)
 }
 
 /**
- * For an exception while a replica serves a request. A failed assertion puts the replica's state in
- * doubt, and ends the node. Anything else fails only that request.
+ * Handles an exception thrown while a replica serves a request. A failed assertion puts the
+ * replica's state in doubt and is fatal. Anything else fails only that request.
  */
 export function servingFailed(environment: ReplicaEnvironment, error: unknown): never {
   if (error instanceof AssertionError) environment.fatal(error)

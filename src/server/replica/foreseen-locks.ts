@@ -1,15 +1,16 @@
 /**
- * The locks that a shard's leader will meet when all that it has proposed is applied: those of its
- * machine, without what the end of a transaction on its way will release, and with what a prepare
- * on its way will take (docs/design/05-transactions.md: leaders count "prepares proposed and not
- * yet applied").
+ * Projects the lock table forward to the point where all of the leader's proposals are applied: the
+ * state machine's locks, minus those that an in-flight commit or abort will release, plus those
+ * that an in-flight prepare will acquire.
  *
- * The log keeps the order of proposals. So a command that meets a lock whose end is on its way can
- * go right behind that end, a round of consensus sooner. A command that will meet the lock of a
- * prepare on its way is stopped at once, not after a round of its own.
+ * The Raft log preserves the order of proposals. A command that is blocked by a lock whose release
+ * is already in flight can therefore be proposed right behind that release, one Raft round earlier.
+ * A command that would be blocked by an in-flight prepare waits immediately instead of wasting a
+ * round.
  *
- * It only saves work: apply checks again, exactly. What is said to be free may be locked by then
- * (an end that did not make it into the log, a second holder), and the command waits after all.
+ * This is only an optimization, because apply checks the locks again exactly. A key that is
+ * projected to be free may turn out to be locked (the release never reached the log, or there is a
+ * second holder), and the command then waits after all.
  */
 import { timestamp } from '../../base/ids.ts'
 import { OperationMap } from '../../base/operation-map.ts'
@@ -22,15 +23,21 @@ import type { Conditions } from './conditions.ts'
 type Prepare = Extract<Command, { kind: 'prepare' }>
 type End = Extract<Command, { kind: 'commit' | 'abort' }>
 
-/** A prepare gets its stamp when it is proposed. No read in the past asks here. */
+/**
+ * A prepare gets its timestamp only when it is proposed. Historical reads never consult this table,
+ * so none is needed.
+ */
 const NO_STAMP = timestamp(0)
 
 export class ForeseenLocks {
   private readonly machine: ShardMachine
   private readonly conditions: Pick<Conditions, 'settings'>
-  /** The locks of prepares behind which there is no end of their transaction. */
+  /** The locks of in-flight prepares that are not followed by their commit or abort. */
   private readonly taken = new LockTable()
-  /** Transactions whose end is on its way: they will lose what they hold in the machine. */
+  /**
+   * Transactions with an in-flight commit or abort, which will release their locks in the state
+   * machine.
+   */
   private readonly ending = new OperationMap<true>()
 
   constructor(machine: ShardMachine, conditions: Pick<Conditions, 'settings'>) {
@@ -38,12 +45,12 @@ export class ForeseenLocks {
     this.conditions = conditions
   }
 
-  /** What `command` will have to wait for if it is proposed now. */
+  /** The lock that would block `command` if it were proposed now. */
   blockerOf(command: Command): LockBlock | undefined {
     const { machine, taken, ending } = this
     if (machine.locks.isEmpty && taken.isEmpty) return undefined
     const { keyspaces } = this.conditions.settings
-    // A repeated prepare does not wait for itself: the vote is the answer.
+    // A duplicate prepare does not wait for its own locks: it gets the recorded vote.
     const held = machine.lockedBy(command, keyspaces)
     if (held !== undefined && !isOwn(held, command) && !ending.has(held.holder.id)) return held
     const coming = machine.lockedBy(command, keyspaces, taken)
@@ -51,8 +58,7 @@ export class ForeseenLocks {
   }
 
   /**
-   * The command is on its way, behind all that was before; `blockerOf` knew of nothing that stops
-   * it.
+   * Records a command that was queued behind all earlier ones, after `blockerOf` found no blocker.
    */
   proposed(command: Command): void {
     if (command.kind === 'prepare') this.take(command)
@@ -62,7 +68,10 @@ export class ForeseenLocks {
     }
   }
 
-  /** It was applied, or will not be: the machine's locks say what came of it. */
+  /**
+   * Records that a command was applied or dropped. The state machine's locks now reflect its
+   * effect.
+   */
   settled(command: Command): void {
     if (command.kind === 'prepare') this.taken.release(command.id)
     else if (isEnd(command)) this.ending.delete(command.id)
@@ -80,7 +89,7 @@ export class ForeseenLocks {
     const points = []
     for (const { keyspace, key } of writes) {
       const rules = keyspaces.get(keyspace)
-      // A command for a keyspace that this node does not know is not proposed.
+      // A command for a keyspace that this node does not know is never proposed.
       if (rules !== undefined)
         points.push({ keyspace, key, token: tokenOf(keyspace, key, rules.partition) })
     }

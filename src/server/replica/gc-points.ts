@@ -1,16 +1,17 @@
 /**
- * When a leader moves a GC point on (docs/design/05-transactions.md "Garbage"). A point moves as
- * far as the retention of its keyspace allows, in steps of a fraction of that, and only if it frees
- * something. So a shard that is written to logs a few collections per retention. One that is
- * written to no more is woken once, for what its last writes left. One without garbage sleeps on.
+ * Decides when a leader advances a keyspace's MVCC GC point. The point advances as far as the
+ * keyspace's retention allows, in steps of a fraction of the retention, and only if that frees
+ * something. A shard under writes thus logs a few collections per retention period. A shard that is
+ * no longer written to is woken once, for the garbage of its last writes, and a shard without
+ * garbage stays hibernated.
  *
- * Holds are leases in placement (placement/holds.ts), and none is taken at a time that is out of
- * retention. So the holds that this node knew last decide about all that was out of retention then.
- * While placement cannot be heard, points stand still.
+ * Protected timestamps are leases stored in the placement group, and none can be created outside
+ * retention. The set that this node last received is therefore complete for everything that was
+ * outside retention at that time. While the placement group is unreachable, GC points do not
+ * advance.
  *
- * The outcome table forgets by shard time (docs/design/05-transactions.md "One identity for every
- * write"). Shard time stands still where nothing is written. So a leader moves it on once when
- * everything in the table has expired.
+ * The outcome (deduplication) table expires entries by shard time, which only advances with writes.
+ * Once all entries have expired, the leader proposes one no-op to advance it.
  */
 import { RareSet } from '../../base/rare-map.ts'
 import type { Clock } from '../../base/clock.ts'
@@ -22,16 +23,19 @@ import { ownCall } from '../calls/calls.ts'
 import type { KvReplica } from './kv-replica.ts'
 import type { ShardSettings } from '../cluster/shard-settings.ts'
 
-/** A point moves by this share of the retention at least, within these bounds. */
+/**
+ * A GC point advances by at least 1/`STEPS_PER_RETENTION` of the retention, clamped to the bounds
+ * below.
+ */
 const STEPS = 8
 const STEP_MICROS_MIN = 1_000_000
 const STEP_MICROS_MAX = 600_000_000
 /**
- * The knowledge of the holds may be so much older than it seems: a placement leader that was
- * replaced may still answer for a moment, and clocks differ.
+ * Safety margin for the age of the known protected timestamps, in microseconds. A deposed placement
+ * leader may still respond briefly, and clocks differ.
  */
 const DOUBT_MICROS = 5_000_000
-/** Expired outcomes go when shard time is this much beyond their expiry. */
+/** Outcomes are removed when shard time is this far past their expiry, in microseconds. */
 const FORGET_MICROS = 1_000_000
 
 export interface GcPointsOptions {
@@ -43,9 +47,9 @@ export interface GcPointsOptions {
 
 export class GcPoints {
   private readonly options: GcPointsOptions
-  /** Commands that were proposed and not answered, by shard and keyspace. */
+  /** In-flight proposals, by shard and keyspace. */
   private readonly open = new RareSet<string>()
-  /** All holds taken before this are known here. */
+  /** This node knows all protected timestamps that were created before this time. */
   private knownUpTo = 0
 
   constructor(options: GcPointsOptions) {
@@ -53,23 +57,23 @@ export class GcPoints {
   }
 
   /**
-   * All holds are known here that were taken up to `ageMs` ago, when the wall clock of placement's
-   * leader said `wallMicros`. The lesser of two clocks counts: history must not go because one of
-   * them jumped.
+   * Records that this node knows all protected timestamps created up to `ageMs` ago, when the
+   * placement leader's wall clock read `wallMicros`. The earlier of the two clocks is used, so that
+   * a jump of one clock cannot cause history to be collected.
    */
   holdsKnown(ageMs: number, wallMicros: number): void {
     const known = Math.min(this.now() - Math.ceil(ageMs * 1000), wallMicros) - DOUBT_MICROS
     this.knownUpTo = Math.max(this.knownUpTo, known)
   }
 
-  /** Looks whether something of a shard that is led here is worth collecting now. */
+  /** Proposes garbage collection for a locally led shard if anything is worth collecting now. */
   advance(replica: KvReplica): void {
     const now = this.now()
     const { machine } = replica
     for (const [keyspace, due] of machine.garbage.dues()) {
       if (due > 0) this.collect(replica, keyspace, due + this.stepOf(keyspace), now)
     }
-    // Counts go by spans of time: the last one may end behind the last garbage.
+    // Counts are kept per time span, and the last span may end after the last garbage.
     for (const [keyspace, due] of machine.countsDue()) this.collect(replica, keyspace, due, now)
     const { outcomesUntil, lastStamp } = machine
     const over = outcomesUntil + FORGET_MICROS
@@ -79,7 +83,7 @@ export class GcPoints {
     }
   }
 
-  /** Moves the point of `keyspace` on if it can reach `least` now. */
+  /** Advances the GC point of `keyspace` if it can now reach `minimum`. */
   private collect(replica: KvReplica, keyspace: KeyspaceId, least: number, now: number): void {
     const point = this.pointOf(keyspace, now)
     const next = replica.machine.gcPoint(keyspace) + this.stepOf(keyspace)
@@ -88,15 +92,15 @@ export class GcPoints {
   }
 
   /**
-   * A hybrid clock that has once been ahead stays ahead for long: retention is not shortened by
-   * that.
+   * A hybrid clock that has jumped ahead stays ahead for a long time, which must not shorten
+   * retention.
    */
   private now(): number {
     const { clock, monotonic } = this.options
     return Math.min(clock.peek(), monotonic.wallMicros())
   }
 
-  /** History up to this time need not be kept. */
+  /** The timestamp up to which history may be collected. */
   private pointOf(keyspace: KeyspaceId, now: number): Timestamp {
     const rules = this.options.settings().keyspaces.get(keyspace)
     if (rules === undefined) return timestamp(0)

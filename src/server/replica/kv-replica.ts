@@ -1,6 +1,7 @@
 /**
- * A replica of a key-value shard: it applies the entries of its Raft core to its state machine.
- * While it leads it has a `ShardLeader`, which serves its callers.
+ * A replica of a key-value shard. It applies the committed entries of its Raft core to its state
+ * machine. While it is the leader, it owns a `ShardLeader` that serves requests; otherwise it
+ * serves only follower reads.
  */
 import { BusyMap } from '../../base/busy-map.ts'
 import { RareMap } from '../../base/rare-map.ts'
@@ -39,14 +40,14 @@ import { ShardLeader } from './leader.ts'
 import { LoadMeter } from './load-meter.ts'
 import { notLedHere, rangeChanged, type LedReplica } from './led-replica.ts'
 
-/** Which replica leads, as far as this one knows, and whether it serves, if it is this one. */
+/** The leader as this replica knows it and, if that is this replica, whether it is serving. */
 interface Leadership {
   readonly leader: ReplicaId
   readonly term: number
   readonly serving: boolean
 }
 
-/** To a question for a shard's leader. */
+/** The response to a membership request on a replica that is not the serving leader. */
 export const NOT_LED: MembersAnswer = {
   notLeader: true,
   done: false,
@@ -62,37 +63,43 @@ export class KvReplica implements Replica, ReplicatedState, LedReplica {
   readonly node: RawNode
   readonly machine: ShardMachine
   readonly environment: ReplicaEnvironment
-  /** While this replica leads. */
+  /** Set while this replica is the leader. */
   private leader: ShardLeader | undefined
-  /** Requests to this replica while it leads. */
+  /** Counts the requests that this replica serves as leader. */
   readonly load: LoadMeter
   private readonly closedReads: ClosedReads
-  /** Where replicas are that the descriptor does not name, or not yet. */
+  /** The nodes of replicas that have sent messages but are not, or not yet, in the descriptor. */
   private readonly strangers = new RareMap<ReplicaId, NodeId>()
   /**
-   * Shards that were split off and that the engine does not have. Their first rows go into one
-   * batch with those by which this one has shrunk: else a crash in between would leave a parent
-   * without a child, or a parent that is replayed from before the split and writes old heads over
-   * the child's.
+   * Right-hand shards of splits that are not in the engine yet. Their initial rows must be written
+   * in the same batch as the rows that shrink this shard. Otherwise a crash in between could leave
+   * a parent without its right-hand shard, or a parent that replays from before the split and
+   * overwrites the right-hand shard's heads with old ones.
    */
   private readonly unborn: ShardMachine[] = []
-  /** Batches of entries in the log that are not applied yet, decoded once. */
+  /**
+   * Decoded batches of entries that are not applied yet, by index, so that each is decoded only
+   * once.
+   */
   private readonly foreseen = new BusyMap<
     number,
     { readonly term: number; readonly batch: Batch }
   >()
-  /** What the node was told last: the core reports much that is no news. */
+  /**
+   * The leadership last reported to the node. The Raft core signals many changes that do not affect
+   * it.
+   */
   private told = UNKNOWN
   private lastKnownLeader: (KnownLeader & { readonly replica: ReplicaId }) | undefined
   private closed = false
   private locksReleased = false
 
-  constructor(node: RawNode, machine: ShardMachine, environment: ReplicaEnvironment) {
-    this.node = node
+  constructor(raft: RawNode, machine: ShardMachine, environment: ReplicaEnvironment) {
+    this.node = raft
     this.machine = machine
     this.environment = environment
     this.shard = machine.descriptor.shard
-    this.replica = node.id
+    this.replica = raft.id
     this.load = new LoadMeter(() => environment.conditions.settings)
     this.closedReads = new ClosedReads(this)
   }
@@ -109,7 +116,7 @@ export class KvReplica implements Replica, ReplicatedState, LedReplica {
     return this.machine.appliedIndex
   }
 
-  /** A seal always holds everything that is applied. */
+  /** Staging always covers everything that has been applied. */
   get sealedIndex(): number {
     return this.machine.appliedIndex
   }
@@ -122,18 +129,18 @@ export class KvReplica implements Replica, ReplicatedState, LedReplica {
     return this.machine.unsealedBytes
   }
 
-  /** Whether this replica leads, and answers its callers. */
+  /** Whether this replica is the leader and ready to serve requests. */
   get serving(): boolean {
     return this.leader !== undefined && this.leader.serving
   }
 
-  /** Node of the leader as this replica sees it. */
+  /** The leader's node, as far as this replica knows. */
   get leaderNode(): NodeId | undefined {
     const { leader } = this.node
     return leader === NONE ? undefined : this.nodeOf(leader)
   }
 
-  /** The leader's node and term. It is one object a term, as every request asks for it. */
+  /** The leader's node and term. The object is cached per term, because every request reads it. */
   get knownLeader(): KnownLeader | undefined {
     const { leader, term } = this.node
     if (leader === NONE) return undefined
@@ -157,7 +164,7 @@ export class KvReplica implements Replica, ReplicatedState, LedReplica {
     return undefined
   }
 
-  // ---- requests of gateways
+  // ---- requests from gateways
 
   submit(call: CommandCall): void {
     const { leader } = this
@@ -181,38 +188,43 @@ export class KvReplica implements Replica, ReplicatedState, LedReplica {
     else call.readAnswered(rangeChanged(this))
   }
 
-  /** One step of a change of the shard's members, for its leader. */
+  /** Executes one step of a membership change. Only the leader accepts it. */
   changeMembers(request: MembersRequest): MembersAnswer {
     const { leader } = this
     return leader?.serving === true ? leader.changeMembers(request) : NOT_LED
   }
 
-  /** Whether this replica, which does not lead, may answer the read all the same. */
+  /** Whether this replica can serve the read as a follower read. */
   private holds(read: Read): boolean {
     if (this.closed || this.node.isRetired || !isOfAnyReplica(read)) return false
     return read.at !== 0 && read.at <= this.machine.closedUpTo
   }
 
-  /** Snapshot and stale reads up to here are answered here, by this replica alone. */
+  /**
+   * This replica can serve snapshot and stale reads up to this timestamp without contacting others.
+   */
   get closedUpTo(): Timestamp {
     if (this.closed || this.node.isRetired) return timestamp(0)
     if (!this.serving) return this.machine.closedUpTo
     return this.closable
   }
 
-  /** A leader may close time up to this, by the ceiling that is applied here. */
+  /** The greatest timestamp that a leader may close, given its applied read-timestamp bound. */
   private get closable(): Timestamp {
     return timestamp(Math.min(this.environment.clock.peek(), this.machine.ceiling))
   }
 
-  /** `closedUpTo` could be so much later, by what is applied; 0 before anything was closed. */
+  /**
+   * How far `closedUpTo` trails what the applied state would allow, in microseconds; 0 until a
+   * timestamp has been closed.
+   */
   get closedLagMicros(): number {
     const { closedUpTo } = this
     if (closedUpTo === 0) return 0
     return Math.max(0, this.closable - closedUpTo)
   }
 
-  // ---- Replica: the driver's side
+  // ---- Replica: called by the Raft driver
 
   closeBatch(): void {
     this.leader?.closeBatch()
@@ -228,12 +240,14 @@ export class KvReplica implements Replica, ReplicatedState, LedReplica {
     this.tellLeader()
   }
 
-  /** This node knows how late it is: what is led here may serve. */
+  /**
+   * Called when the node has established cluster time, so that a local leader can start serving.
+   */
   timeIsKnown(): void {
     this.tellLeader()
   }
 
-  /** Tells the node which replica leads and whether it serves, when that is news. */
+  /** Emits `leader-changed` if the leader, the term or the serving state has changed. */
   private tellLeader(): void {
     const { serving, told } = this
     const { leader, term } = this.node
@@ -263,8 +277,8 @@ export class KvReplica implements Replica, ReplicatedState, LedReplica {
   }
 
   /**
-   * A leader closes time up to the ceiling that is applied: the next leader stamps above that, and
-   * this one above its clock.
+   * A leader closes timestamps up to its applied read-timestamp bound. This is safe because the
+   * next leader writes above that bound, and this leader writes above its own clock.
    */
   closesUpTo(): Timestamp {
     if (!this.serving) return timestamp(0)
@@ -292,7 +306,7 @@ export class KvReplica implements Replica, ReplicatedState, LedReplica {
     this.machine.close()
   }
 
-  // ---- ReplicatedState: the pump's side
+  // ---- ReplicatedState: called by the apply loop
 
   get mayLag(): boolean {
     return !this.node.isLeader
@@ -312,7 +326,7 @@ export class KvReplica implements Replica, ReplicatedState, LedReplica {
     const result = this.machine.apply(index, term, batch, leader !== undefined)
     if (result.kind === 'needs') return this.pending(result.fetch)
     this.foreseen.delete(index)
-    // With the first entry of its term a leader begins to serve.
+    // A leader starts serving when the first entry of its term is applied.
     if (leader !== undefined && !this.told.serving) this.tellLeader()
     if (batch !== undefined) this.follow(batch)
     if (result.released.length > 0) this.locksReleased = true
@@ -339,10 +353,10 @@ export class KvReplica implements Replica, ReplicatedState, LedReplica {
     const confState = node.applyConfChange(change)
     assert(
       isDeepStrictEqual(confState, confStateOf(descriptor)),
-      () => `the members of shard ${shard} are not those of its descriptor`,
+      () => `the Raft membership of shard ${shard} does not match its descriptor`,
     )
     machine.applyMembership(entry.index, entry.term, descriptor, confState)
-    // The node of the leader may be known only now.
+    // The leader's node may have become known only with this change.
     this.told = UNKNOWN
     this.tellLeader()
     this.membersChanged()
@@ -370,10 +384,10 @@ export class KvReplica implements Replica, ReplicatedState, LedReplica {
   }
 
   beforeCheckpoint(): void {
-    // Everything is in the rows already.
+    // All state is already in the engine's rows.
   }
 
-  // ----
+  // ---- helpers
 
   private batchOf(entry: Entry): Batch {
     const known = this.foreseen.get(entry.index)
@@ -389,7 +403,9 @@ export class KvReplica implements Replica, ReplicatedState, LedReplica {
     return { keys, ranges, fill: (values, rows) => this.machine.fill(fetch, values, rows) }
   }
 
-  /** The clock follows the log, so that whichever replica leads next stamps above it. */
+  /**
+   * Keeps the hybrid clock ahead of the log, so that the next leader assigns greater timestamps.
+   */
   private follow(batch: Batch): void {
     this.environment.clock.merge(timestamp(batch.stamp + batch.commands.length))
   }

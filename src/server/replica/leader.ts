@@ -1,9 +1,10 @@
 /**
- * What a replica owes its callers while it leads. The replica makes this object when it is elected,
- * and drops it when it is deposed: nothing here outlives the term.
+ * The leader-only state of a replica: proposals, lock waiters, reads, watches, splits and
+ * membership changes. The replica creates this object when it is elected and discards it when it
+ * steps down, so nothing here outlives the term.
  *
- * It serves when an entry of its term is applied, hence everything that was acknowledged before
- * (docs/design/02-raft.md "Reads").
+ * The leader starts serving once an entry of its own term is applied, because everything
+ * acknowledged by earlier leaders is then applied too.
  */
 import { assert } from '../../base/assert.ts'
 import { timestamp } from '../../base/ids.ts'
@@ -34,9 +35,12 @@ export class ShardLeader {
   private readonly members: MemberChanges
   private readonly sweeps: Sweeps
   private hasEnded = false
-  /** The last batch stayed open because the node was resuming: each tick tries again. */
+  /**
+   * The last batch was not proposed because the node was resuming from a suspend. Each tick
+   * retries.
+   */
   private isHeldBack = false
-  /** A request has come since `mayRest` was last asked. */
+  /** A request has arrived since the last hibernation check. */
   private wasAsked = false
 
   constructor(replica: LedReplica) {
@@ -54,7 +58,7 @@ export class ShardLeader {
     this.sweeps = new Sweeps(replica)
   }
 
-  /** A leader that does not know the time serves no request. */
+  /** Whether this leader may serve requests. That also requires the node to know cluster time. */
   get serving(): boolean {
     const { node, machine, environment } = this.replica
     return (
@@ -66,7 +70,7 @@ export class ShardLeader {
     )
   }
 
-  /** The caller has made sure that this leader serves, here and in `read`. */
+  /** The caller must have checked `serving`. The same holds for `read`. */
   submit(call: CommandCall): void {
     const { machine } = this.replica
     if (call.rangeEpoch !== machine.descriptor.epoch.range) {
@@ -78,8 +82,8 @@ export class ShardLeader {
       this.split.ask(call, call.command)
       return
     }
-    // No command overtakes a line, even if no lock is in the way just now: readers would starve a
-    // writer.
+    // A command never bypasses a wait queue, even if the key is unlocked right now. Otherwise
+    // readers could starve a writer.
     if (!this.waiting.isEmpty && !this.isOnRecord(call) && this.waiting.joinLine(call)) return
     this.propose(call)
   }
@@ -98,13 +102,15 @@ export class ShardLeader {
     this.reads.submit(call)
   }
 
-  /** One step of a change of the shard's members. */
+  /** Executes one step of a membership change. */
   changeMembers(request: MembersRequest): MembersAnswer {
     this.noteRequest()
     return this.members.take(request)
   }
 
-  /** End of turn: proposes what has gathered. */
+  /**
+   * Called at the end of a turn. Proposes the open batch and starts the pending ReadIndex round.
+   */
   closeBatch(): void {
     if (!this.serving) return
     this.isHeldBack = this.replica.environment.conditions.isResuming()
@@ -122,7 +128,7 @@ export class ShardLeader {
     return this.proposals.peek(index, term)
   }
 
-  /** An entry was applied: answers the calls that are behind its commands. */
+  /** Called when an entry has been applied. Completes the calls whose commands it contained. */
   answer(
     index: number,
     term: number,
@@ -130,26 +136,29 @@ export class ShardLeader {
     released: readonly ReleasedLocks[],
   ): void {
     const proposal = this.proposals.take(index, term)
-    // Answers first: a command of this very entry may have to wait for a lock that the same entry
+    // Replies come first: a command in this entry may start waiting for a lock that the same entry
     // released.
     if (proposal !== undefined) this.answerAll(proposal, replies)
     if (this.serving) for (const { holder } of released) this.waiting.released(holder.id)
   }
 
-  /** Turns every waiting call away: its gateway routes it again. */
+  /** Rejects every waiting call after a split, so that its gateway routes it again. */
   wasSplit(): void {
     if (!this.serving) return
     const refusal = rangeChanged(this.replica)
     this.proposals.refuseOpen(refusal)
     this.waiting.end(refusal)
     this.split.end(refusal)
-    // Followers hear with the next entry that this one is committed.
+    // Followers learn from the next entry that the split is committed.
     this.proposals.raiseCeiling(this.replica.environment.clock.peek())
   }
 
-  /** The applied index has moved; `locksReleased`: some transaction ended. */
+  /**
+   * Called when the applied index has advanced. `locksReleased` is true if a transaction has
+   * finished.
+   */
   applied(locksReleased: boolean): void {
-    // What has gathered meanwhile may be proposed now.
+    // Commands that accumulated in the meantime can be proposed now.
     if (!this.proposals.isEmpty && this.proposals.mayPropose) this.wake()
     if (!this.split.isIdle) this.split.look()
     this.reads.applied(locksReleased)
@@ -162,7 +171,7 @@ export class ShardLeader {
     if (this.isHeldBack) this.wake()
     if (!this.waiting.isEmpty) this.waiting.tick(nowMs)
     if (!this.split.isIdle) this.split.look()
-    // Commands also gather while leadership moves; this move may have failed.
+    // Commands also accumulate during a leadership transfer, which may have failed.
     this.proposals.hurry()
     this.members.tick()
     this.sweeps.tick(nowMs)
@@ -185,7 +194,7 @@ export class ShardLeader {
     )
   }
 
-  /** The replica leads no more: every open call is answered. */
+  /** Called when the replica steps down. Rejects every pending call. */
   end(): void {
     const refusal = ledElsewhere(this.replica)
     this.hasEnded = true
@@ -196,7 +205,7 @@ export class ShardLeader {
     this.split.end(refusal)
   }
 
-  /** A command that has waited tries again. */
+  /** Retries a command that has been waiting. */
   private goOn(call: CommandCall): void {
     if (this.serving) this.propose(call)
     else call.answered(notLedHere(this.replica))
@@ -214,17 +223,19 @@ export class ShardLeader {
       return
     }
     this.proposals.submit(call, this.mayRide(call))
-    // Commands behind the end of a transaction need not wait for it.
+    // Commands can be proposed right behind a commit or abort, without waiting for it to be
+    // applied.
     if (isEnd(call.command)) this.waiting.released(call.command.id)
-    // What has to gather behind an entry under way is looked at again when that is applied.
+    // Otherwise the batch waits behind an in-flight entry, and `applied` checks again.
     if (this.proposals.mayPropose) this.wake()
   }
 
   /**
-   * The client of a transaction has its answer before the locks go, and commands for the same keys
-   * may stand behind the commit in one entry. So a commit needs no entry of its own, which is dear,
-   * unless somebody waits to see what it wrote. The next tick is the latest, and a shard with locks
-   * does not sleep.
+   * Whether a commit, abort or forget can piggyback on the next entry instead of paying for its
+   * own. The client has its response before the locks are released, and commands for the same keys
+   * can follow the commit within one entry. So it is urgent only if a read, a watch or a split is
+   * waiting for it. The next tick flushes it at the latest, since a shard with locks does not
+   * hibernate.
    */
   private mayRide({ command }: CommandCall): boolean {
     if (!isEnd(command) && command.kind !== 'forget') return false
@@ -233,8 +244,9 @@ export class ShardLeader {
   }
 
   /**
-   * A copy of what has happened or was refused changes nothing, so it waits for no lock. A prepare
-   * does: it is foreseen to take locks, and its coordinator asks for the record.
+   * Whether the command duplicates one with a recorded outcome. It then changes nothing and need
+   * not wait for locks. Prepares are excluded: they are projected to take locks, and their
+   * coordinator queries the record.
    */
   private isOnRecord({ command }: CommandCall): boolean {
     const { machine } = this.replica
@@ -247,8 +259,8 @@ export class ShardLeader {
       const call = calls[i]!
       const reply = replies[i]!
       if (reply.kind === 'locked') {
-        // It waits, unless the holder is gone since (later commands of the same entry can have
-        // ended it) or will be.
+        // The command waits, unless the holder has finished (possibly later in this entry) or is
+        // about to.
         this.goOn(call)
         continue
       }
@@ -269,7 +281,7 @@ export class ShardLeader {
   }
 }
 
-/** Whether the prepare holds its locks now. */
+/** Whether the prepare has acquired its locks. */
 function tookHold(reply: CommandReply): boolean {
   return reply.kind === 'participant' && reply.answer.kind === 'prepared'
 }

@@ -1,11 +1,14 @@
-/** A replica of a key-value shard, as the parts of its leader see it. */
+/**
+ * The view of a key-value replica that its request-serving components depend on, and the rejections
+ * that redirect a request.
+ */
 import type { NodeId, ReplicaId, ShardId } from '../../base/ids.ts'
 import type { RawNode } from '../../raft/index.ts'
 import type { ShardMachine } from '../../shard/machine.ts'
 import { refused, type Refused } from '../calls/calls.ts'
 import type { ReplicaEnvironment } from './environment.ts'
 
-/** What a leader needs of its Raft core. */
+/** The subset of the Raft core that a leader uses. */
 export type LeaderCore = Pick<
   RawNode,
   | 'confState'
@@ -27,25 +30,25 @@ export interface LedReplica {
   readonly node: LeaderCore
   readonly machine: ShardMachine
   readonly environment: ReplicaEnvironment
-  /** Node of the leader, as far as this replica knows. */
+  /** The leader's node, as far as this replica knows. */
   readonly leaderNode: NodeId | undefined
   nodeOf(replica: ReplicaId): NodeId | undefined
 }
 
-/** The answer to a request that comes while the replica does not serve. */
+/** The rejection for a request that arrives while the replica is not a serving leader. */
 export function notLedHere({ shard, node, leaderNode, environment }: LedReplica): Refused {
-  // A follower that sleeps should see whether there is a leader.
+  // Wake a hibernating follower, so that it checks whether the shard still has a leader.
   environment.wake(shard)
   const leader = node.isLeader ? 0 : (leaderNode ?? 0)
-  return refused('NOT_LEADER', `shard ${shard} is not led here`, { leader })
+  return refused('NOT_LEADER', `this node is not the leader of shard ${shard}`, { leader })
 }
 
-/** The answer to a request whose leader was deposed. */
+/** The rejection for a pending request whose leader has stepped down. */
 export function ledElsewhere({ leaderNode }: Pick<LedReplica, 'leaderNode'>): Refused {
-  return refused('NOT_LEADER', 'the shard has another leader', { leader: leaderNode ?? 0 })
+  return refused('NOT_LEADER', 'the shard leader has changed', { leader: leaderNode ?? 0 })
 }
 
-/** The answer to a request that was routed by an older range. */
+/** The rejection for a request that was routed with a stale range epoch. */
 export function rangeChanged({ shard }: Pick<LedReplica, 'shard'>): Refused {
-  return refused('STALE_EPOCH', `shard ${shard} has another range now`)
+  return refused('STALE_EPOCH', `the token range of shard ${shard} has changed`)
 }

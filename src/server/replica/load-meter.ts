@@ -1,6 +1,6 @@
 /**
- * How many requests a shard gets, and on which tokens. Every request costs one addition; the token
- * is found of few.
+ * Counts a shard's requests and samples their tokens, for load-based splitting and balancing. Every
+ * request costs one increment; only sampled requests are hashed.
  */
 import type { Key, KeyspaceId } from '../../base/ids.ts'
 import { tokenOf } from '../../base/token.ts'
@@ -10,7 +10,7 @@ import type { Command } from '../../shard/messages/command.ts'
 import type { Read } from '../../shard/messages/request.ts'
 import type { ShardSettings } from '../cluster/shard-settings.ts'
 
-/** One of so many requests is looked at. */
+/** One in this many requests is sampled. */
 const SAMPLED = 32
 const SAMPLES_MAX = 256
 
@@ -19,7 +19,7 @@ interface Place {
   readonly key: Key
 }
 
-/** Finds the first key that a command names. */
+/** Finds the first key of a command. */
 class FirstKey implements CommandVisitor {
   found: Place | undefined
 
@@ -32,26 +32,26 @@ class FirstKey implements CommandVisitor {
   }
 
   keyspace(): void {
-    // It names no key.
+    // Refers to no key.
   }
 
   range(): void {
-    // Of many keys.
+    // Covers many keys.
   }
 
   prepared(): void {
-    // Its prepare was counted.
+    // The transaction was counted with its prepare.
   }
 
   conflictLog(): void {
-    // Of no key.
+    // Refers to no key.
   }
 }
 
 export class LoadMeter {
-  /** Requests since the replica is here. */
+  /** Number of requests since the replica was opened on this node. */
   count = 0
-  /** Tokens of requests, the newest last. */
+  /** Tokens of the sampled requests, oldest first. */
   readonly samples: number[] = []
   private readonly settings: () => ShardSettings
 

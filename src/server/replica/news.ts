@@ -1,9 +1,9 @@
 /**
- * What replicas tell their node, which handles all of it in one place. A command makes no news: its
- * caller is answered directly.
+ * The events that replicas emit to their node, which handles them all in one place. Command results
+ * are not events; they go directly to the caller.
  *
- * The node hears news at once, not at the end of a turn: the callers that a split turns away are
- * routed again by the map that the news of the split has just changed.
+ * Events are delivered synchronously, not at the end of the turn. The requests that a split rejects
+ * are rerouted with the shard map that the split event has just updated.
  */
 import type { ShardId } from '../../base/ids.ts'
 import type { Descriptor } from '../../shard/descriptor.ts'
@@ -11,20 +11,25 @@ import type { UnforgottenCommit } from '../../shard/state/outcomes.ts'
 import type { PrepareRecord } from '../../txn/types.ts'
 
 export type ReplicaNews =
-  /** Another replica leads, or this one begins or ends to serve. */
+  /** The leader has changed, or this replica has started or stopped serving. */
   | { readonly kind: 'leader-changed'; readonly shard: ShardId }
-  /** The outcome of a prepared transaction is overdue: it must be recovered. */
+  /** A prepared transaction is overdue and must be recovered. */
   | { readonly kind: 'overdue'; readonly record: PrepareRecord }
-  /** All participants must apply a commit over several shards, and then forget it. */
+  /**
+   * A multi-shard commit was never forgotten. It must be redelivered to all participants and then
+   * forgotten.
+   */
   | { readonly kind: 'unforgotten'; readonly commit: UnforgottenCommit }
-  /** A shard has split. `isLed`: the replica here leads the parent. */
+  /** A shard has split. `isLeader`: the local replica leads the parent. */
   | {
       readonly kind: 'split'
       readonly parent: Descriptor
       readonly child: Descriptor
       readonly isLed: boolean
     }
-  /** The members of a shard have changed, or are settled. `isLed`: the replica here leads it. */
+  /** A shard's membership has changed or was finalized. `isLeader`: the local replica leads it. */
   | { readonly kind: 'members-changed'; readonly descriptor: Descriptor; readonly isLed: boolean }
-  /** The effects of a replica went into an engine batch, or the replica is new here. */
+  /**
+   * A replica's changes were staged in an engine write batch, or the replica is new on this node.
+   */
   | { readonly kind: 'sealed'; readonly shard: ShardId }

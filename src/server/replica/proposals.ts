@@ -1,13 +1,14 @@
 /**
- * A shard leader's way into the log: commands gather in an open batch, the end of the turn closes
- * it into one Raft entry, and apply answers them.
+ * The proposal pipeline of a shard leader (group commit). Commands accumulate in an open batch, the
+ * end of the turn proposes the batch as one Raft entry, and applying the entry completes the calls.
  *
- * Stamps are given when the batch is closed, from the node's hybrid clock, above everything the log
- * holds: a leader begins only when its own no-op is applied, hence everything before it, and merges
- * every commit timestamp before it proposes it (docs/design/05-transactions.md "Timestamps").
+ * Write timestamps are assigned from the node's hybrid logical clock when the batch is closed, and
+ * are greater than every timestamp in the log. Two rules ensure this: a leader serves only after
+ * its own no-op, and thus every earlier entry, is applied; and it merges each commit timestamp into
+ * its clock before proposing it.
  *
- * Nothing here refuses a command because of data; that is apply's business, where refusals are
- * logged.
+ * Nothing here rejects a command because of the data it finds. Such decisions are made during
+ * apply, where they are recorded.
  */
 import { BusyMap } from '../../base/busy-map.ts'
 import { timestamp, type KeyspaceId, type Timestamp } from '../../base/ids.ts'
@@ -23,16 +24,16 @@ import { ForeseenLocks } from './foreseen-locks.ts'
 import { ledElsewhere, type LedReplica } from './led-replica.ts'
 
 /**
- * How far beyond its last stamp a batch promises timestamp reads (docs/design/05-transactions.md
- * "Read ceiling").
+ * How far a batch raises the read-timestamp bound beyond its last write timestamp, in microseconds.
+ * The leader may serve reads up to the bound, and every later leader writes above it.
  */
 const CEILING_AHEAD_MICROS = 100_000
-/** One entry has at most so many commands: that keeps an apply step short. */
+/** Maximum number of commands per entry, which keeps each apply step short. */
 const BATCH_COMMANDS_MAX = 1024
 /**
- * So many entries of one shard may be on their way while another batch gathers. One is enough:
- * commands that arrive during a round of consensus share the next entry. So the more callers there
- * are, the more commands an entry carries.
+ * Maximum number of in-flight entries per shard before a batch that is not full has to wait. One is
+ * enough: commands that arrive during a Raft round share the next entry, so batches grow with the
+ * load.
  */
 const ENTRIES_UNDER_WAY = 1
 
@@ -42,7 +43,7 @@ const COMMITS_TOO_SLOWLY = refused('OVERLOADED', 'the shard cannot commit fast e
 
 const TOO_NEW = refused(
   'UNIMPLEMENTED',
-  'this needs a newer version of the cluster: "kvctl cluster show" says which nodes hold it back',
+  'this request needs a newer cluster version: "kvctl cluster show" lists the nodes that must be upgraded',
 )
 
 /** One entry that this leader proposed. */
@@ -54,26 +55,28 @@ export interface Proposal {
 }
 
 export class Proposals {
-  /** The locks that all open and proposed commands will leave. */
+  /** The locks as they will be after all open and proposed commands are applied. */
   readonly locks: ForeseenLocks
   private readonly replica: LedReplica
   private readonly dropped: (call: CommandCall) => void
   private open: CommandCall[] = []
   private openBytes = 0
-  /** Somebody waits for what is open; else it may ride on the next entry. */
+  /**
+   * A caller is waiting for the open batch. Otherwise its commands can piggyback on a later entry.
+   */
   private isAwaited = false
-  /** Smallest ceiling that the next batch must promise. */
+  /** The minimum read-timestamp bound for the next batch. */
   private ceilingWanted = 0
-  /** A command that only raises the ceiling is on its way. */
+  /** A no-op command that raises the read-timestamp bound is in flight. */
   private raisesCeiling = false
-  /** Splits among the open commands. Each is the last of its entry. */
+  /** Number of splits in the open batch. A split is always the last command of its entry. */
   private splitsOpen = 0
   private splitProposed = false
-  /** The clock is above everything in the log. */
+  /** The clock has been advanced past every timestamp in the log. */
   private hasFollowed = false
   private readonly proposed = new BusyMap<number, Proposal>()
 
-  /** @param dropped a call was refused without reaching the log */
+  /** @param dropped called for a call that was rejected without reaching the log */
   constructor(replica: LedReplica, dropped: (call: CommandCall) => void) {
     this.replica = replica
     this.dropped = dropped
@@ -84,27 +87,27 @@ export class Proposals {
     return this.open.length === 0
   }
 
-  /** Nothing is open, and nothing is on its way. */
+  /** Whether no commands are open or in flight. */
   get isIdle(): boolean {
     return this.open.length === 0 && this.proposed.size === 0
   }
 
   /**
-   * A split is proposed and not applied. Until then nothing else is proposed, and no read is
-   * answered: the child may be at work elsewhere before the split applies here.
+   * Whether a split is proposed but not applied. Until it is, nothing else is proposed and no read
+   * is served, because the right-hand shard may already accept writes on other nodes.
    */
   get splitUnderWay(): boolean {
     return this.splitProposed
   }
 
-  /** Whether a prepare is on its way: it may lock something. */
+  /** Whether a prepare, which may acquire locks, is open or in flight. */
   get carriesPrepares(): boolean {
     const isPrepare = ({ command }: CommandCall): boolean => command.kind === 'prepare'
     for (const { calls } of this.proposed.values()) if (calls.some(isPrepare)) return true
     return this.open.some(isPrepare)
   }
 
-  /** Refuses what has gathered. Entries on their way are not touched. */
+  /** Rejects the open batch. In-flight entries are not affected. */
   refuseOpen(refusal: Refused): void {
     const calls = this.open
     this.open = []
@@ -114,8 +117,9 @@ export class Proposals {
   }
 
   /**
-   * Takes a command for the batch of this turn. The caller has made sure that this replica serves.
-   * @param mayRide nobody waits for the command: it makes no entry of its own until `hurry`
+   * Adds a command to the open batch. The caller must have checked that this replica is serving.
+   * @param canPiggyback no caller is waiting for the command, so it gets no entry of its own until
+   *   `expedite`
    */
   submit(call: CommandCall, mayRide = false): void {
     const { command } = call
@@ -133,7 +137,7 @@ export class Proposals {
     this.locks.proposed(command)
   }
 
-  /** Somebody waits for what has gathered. */
+  /** Marks the open batch as awaited, so that it is proposed as soon as possible. */
   hurry(): void {
     if (this.open.length === 0) return
     this.isAwaited = true
@@ -141,7 +145,10 @@ export class Proposals {
     if (this.mayPropose) environment.wake(shard)
   }
 
-  /** Has a batch logged that promises reads at a time up to `at`, however old its stamp. */
+  /**
+   * Ensures that a batch is proposed with a read-timestamp bound of at least `at`, whatever its
+   * write timestamp.
+   */
   raiseCeiling(at: Timestamp): void {
     this.ceilingWanted = Math.max(this.ceilingWanted, at)
     if (this.raisesCeiling) return
@@ -155,7 +162,7 @@ export class Proposals {
     environment.wake(shard)
   }
 
-  /** Whether a copy of the command, with the same id, was applied or is on its way. */
+  /** Whether a command with the same operation id has been applied, or is open or in flight. */
   isKnown(copied: Command): boolean {
     if (!isRecorded(copied)) return false
     const { id } = copied
@@ -167,12 +174,12 @@ export class Proposals {
   }
 
   /**
-   * A small batch waits while entries are on their way, and as long as nobody waits for it. A full
-   * one goes.
+   * A full batch can be proposed immediately. A smaller one waits until a caller needs it and no
+   * entry is in flight.
    */
   get mayPropose(): boolean {
-    // While leadership moves nothing is taken: what gathers goes on here if that fails, else to the
-    // next leader.
+    // Raft accepts no proposals during a leadership transfer. Open commands are proposed here if it
+    // fails, and otherwise redirected to the new leader.
     if (this.splitProposed || this.replica.node.leadTransferee !== NONE) return false
     return (
       (this.isAwaited && this.proposed.size < ENTRIES_UNDER_WAY) ||
@@ -182,9 +189,9 @@ export class Proposals {
   }
 
   /**
-   * From now on the clock is above the shard's ceiling and every stamp in its log. It may be behind
-   * them: a replica that came by a snapshot has applied no entry, nor has one that has restarted.
-   * Only while this replica serves.
+   * Advances the clock past the shard's read-timestamp bound and every timestamp in its log. The
+   * clock can be behind them after a snapshot or a restart, when the replica has not applied those
+   * entries itself. Call only while this replica is serving.
    */
   followLog(): void {
     if (this.hasFollowed) return
@@ -194,7 +201,7 @@ export class Proposals {
     this.hasFollowed = true
   }
 
-  /** Proposes what has gathered, as one entry or, if it is much, several. */
+  /** Proposes the open commands as one entry, or as several if they exceed the batch limits. */
   closeBatch(): void {
     while (this.open.length > 0 && this.mayPropose) {
       this.propose(this.nextCalls())
@@ -202,7 +209,10 @@ export class Proposals {
     if (this.open.length === 0) this.isAwaited = false
   }
 
-  /** The proposal behind a committed entry; entries of other leaders have none. */
+  /**
+   * Removes and returns the proposal for a committed entry; undefined if another leader proposed
+   * the entry.
+   */
   take(index: number, term: number): Proposal | undefined {
     const proposal = this.proposed.get(index)
     if (proposal === undefined) return undefined
@@ -211,7 +221,7 @@ export class Proposals {
     for (const { command } of proposal.calls) this.locks.settled(command)
     if (endsWithSplit(proposal.calls)) this.splitProposed = false
     if (proposal.term === term) return proposal
-    // Another leader's entry stands here: ours can never commit any more.
+    // Another leader's entry has this index, so this proposal can never commit.
     const refusal = ledElsewhere(this.replica)
     for (const call of proposal.calls) call.answered(refusal)
     return undefined
@@ -224,8 +234,8 @@ export class Proposals {
   }
 
   /**
-   * This replica leads no more: it will not learn what becomes of the entries on their way. They
-   * may be logged; what was only gathered is not.
+   * Called when the replica steps down. It will not learn the fate of its in-flight entries, so
+   * their calls are rejected as possibly logged. Open commands are certainly not logged.
    */
   end(refusal: Refused): void {
     const proposals = [...this.proposed.values()]
@@ -240,30 +250,31 @@ export class Proposals {
   }
 
   /**
-   * What finishes transactions and frees memory always gets through; the rest only while there is
-   * room.
+   * Admission control. Commands that finish transactions or free memory are always admitted, and
+   * others only while there is capacity.
    */
   private refusalOf({ command, log }: CommandCall): Refused | undefined {
     const { machine, environment } = this.replica
     const { conditions, clock } = environment
-    // Some replica might not know the command.
+    // Some replicas may not support the command yet.
     if (evaluationNeededBy(command) > conditions.settings.evaluationVersion) return TOO_NEW
     if (!isRecorded(command)) return undefined
-    // Marks travel only with commands: without them a full table would stay so until it expires.
+    // Low-water marks arrive only with commands. Rejecting those too would keep the table full
+    // until its entries expire.
     if (machine.outcomeBytes > conditions.outcomeBytesMax && !machine.relievesOutcomes(command)) {
-      // Shard time must move, or nothing in the table ever expires.
+      // Entries expire only if shard time advances.
       this.raiseCeiling(clock.peek())
-      return refused('OVERLOADED', 'the shard remembers as many outcomes as it may; try again', {
+      return refused('OVERLOADED', "the shard's deduplication table is full; try again", {
         retryAfterMs: 50,
       })
     }
     if (frees(command)) return undefined
     const refusal = diskRefusal(this.replica)
     if (refusal?.code !== 'DISK_FULL') return refusal
-    // A client takes this refusal for "nothing happened", which is wrong where an earlier copy is
-    // in the log.
+    // A client interprets this rejection as "no effect", which is wrong if an earlier copy is in
+    // the log.
     const maybeLogged = log || this.isKnown(command)
-    // The reserve is there to bring what may be logged already to its end.
+    // The disk reserve exists to complete commands that may already be logged.
     return maybeLogged && !conditions.isDiskNearlyOut ? undefined : { ...refusal, maybeLogged }
   }
 
@@ -295,7 +306,7 @@ export class Proposals {
       if (count > 0 && bytes + size > batchBytesMax) break
       bytes += size
       count++
-      // What stood behind it in its entry would have no effect.
+      // Commands after a split in the same entry would have no effect.
       if (isSplit(call)) {
         this.splitsOpen--
         break
@@ -320,7 +331,7 @@ export class Proposals {
       else if (!known.wasDropped(id)) calls = this.turnAway(calls, id)
     }
     if (calls.length === 0) return
-    // Not only requests come here: a leader also logs by itself.
+    // Needed here too, because a leader also proposes commands without any request.
     this.followLog()
     const stamp = clock.reserve(calls.length)
     const ceiling = Math.max(stamp + calls.length + CEILING_AHEAD_MICROS, this.ceilingWanted)
@@ -351,7 +362,8 @@ export class Proposals {
   }
 
   /**
-   * Apply would refuse for good what this node only has not heard of yet. Returns the other calls.
+   * Rejects the calls for a keyspace that this node has not learned of yet, since apply would
+   * reject them permanently. Returns the other calls.
    */
   private turnAway(calls: readonly CommandCall[], keyspace: KeyspaceId): readonly CommandCall[] {
     const outcome = withoutRules(this.replica.environment.conditions.settings, keyspace)
@@ -364,7 +376,7 @@ export class Proposals {
   }
 }
 
-/** Whether the command only removes. */
+/** Whether the command only deletes data. */
 function frees(command: Command): boolean {
   if (command.kind === 'delete-range') return true
   return command.kind === 'write' && command.write.op === 'delete'

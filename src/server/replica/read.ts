@@ -1,21 +1,25 @@
 /**
- * One read on its way (docs/design/02-raft.md "Reads"; docs/design/05-transactions.md
- * "Timestamps"). `step` takes it on until it is answered, waits for something, or reads the engine;
- * after any wait everything is read again.
+ * The state machine of one read on a replica. `step` advances it until it completes, has to wait,
+ * or reads from the engine. After any wait, the read is evaluated again from the start.
  *
- * A read of the newest versions is evaluated first and vouched for afterwards: the lease is checked
- * _after_ the value has been read, since a process paused in between would otherwise answer from
- * the past. Without a lease (just elected, or `reads: read-index`) it waits for a heartbeat round,
- * and is evaluated when that is confirmed and everything committed by then is applied.
+ * A linearizable read of the latest versions is a lease read. It is evaluated first, and the lease
+ * is checked _afterwards_, because a process that paused between the two steps could otherwise
+ * return stale data. Without a lease (just after an election, or with `reads: read-index`) it uses
+ * ReadIndex: it waits for a heartbeat round, and is evaluated once the round is confirmed and
+ * everything committed by then is applied.
  *
- * A read at a time T waits for (a) a ceiling at or above T, (b) every proposal stamped at or below
- * T, (c) exclusive locks with a prepare stamp at or below T; merging T into the clock (d) puts
- * every later stamp above it. Then the rows as of T can never change again, whichever node leads,
- * so no lease is needed. Where T is closed, (c) alone is left to wait for.
+ * An MVCC read at timestamp T:
  *
- * A confirmation ends a transaction that only read (docs/design/05-transactions.md "Strict
- * read-only transactions"): it waits as a read at its time does, (a), (b) and (d), then looks
- * whether anything has changed or is locked, and then, last, at the lease.
+ * 1. merges T into the clock, so that every later write timestamp is above T;
+ * 2. waits for a read-timestamp bound at or above T, so that the same holds for later leaders;
+ * 3. waits until every proposal with a timestamp at or below T is applied;
+ * 4. waits for exclusive locks whose prepare timestamp is at or below T.
+ *
+ * The rows as of T are then immutable under any leader, so no lease is needed. If T is closed, only
+ * step 4 applies.
+ *
+ * A `confirm` read validates a read-only transaction. It performs steps 1 to 3, checks that nothing
+ * in the read set has changed or is locked, and checks the lease last.
  */
 import type { Timestamp } from '../../base/ids.ts'
 import { currentScope, runInScope } from '../../base/request-scope.ts'
@@ -37,61 +41,64 @@ type ScanRead = Extract<Read, { kind: 'scan' }>
 type ConfirmRead = Extract<Read, { kind: 'confirm' }>
 type ConflictsRead = Extract<Read, { kind: 'conflicts' }>
 
-/** One read of many keys takes so many bytes from the engine: more would fill the node's memory. */
+/** Maximum bytes that one multi-key read may load from the engine, to protect the node's memory. */
 const LOOKED_UP_BYTES_MAX = 2 * ANSWER_BYTES_MAX
-const TOO_MUCH_TO_READ = `the keys have more than ${LOOKED_UP_BYTES_MAX} bytes together: ask for less at once`
+const TOO_MUCH_TO_READ = `the values of these keys exceed ${LOOKED_UP_BYTES_MAX} bytes in total: request fewer keys at once`
 
-/** Why a machine has no answer. */
+/** The reasons why the state machine cannot return a result. */
 type Lack =
   | ReadElsewhere
   | ReadTooOld
   | { readonly kind: 'locked' }
   | { readonly kind: 'needs'; readonly fetch: RowFetch }
 
-/** What a read waits for. */
+/** What a read is waiting for. */
 export type Reason =
-  /** A heartbeat round that confirms the leader. */
+  /** A ReadIndex heartbeat round that confirms leadership. */
   | 'round'
-  /** The end of a transaction that holds a lock. */
+  /** The commit or abort of a transaction that holds a lock. */
   | 'lock'
-  /** A ceiling at or above its time. */
-  | 'ceiling'
-  /** Its time, which is still ahead. */
+  /** A read-timestamp bound at or above the read's timestamp. */
+  | 'readBound'
+  /** The clock, because the read's timestamp is still in the future. */
   | 'time'
-  /** An index of the log that is not applied yet. */
+  /** A log index that is not applied yet. */
   | 'index'
-  /** A split that is proposed and not applied. */
+  /** A split that is proposed but not applied. */
   | 'split'
 
-/** Where a read is answered: at a leader, or at any replica that holds its time closed. */
+/**
+ * The component that serves a read: the leader, or any replica on which the read's timestamp is
+ * closed.
+ */
 export interface ReadPlace {
   readonly replica: LedReplica
-  /** False: it takes only reads at a time that is closed here. */
+  /** If false, only reads at a closed timestamp are served. */
   readonly isLeader: boolean
   readonly mayAnswer: boolean
-  /** A split is on its way: the child may have changed already what is read here. */
+  /** A split is in flight, so the right-hand shard may already have changed the keys being read. */
   readonly isSilent: boolean
-  /** Timestamp of the oldest write that is proposed here and not applied; `Infinity` = none. */
+  /** The timestamp of the oldest write that is proposed here but not applied; `Infinity` = none. */
   readonly firstUnappliedStamp: number
-  /** Keeps the read until it may go on. */
+  /** Parks the read until the condition is met. */
   wait(read: ShardRead, reason: Reason): void
 }
 
 export class ShardRead {
   readonly call: ReadCall
-  /** The read sees what was written up to this time; 0 = newest points. A newest scan has one. */
+  /** The read timestamp; 0 = the latest versions. A scan of the latest versions is assigned one. */
   at: Timestamp
-  /** The read goes on when this index of the log is applied. */
+  /** The read resumes when this log index is applied. */
   index = 0
-  /** The read waits until then, in monotonic milliseconds. */
+  /** Monotonic time at which the read stops waiting, in milliseconds. */
   readonly untilMs: number
   private readonly place: ReadPlace
   private readonly scope = currentScope()
-  /** A heartbeat round that began after the call arrived was confirmed. */
+  /** A heartbeat round that started after the call arrived has been confirmed. */
   private isConfirmed = false
-  /** The rows as of its time can never change again. */
+  /** The rows as of the read timestamp can no longer change. */
   private isSettled: boolean
-  /** The rows that the read has asked for, during the one step that uses them. */
+  /** Rows loaded from the engine for this read. Set only during the step that uses them. */
   private fetched: RowFetch | undefined = undefined
 
   constructor(place: ReadPlace, call: ReadCall, untilMs: number) {
@@ -103,12 +110,12 @@ export class ShardRead {
     this.chooseTime()
   }
 
-  /** Goes on until it is answered, or must wait. */
+  /** Advances the read until it completes or has to wait. */
   step(): void {
     this.isolated(() => this.advance())
   }
 
-  /** Runs a part of this read, so that an exception in it fails no other request. */
+  /** Runs `run` in this read's request scope, so that an exception fails no other request. */
   private isolated(run: () => void): void {
     runInScope(this.scope, () => {
       try {
@@ -132,7 +139,7 @@ export class ShardRead {
     else if (read.kind === 'confirm') this.confirm(read)
   }
 
-  /** A round has confirmed the leader as of this index of the log. */
+  /** Called when a heartbeat round has confirmed leadership as of `index`. */
   confirmed(index: number): void {
     this.isConfirmed = true
     this.isSettled = false
@@ -140,9 +147,9 @@ export class ShardRead {
   }
 
   /**
-   * A transaction that held locks is over. What it wrote is at c, which can be above the time at
-   * which a newest scan began: that scan reads at a new time, or it would miss a commit
-   * acknowledged before it began.
+   * Called when a transaction has released its locks. Its commit timestamp can be above the
+   * timestamp chosen for a scan of the latest versions. Such a scan takes a new timestamp, or it
+   * could miss a commit that was acknowledged before the scan started.
    */
   unlocked(): void {
     this.chooseTime()
@@ -152,8 +159,8 @@ export class ShardRead {
 
   answer(outcome: ReadOutcome): void {
     const { call } = this
-    // Weighed here, before a copy is made for another node: one key may be asked for thousands of
-    // times.
+    // Checked before the reply is encoded for another node, because a request may repeat one key
+    // thousands of times.
     const isRows = outcome.kind === 'read' && outcome.reply.kind === 'rows'
     const bytes = isRows ? rowsBytes(outcome.reply.rows) : 0
     if (bytes <= ANSWER_BYTES_MAX) call.readAnswered(outcome)
@@ -175,7 +182,7 @@ export class ShardRead {
     else this.place.wait(this, 'index')
   }
 
-  /** Goes on when the rows as of its time can never change again. */
+  /** Continues the read once the rows as of its timestamp can no longer change. */
   private settle(): void {
     const { machine, node, environment } = this.place.replica
     const { clockMaxAheadMicros } = environment.conditions.settings.limits
@@ -184,22 +191,24 @@ export class ShardRead {
       return
     }
     if (machine.ceiling < this.at) {
-      this.place.wait(this, 'ceiling')
+      this.place.wait(this, 'readBound')
       return
     }
     this.isSettled = true
-    // Everything proposed so far may be stamped at or below T; what comes later is above it.
+    // Any entry proposed so far may have a timestamp at or below the read's; later entries are
+    // above it.
     this.stepWhenApplied(node.lastIndex)
   }
 
   /**
-   * Two right clocks may be apart by twice what one may be off: the time comes soon. No right clock
-   * shows a later one. A node that guesses the time waits until it knows better.
+   * Handles a read timestamp in the future. Two correct clocks can differ by twice the maximum
+   * offset, so a timestamp within that distance is waited for, and a later one is rejected. A node
+   * that only estimates cluster time always waits.
    */
   private awaitTime(patienceMicros: number): void {
     const { clock, conditions } = this.place.replica.environment
     const { at } = this
-    // Cluster time may just have been moved on to where the log is.
+    // Cluster time may just have been advanced to the timestamps in the log.
     const isSoon = clock.isNear(at, patienceMicros) || at <= clock.peek() + patienceMicros
     if (isSoon || conditions.isTimeGuessed) {
       this.place.wait(this, 'time')
@@ -209,7 +218,7 @@ export class ShardRead {
     this.answer(
       refused(
         'CLOCK_AHEAD',
-        `time ${at}, at which is to be read, is ${aheadMs / 1000} s ahead of this shard's leader: some clock is wrong; "kvctl node list" tells whose`,
+        `read timestamp ${at} is ${aheadMs / 1000} s ahead of the shard leader's clock: a node's clock is wrong; "kvctl node list" shows which`,
       ),
     )
   }
@@ -221,11 +230,14 @@ export class ShardRead {
     const now = environment.clock.pin()
     const result = machine.getNewest(read, rules, now, this.fetched)
     if (result.kind !== 'rows') this.lacks(result)
-    else if (expiredBeyond(result.rows, machine.ceiling, now)) this.place.wait(this, 'ceiling')
+    else if (expiredBeyond(result.rows, machine.ceiling, now)) this.place.wait(this, 'readBound')
     else this.vouchForNewest(result.rows, now)
   }
 
-  /** The rows lack the writes in flight, so they are a snapshot only below the first of those. */
+  /**
+   * The rows do not include in-flight writes, so they form a snapshot only below the first of
+   * those.
+   */
   private vouchForNewest(rows: readonly ReadRow[], now: Timestamp): void {
     const { firstUnappliedStamp, replica } = this.place
     const readAt = Math.min(now, firstUnappliedStamp - 1) as Timestamp
@@ -245,8 +257,8 @@ export class ShardRead {
   private scan(read: ScanRead): void {
     const { machine, environment } = this.place.replica
     if (this.rulesOf(read) === undefined) return
-    // The shard may have split while the read waited. The page would end where the shard ends now,
-    // and its gateway would take it for the old end.
+    // The shard may have split while the read was waiting. The page would stop at the shard's new
+    // end, which the gateway would mistake for the old one.
     if (this.call.rangeEpoch !== machine.descriptor.epoch.range) {
       this.lacks({ kind: 'stale-epoch' })
       return
@@ -268,8 +280,9 @@ export class ShardRead {
   }
 
   /**
-   * Everything that was proposed before is applied, and later commands are stamped above the reads.
-   * So what is unchanged now was the newest when the confirmation began, at all shards at once.
+   * Validates a read set. All earlier proposals are applied, and later commands get timestamps
+   * above the reads. A version that is unchanged now was therefore the latest when validation
+   * started, on all shards at once.
    */
   private confirm(read: ConfirmRead): void {
     const { machine, environment } = this.place.replica
@@ -285,7 +298,7 @@ export class ShardRead {
     this.vouch({ kind: 'confirmed', changed, readAt: read.at })
   }
 
-  /** Answers with what the log of conflicts holds now; the lease is checked afterwards. */
+  /** Reads the current conflict log, and checks the lease afterwards. */
   private findConflicts(read: ConflictsRead): void {
     const { machine, environment } = this.place.replica
     const rules = this.rulesOf(read)
@@ -306,7 +319,10 @@ export class ShardRead {
     )
   }
 
-  /** The value has been read; may it be called the newest? */
+  /**
+   * Responds if leadership is confirmed by a lease or a ReadIndex round, and otherwise waits for a
+   * round. Call after reading the data.
+   */
   private vouch(reply: ReadReply): void {
     if (this.isConfirmed || this.hasLease()) this.answer({ kind: 'read', reply })
     else this.place.wait(this, 'round')
@@ -318,7 +334,7 @@ export class ShardRead {
     return readMode === 'lease' && node.hasLease(monotonic.monotonicMs(), conditions.clockStepMs())
   }
 
-  /** Why the machine has no answer: the read waits, fetches rows, or is refused. */
+  /** Handles a state machine result without data: waits, loads rows or rejects the read. */
   private lacks(result: Lack): void {
     switch (result.kind) {
       case 'locked':
@@ -328,7 +344,7 @@ export class ShardRead {
         this.fetch(result.fetch)
         break
       case 'stale-epoch':
-        this.answer(refused('STALE_EPOCH', 'what is read is not in this shard any more'))
+        this.answer(refused('STALE_EPOCH', 'the requested keys are no longer in this shard'))
         break
       case 'too-old':
         this.answer(snapshotTooOld(this.at, result.gcPoint))
@@ -354,8 +370,8 @@ export class ShardRead {
   }
 
   /**
-   * The rules of its keyspace; where there are none the read is refused. A keyspace that the shard
-   * knows to be dropped has none, even if this node has not heard of that.
+   * Returns the keyspace's rules, or rejects the read if there are none. A keyspace that the shard
+   * knows to be dropped has none, even if this node has not received that update.
    */
   private rulesOf({ keyspace }: GetRead | ScanRead | ConflictsRead): KeyspaceRules | undefined {
     const { machine, environment } = this.place.replica
@@ -367,8 +383,8 @@ export class ShardRead {
 }
 
 /**
- * Whether a row was judged expired by a clock reading that no promise covers yet
- * (docs/design/05-transactions.md "Time to live").
+ * Whether a row was considered expired at a time above `readBound`. A later leader with a slower
+ * clock could still see that row as live.
  */
 function expiredBeyond(rows: readonly ReadRow[], ceiling: Timestamp, now: Timestamp): boolean {
   if (now <= ceiling) return false

@@ -1,6 +1,7 @@
 /**
- * Reads on a shard's leader wait here, each for one reason at a time; replica/read.ts has the
- * rules. All reads of a turn that need a heartbeat round share one.
+ * The wait lists for reads on a shard leader. Each read waits for one reason at a time; the rules
+ * are in shard-read.ts. All reads of one turn that need a ReadIndex heartbeat round share a single
+ * round.
  */
 import { BusyMap } from '../../base/busy-map.ts'
 import type { ReadState } from '../../raft/index.ts'
@@ -9,11 +10,11 @@ import type { LedReplica } from './led-replica.ts'
 import type { Proposals } from './proposals.ts'
 import { ShardRead, type ReadPlace, type Reason } from './read.ts'
 
-/** The order in which waiting reads are answered when the leader is deposed. */
+/** The order in which waiting reads are rejected when the leader steps down. */
 const REASONS = [
   'round',
   'lock',
-  'ceiling',
+  'readBound',
   'time',
   'index',
   'split',
@@ -26,16 +27,16 @@ export class LeaderReads implements ReadPlace {
   readonly isLeader = true
   private readonly leader: { readonly serving: boolean }
   private readonly proposals: LeaderProposals
-  /** The reads by what they wait for. The list for `index` is in the order of indexes. */
+  /** Waiting reads by reason. The `index` list is sorted by log index. */
   private readonly waits: Record<Reason, ShardRead[]> = {
     round: [],
     lock: [],
-    ceiling: [],
+    readBound: [],
     time: [],
     index: [],
     split: [],
   }
-  /** Heartbeat rounds under way. */
+  /** In-flight heartbeat rounds and their reads. */
   private readonly rounds = new BusyMap<number, readonly ShardRead[]>()
   private lastRound = 0
 
@@ -59,7 +60,7 @@ export class LeaderReads implements ReadPlace {
 
   get firstUnappliedStamp(): number {
     const { machine, node } = this.replica
-    // Entries that change the membership have no batch.
+    // Membership change entries have no batch.
     for (let index = machine.appliedIndex + 1; index <= node.lastIndex; index++) {
       const batch = this.proposals.peek(index, node.term)
       if (batch !== undefined) return batch.stamp
@@ -67,17 +68,17 @@ export class LeaderReads implements ReadPlace {
     return Infinity
   }
 
-  /** No read waits for anything but the engine. */
+  /** Whether no read is waiting, except for the engine. */
   get isIdle(): boolean {
     return this.rounds.size === 0 && REASONS.every((reason) => this.waits[reason].length === 0)
   }
 
-  /** Whether a read waits for the end of a transaction. */
+  /** Whether any read is waiting for a lock. */
   get waitForLocks(): boolean {
     return this.waits.lock.length > 0
   }
 
-  /** The caller has made sure that this replica serves. */
+  /** The caller must have checked that this replica is serving. */
   submit(call: ReadCall): void {
     new ShardRead(this, call, call.deadlineMs).step()
   }
@@ -85,20 +86,20 @@ export class LeaderReads implements ReadPlace {
   wait(read: ShardRead, reason: Reason): void {
     const reads = this.waits[reason]
     if (reason === 'index') {
-      // The read is nearly always the last: only a confirmed round can be behind what was proposed
-      // meanwhile.
+      // The read almost always goes last. Only the index of a confirmed round can be below entries
+      // proposed since.
       let place = reads.length
       while (place > 0 && reads[place - 1]!.index > read.index) place--
       reads.splice(place, 0, read)
       return
     }
     reads.push(read)
-    if (reason === 'ceiling') this.raiseCeilingFor(read)
+    if (reason === 'readBound') this.raiseCeilingFor(read)
     else if (reason === 'lock') this.proposals.hurry()
     else if (reason === 'round') this.replica.environment.wake(this.replica.shard)
   }
 
-  /** End of turn: one heartbeat round for all reads that need one. */
+  /** Called at the end of a turn. Starts one heartbeat round for all reads that need one. */
   closeRound(): void {
     if (this.waits.round.length === 0) return
     const { node, environment } = this.replica
@@ -117,27 +118,30 @@ export class LeaderReads implements ReadPlace {
     }
   }
 
-  /** The applied index has moved; `locksReleased`: some transaction ended. */
+  /**
+   * Called when the applied index has advanced. `locksReleased` is true if a transaction has
+   * finished.
+   */
   applied(locksReleased: boolean): void {
-    const { index, split, ceiling, lock } = this.waits
+    const { index, split, readBound, lock } = this.waits
     const { appliedIndex } = this.replica.machine
     if (index.length > 0 && index[0]!.index <= appliedIndex) {
       const later = index.findIndex((read) => read.index > appliedIndex)
       for (const read of index.splice(0, later < 0 ? index.length : later)) read.step()
     }
     if (split.length > 0 && !this.isSilent) for (const read of this.take('split')) read.step()
-    if (ceiling.length > 0) for (const read of this.take('ceiling')) read.step()
+    if (readBound.length > 0) for (const read of this.take('readBound')) read.step()
     if (locksReleased && lock.length > 0) for (const read of this.take('lock')) read.unlocked()
   }
 
-  /** Answers reads whose time is up, and asks again for what the others need. */
+  /** Fails reads whose deadline has passed, and retries what the others are waiting for. */
   tick(nowMs: number): void {
     this.expire('lock', nowMs)
-    this.expire('ceiling', nowMs)
+    this.expire('readBound', nowMs)
     this.expire('time', nowMs)
     if (this.waits.time.length > 0) for (const read of this.take('time')) read.step()
-    // The command that was to raise the ceiling may have been refused.
-    for (const read of this.waits.ceiling) this.raiseCeilingFor(read)
+    // The command that should raise the read-timestamp bound may have been rejected.
+    for (const read of this.waits.readBound) this.raiseCeilingFor(read)
   }
 
   end(refusal: Refused): void {
@@ -155,7 +159,7 @@ export class LeaderReads implements ReadPlace {
     if (!reads.some(({ untilMs }) => untilMs <= nowMs)) return
     for (const read of this.take(reason)) {
       if (read.untilMs > nowMs) reads.push(read)
-      else read.answer(refused('DEADLINE', 'the read waited until its deadline'))
+      else read.answer(refused('DEADLINE', 'the read was still waiting at its deadline'))
     }
   }
 

@@ -1,17 +1,19 @@
-/** Reads one page of a scan (shard/reads/scan.ts) from a snapshot of the engine. */
+/** Reads one page of a scan (shard/reads/scan.ts) from an engine snapshot. */
 import { assert } from '../../base/assert.ts'
 import type { ReadReply } from '../../shard/messages/request.ts'
 import type { ScanPlan } from '../../shard/reads/scan.ts'
 import { reachedEnd, type Engine, type EngineSnapshot } from '../../storage/engine.ts'
 
-/** A scan asks for so many rows more than it wants: tombstones and newer rows drop out. */
+/**
+ * Extra rows to read, because tombstones and rows newer than the read timestamp are filtered out.
+ */
 const SCAN_SLACK_ROWS = 32
-/** Rows have so many bytes besides their values. */
+/** Extra bytes to read, for the overhead of rows beyond their values. */
 const SCAN_SLACK_BYTES = 1 << 18
 
 /**
- * Reads the engine as it is now, once: the page has at most the rows that this brings. The caller
- * goes on where the page says `next`.
+ * Reads the current engine state in a single pass, so the page may be short. The caller continues
+ * from the page's `next` position.
  */
 export async function scanPage(
   plan: ScanPlan,
@@ -19,8 +21,8 @@ export async function scanPage(
   rowsWanted: number,
   bytesWanted: number,
 ): Promise<ReadReply> {
-  // An engine that has failed refuses this, too: in here that is the scan's failure, not its
-  // caller's.
+  // A failed engine throws here too. Inside this async function, that fails the scan rather than
+  // its caller.
   const snapshot = engine.snapshot()
   try {
     return await pageOf(plan, snapshot, rowsWanted, bytesWanted)
@@ -44,6 +46,6 @@ async function pageOf(
   if (page.kind === 'page') return page
   const history = await Promise.all(page.ranges.map((range) => snapshot.iterate(range)))
   const complete = plan.page(rows, exhausted, history)
-  assert(complete.kind === 'page', 'a scan page wants rows that it was given')
+  assert(complete.kind === 'page', 'a scan page requests history rows that it was already given')
   return complete
 }

@@ -1,9 +1,11 @@
 /**
- * Estimates how the bytes of a keyspace lie over the tokens of a shard (docs/decisions/0017).
+ * Estimates how a keyspace's bytes are distributed over a shard's tokens, so that a split can
+ * divide the usage between its halves without reading the data.
  *
- * The engine's sizes say that of small values. Large ones it counts only while they are in memory,
- * so a few new values would outweigh all others. Those are taken to lie evenly between their first
- * and their last token, as hashing puts them.
+ * For small values, the engine's approximate sizes give the distribution. The engine counts large
+ * values only while they are in the memtable, so a few recent ones would outweigh all others. Large
+ * values are therefore assumed to be spread evenly between their first and last token, as hashing
+ * makes likely.
  */
 import type { Segment } from '../../base/ids.ts'
 import type { TokenRange } from '../../shard/descriptor.ts'
@@ -18,12 +20,17 @@ interface Place {
   readonly range: TokenRange
 }
 
-/** Whether the keyspace's mean value lies in a blob file, which the engine's sizes leave out. */
+/**
+ * Whether a value of average size is stored in a blob file, which the engine's size estimates omit.
+ */
 export function hasLargeValues({ keys, bytes }: KeyspaceUse): boolean {
   return keys > 0 && bytes >= keys * BLOB_MIN_BYTES
 }
 
-/** The least range that has all heads of the keyspace; the shard's range if there are none. */
+/**
+ * The smallest token range that contains all heads of the keyspace; the shard's range if there are
+ * none.
+ */
 export async function spanOf(
   engine: SizeReader,
   { segment, range }: Place,
@@ -38,12 +45,15 @@ export async function spanOf(
   return { start: Math.min(...tokens), end: Math.max(...tokens) + 1 }
 }
 
-/** Which part of a range lies at or above the token, from 0 to 1. */
+/** The fraction of a range at or above `token`, from 0 to 1. */
 export function partAbove({ start, end }: TokenRange, token: number): number {
   return Math.max(0, Math.min(1, (end - token) / (end - start)))
 }
 
-/** Which part of the keyspace a split at the token gives to the upper half, from 0 to 1. */
+/**
+ * The fraction of the keyspace's data that a split at `token` moves to the right-hand shard, from 0
+ * to 1.
+ */
 export async function shareAbove(
   engine: SizeReader,
   place: Place,

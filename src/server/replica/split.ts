@@ -1,12 +1,12 @@
 /**
- * How a leader comes to propose a split (docs/design/05-transactions.md "Splits";
- * docs/design/06-placement.md). Nothing may be prepared when the command applies. So the leader
- * holds new prepares back, for a second at most, and has leftover ones recovered. It proposes the
- * split when no prepare is held or on its way. If that takes too long the held prepares go on, and
- * the split must be asked for again.
+ * Drains a shard of prepared transactions so that its leader can propose a split. No transaction
+ * may be prepared when the split is applied. The leader therefore defers new prepares for up to one
+ * second and triggers recovery of old ones. It proposes the split once no locks are held and no
+ * prepare is in flight. On timeout the deferred prepares proceed, and the split must be requested
+ * again.
  *
- * Between proposing and applying nothing else is proposed, and nothing is answered
- * (replica/proposals.ts, replica/reads.ts).
+ * Between proposing and applying the split, nothing else is proposed and no read is served
+ * (proposals.ts, leader-reads.ts).
  */
 import type { Timestamp } from '../../base/ids.ts'
 import { encodeCommand } from '../../shard/entries/command-codec.ts'
@@ -16,9 +16,9 @@ import type { LedReplica } from './led-replica.ts'
 import type { Proposals } from './proposals.ts'
 import { shareAbove } from './split-share.ts'
 
-/** Prepares are held back for so long. */
+/** Maximum time for which new prepares are deferred, in milliseconds. */
 const HOLD_MS = 1_000
-/** A prepare that is older than this when a split is asked for is recovered. */
+/** While a split is waiting, prepares older than this are recovered. In microseconds. */
 const LEFTOVER_MICROS = 200_000
 const MILLION = 1_000_000
 
@@ -38,7 +38,7 @@ export class SplitProposal {
   private waiting: Waiting | undefined
   private held: CommandCall[] = []
 
-  /** @param goOn a command that was held back may try again */
+  /** @param retry resubmits a command that was deferred */
   constructor(
     replica: LedReplica,
     proposals: Pick<Proposals, 'carriesPrepares' | 'submit'>,
@@ -53,7 +53,7 @@ export class SplitProposal {
     return this.waiting === undefined && this.held.length === 0
   }
 
-  /** Prepares are not let into the log now. */
+  /** Whether new prepares must be deferred. */
   get holdsBack(): boolean {
     return this.waiting !== undefined
   }
@@ -67,16 +67,16 @@ export class SplitProposal {
     const waiting = { call, command, untilMs, shares: undefined }
     this.waiting = waiting
     this.findShares(waiting).catch(() => {
-      if (this.waiting === waiting) this.giveUp('its size is not known')
+      if (this.waiting === waiting) this.giveUp('its size could not be estimated')
     })
   }
 
-  /** A prepare has come. */
+  /** Defers a prepare until the split is proposed or abandoned. */
   hold(call: CommandCall): void {
     this.held.push(call)
   }
 
-  /** Something was applied, or time has passed: look whether the split may be proposed. */
+  /** Proposes the split if the shard is drained. Call after each apply and on each tick. */
   look(): void {
     const { waiting } = this
     if (waiting === undefined) return
@@ -87,7 +87,7 @@ export class SplitProposal {
       this.waiting = undefined
       this.proposals.submit(withShares(waiting.call, { ...waiting.command, shares }))
       environment.wake(shard)
-      // What was held back waits behind it, in the open batch.
+      // The deferred prepares queue behind the split in the open batch.
       this.letGo()
     } else if (monotonic.monotonicMs() >= waiting.untilMs) {
       this.giveUp(`${machine.locks.size} transactions hold locks`)
@@ -99,7 +99,7 @@ export class SplitProposal {
     }
   }
 
-  /** Refuses the split and what is held back for it. */
+  /** Rejects the split and the deferred prepares. */
   end(refusal: Refused): void {
     const { waiting, held } = this
     this.waiting = undefined
@@ -112,7 +112,7 @@ export class SplitProposal {
     const { waiting } = this
     this.waiting = undefined
     waiting?.call.answered(
-      refused('OVERLOADED', `the shard is not split: ${why}`, { retryAfterMs: 1_000 }),
+      refused('OVERLOADED', `the shard was not split: ${why}`, { retryAfterMs: 1_000 }),
     )
     this.letGo()
   }
@@ -123,7 +123,7 @@ export class SplitProposal {
     for (const call of calls) this.goOn(call)
   }
 
-  /** Estimates which part of each keyspace lies above the token. */
+  /** Estimates the fraction of each keyspace that moves to the right-hand shard. */
   private async findShares(waiting: Waiting): Promise<void> {
     const { machine, environment } = this.replica
     const { segment, descriptor } = machine

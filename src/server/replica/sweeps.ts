@@ -1,25 +1,32 @@
-/** How a leader finds transactions whose end is late, and tells the node of them. */
+/**
+ * The leader's periodic sweep for abandoned transactions: prepares whose outcome is overdue, and
+ * commits that were never forgotten. It reports them to the node, which runs recovery.
+ */
 import { timestamp } from '../../base/ids.ts'
 import { rangeContains } from '../../shard/descriptor.ts'
 import type { PrepareRecord } from '../../txn/types.ts'
 import type { LedReplica } from './led-replica.ts'
 
 /**
- * A prepare record older than this is overdue (docs/design/05-transactions.md: reads that meet a
- * lock "start recovery when it is overdue"). It is more than a coordinator gives its votes, which
- * may legally wait in line for so long: a sweep must not fence transactions that are well.
+ * A prepare record older than this is overdue, in milliseconds. It exceeds the coordinator's vote
+ * timeout, for which prepares may legitimately wait for locks, so that a sweep does not fence
+ * healthy transactions.
  */
 const OVERDUE_MS = 2_500
 const OVERDUE_INTERVAL_MS = 500
-/** What a person has to decide is asked about so rarely: perhaps another shard is back. */
+/**
+ * Interval between retries for inherited records, in milliseconds. They normally need an
+ * administrator's decision, but another participant may have come back.
+ */
 const INHERITED_INTERVAL_MS = 30_000
 /**
- * A commit should be forgotten so long after the expiry of its id. Each participant holds the
- * record. The first in the list sees to it, and the others wait this much longer.
+ * How long after its id expires a commit should have been forgotten, in microseconds. Every
+ * participant has the record. The first one in the list acts after this time, and the others wait
+ * twice as long.
  */
 const UNFORGOTTEN_MICROS = 5_000_000
 const UNFORGOTTEN_INTERVAL_MS = 2_000
-/** One sweep tells of so many commits; the next one of the rest. */
+/** Maximum number of commits reported per sweep. The next sweep reports the rest. */
 const UNFORGOTTEN_MAX = 256
 
 export class Sweeps {
@@ -27,7 +34,7 @@ export class Sweeps {
   private nextOverdueMs = 0
   private nextInheritedMs = 0
   private nextUnforgottenMs = 0
-  /** When a sweep first met a prepare record. */
+  /** Monotonic time at which a sweep first saw each prepare record, in milliseconds. */
   private readonly metMs = new WeakMap<PrepareRecord, number>()
 
   constructor(replica: LedReplica) {
@@ -46,9 +53,9 @@ export class Sweeps {
   }
 
   /**
-   * A record is as old as its stamp says, or as this leader knows it to be: when a clock was ahead,
-   * cluster time stands still until the others have caught up with it, and by stamps nothing
-   * becomes older.
+   * A record is overdue by its prepare timestamp or by how long this leader has seen it. The second
+   * test is needed because cluster time stands still after a clock was ahead, until the other
+   * clocks catch up.
    */
   private findOverdue(nowMs: number): void {
     const { machine, environment } = this.replica

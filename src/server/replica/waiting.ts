@@ -1,7 +1,7 @@
 /**
- * Commands that met a lock wait here, on the leader, until the transaction that holds it is over
- * (docs/design/05-transactions.md "Waiting, not thrashing"); txn/waiting.ts has the rules, this
- * file connects them to calls.
+ * The leader's lock wait queues. A command that is blocked by a lock waits here until the holder
+ * commits or aborts, instead of being retried by its client. The wait-die rules are in
+ * txn/waiting.ts; this module connects them to calls.
  */
 import { operationKey, type Key, type KeyspaceId } from '../../base/ids.ts'
 import type { OperationId, Timestamp } from '../../base/ids.ts'
@@ -11,7 +11,7 @@ import { refused, type CommandCall, type Refused } from '../calls/calls.ts'
 
 const LIMITS = { waitersMax: 16_384, bytesMax: 32 * 2 ** 20 }
 
-/** The lock that a command has met. */
+/** The lock that blocks a command. */
 export interface Obstacle {
   readonly id: OperationId
   readonly age: Timestamp
@@ -21,14 +21,14 @@ export interface Obstacle {
 
 export class WaitingCommands {
   private readonly queues = new WaitQueues<CommandCall>(LIMITS)
-  /** A call keeps its waiter, and with it its place, over all its waits. */
+  /** A call keeps its waiter, and thus its queue position, across all of its waits. */
   private readonly waiters = new WeakMap<CommandCall, Waiter<CommandCall>>()
   private readonly goOn: (call: CommandCall) => void
   private readonly isKnown: (command: Command) => boolean
 
   /**
-   * @param goOn the command may try again
-   * @param isKnown whether a copy of the command is in the log
+   * @param retry resubmits a command that no longer has to wait
+   * @param hasCopyOf whether a copy of the command is applied or in flight
    */
   constructor(goOn: (call: CommandCall) => void, isKnown: (command: Command) => boolean) {
     this.goOn = goOn
@@ -39,7 +39,7 @@ export class WaitingCommands {
     return this.queues.size === 0
   }
 
-  /** The call waits for the holder of the lock; it is answered here only if it may not wait. */
+  /** Queues the call behind the lock holder. The call is rejected if it is not allowed to wait. */
   wait(call: CommandCall, obstacle: Obstacle): void {
     const { id, age, keyspace, key } = obstacle
     this.stand(call, keyspace, key, { id: operationKey(id), age })
@@ -47,13 +47,13 @@ export class WaitingCommands {
 
   private stand(call: CommandCall, keyspace: KeyspaceId, key: Key, holder: WaitHolder): void {
     const waiter = this.waiterOf(call)
-    // The gateway of a waiting command may send it again, after it asked another leader in vain.
+    // The gateway may resubmit a waiting call after it has tried another node without success.
     this.queues.cancel(waiter)
     const verdict = this.queues.wait(waiter, keyspace, key, holder)
     if (verdict === 'dies') this.die(call)
     else if (verdict === 'overloaded') {
       call.answered(
-        refused('OVERLOADED', 'too many commands wait for locks on this shard', {
+        refused('OVERLOADED', 'too many commands are waiting for locks on this shard', {
           retryAfterMs: 100,
         }),
       )
@@ -62,13 +62,13 @@ export class WaitingCommands {
   }
 
   /**
-   * Puts a new command behind those that wait for one of the keys that it writes. False if there is
-   * no such line.
+   * Queues a new command behind those already waiting for a key that it writes. Returns false if
+   * there is no such queue.
    */
   joinLine(call: CommandCall): boolean {
     for (const { keyspace, key } of writesOf(call.command)) {
       const holder = this.queues.lineHolder(keyspace, key)
-      // A repeated prepare must not wait for itself.
+      // A duplicate prepare must not wait for itself.
       if (holder === undefined || holder.id === this.waiterOf(call).id) continue
       this.stand(call, keyspace, key, holder)
       return true
@@ -76,14 +76,17 @@ export class WaitingCommands {
     return false
   }
 
-  /** The transaction holds nothing, or no more: commands that waited for it go on. */
+  /**
+   * Resumes the commands that were waiting for a transaction that no longer holds, or never
+   * acquired, its locks.
+   */
   released(id: OperationId): void {
     if (this.isEmpty) return
     this.queues.release(operationKey(id))
     this.drainQueues()
   }
 
-  /** Answers commands whose time is up. */
+  /** Fails commands whose deadline has passed. */
   tick(nowMs: number): void {
     let waitingIds: ReadonlySet<string> | undefined
     for (const { id, command: call } of this.queues.expire(nowMs)) {
@@ -91,15 +94,15 @@ export class WaitingCommands {
       const hasWaitingCopy = (waitingIds ??= this.queues.waitingIds()).has(id)
       const maybeLogged = this.isKnown(call.command) || hasWaitingCopy
       const consequence = maybeLogged
-        ? 'it was sent before, and may have happened'
-        : 'nothing happened'
+        ? 'an earlier attempt may have taken effect'
+        : 'the request had no effect'
       const message = `waited for a lock until the deadline; ${consequence}`
       call.answered(refused('DEADLINE', message, { maybeLogged }))
     }
     this.drainQueues()
   }
 
-  /** Refuses all of them. */
+  /** Rejects all waiting commands. */
   end(refusal: Refused): void {
     for (const { command } of this.queues.drain()) command.answered(refusal)
   }
@@ -110,7 +113,9 @@ export class WaitingCommands {
   }
 
   private die(call: CommandCall): void {
-    call.answered(refused('RETRY', 'an older transaction holds or awaits a key; try again'))
+    call.answered(
+      refused('RETRY', 'an older transaction holds or is waiting for a lock on a key; try again'),
+    )
   }
 
   private waiterOf(call: CommandCall): Waiter<CommandCall> {

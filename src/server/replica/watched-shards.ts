@@ -1,10 +1,13 @@
-/** The shards that are led on this node and watched, and the memory of their watchers. */
+/**
+ * The node-wide registry of locally led shards that have watchers, and the memory budgets of those
+ * watchers.
+ */
 import { ByteBudget } from '../../base/byte-budget.ts'
 import { SendWindow } from '../calls/send-window.ts'
 
-/** What waits to be sent to one watcher of a shard. */
+/** Maximum bytes of unsent changes buffered for one watcher. */
 export const WATCHER_BYTES_MAX = 2 ** 20
-/** The same of all watchers of the shards that are led here. */
+/** Maximum bytes of unsent changes buffered for all watchers on this node. */
 const BUFFERS_BYTES_MAX = 2 ** 25
 /** Bytes of the watchers themselves. A separate budget, so that full buffers reject no watcher. */
 const WATCHERS_BYTES_MAX = 2 ** 26
@@ -54,7 +57,7 @@ export class WatchedShards {
     this.count--
   }
 
-  /** Some times a second, also while the shards sleep. */
+  /** Call a few times per second, even while the shards hibernate. */
   tick(nowMs: number): void {
     if (this.shards.size === 0 || nowMs < this.nextTickMs) return
     this.nextTickMs = nowMs + TICK_MS

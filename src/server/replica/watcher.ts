@@ -1,14 +1,14 @@
 /**
- * One watcher of a shard, at the shard's leader: how far it has been sent what changed, and what
- * waits to be sent.
+ * The leader's state for one watcher of a shard: its resolved timestamp and its buffer of unsent
+ * changes.
  *
- * It is either *live*, and every new version of its keys goes into its buffer; or it *catches up*,
- * and only versions of keys that the search has passed do, as the search will find the others.
- * While a page of the search is being read everything is kept, until it is known how far the page
- * went.
+ * A _live_ watcher buffers every new version of its keys. A watcher that is _catching up_ searches
+ * MVCC history in key order, and buffers only versions of keys that the search has passed, since
+ * the search will find the others. While a page is being read, all versions are buffered until it
+ * is known where the page ended.
  *
- * The buffer is bounded. When it overflows, everything in it is dropped and the watcher catches up
- * from what it was sent last: what is resolved was sent, and the rest is in history.
+ * The buffer is bounded. On overflow it is dropped, and the watcher catches up from its resolved
+ * timestamp: everything up to that timestamp was sent, and the rest is in history.
  */
 import type { ByteBudget } from '../../base/byte-budget.ts'
 import { timestamp, type Timestamp } from '../../base/ids.ts'
@@ -28,22 +28,22 @@ import type { ReadCall } from '../calls/calls.ts'
 export class ShardWatcher {
   readonly id: string
   readonly filter: ChangesFilter
-  /** Everything at or below it has been sent. */
+  /** Every change at or below this timestamp has been sent. */
   resolved: Timestamp
   /** Number of the last response; 0 = none yet. See calls/watch-protocol.ts. */
   sent = 0
-  /** The request that waits for an answer. */
+  /** The long poll that is waiting for a response. */
   call: ReadCall | undefined
-  /** When the last request came, monotonic milliseconds. */
+  /** Monotonic time of the last request, in milliseconds. */
   askedMs = 0
-  /** While no request waits, the watcher is removed at this time; monotonic milliseconds. */
+  /** Monotonic time at which the watcher is removed if no request is waiting, in milliseconds. */
   expiresMs = 0
-  /** A page of the search is being read. */
+  /** A page of the catch-up search is being read. */
   reading = false
-  /** Rises whenever the search begins anew. */
+  /** Incremented whenever the search restarts. */
   searches = 0
   live: boolean
-  /** The search has passed everything before this; undefined = nothing. */
+  /** The search has passed all keys before this position; undefined = none. */
   position: ChangesPosition | undefined
   private readonly bytesMax: number
   private readonly budget: ByteBudget
@@ -70,10 +70,10 @@ export class ShardWatcher {
     return this.buffer.length > 0
   }
 
-  /** A version was written. False: this watcher does not watch it. */
+  /** Handles a new version. Returns false if this watcher ignores it. */
   changed({ keyspace, token, key }: HeadPlace, version: Version): boolean {
     if (keyspace !== this.filter.keyspace || !isWatched(this.filter, token, key)) return false
-    // This happens only where the client chose to watch from a time ahead of the shard's.
+    // This happens only if the client started the watch at a timestamp ahead of shard time.
     if (version.timestamp <= this.resolved) return false
     const { live, reading, position } = this
     const passed = position !== undefined && isBefore(token, key, position)
@@ -88,7 +88,10 @@ export class ShardWatcher {
     return true
   }
 
-  /** A page was read: the search has passed everything before `next`, or is over. */
+  /**
+   * Records that the search has passed all keys before `next`, or is complete if `next` is
+   * undefined.
+   */
   searched(next: ChangesPosition | undefined): void {
     this.position = next
     this.live = next === undefined
@@ -101,7 +104,8 @@ export class ShardWatcher {
   }
 
   /**
-   * Takes changes out of the buffer: the first in any case if `atLeastOne`, others up to `bytes`.
+   * Removes up to `bytes` of changes from the buffer. With `atLeastOne`, the first is taken
+   * regardless of its size.
    */
   take(bytes: number, atLeastOne: boolean): readonly Change[] {
     let count = 0
@@ -118,8 +122,8 @@ export class ShardWatcher {
   }
 
   /**
-   * The timestamp up to which this watcher has been sent everything. It is below the versions in
-   * the buffer, even if more is resolved in the shard.
+   * The timestamp up to which this watcher has been sent everything. It stays below the buffered
+   * versions, even if the shard's resolved timestamp is higher.
    */
   resolvable(resolved: Timestamp): Timestamp {
     let most: number = resolved
@@ -127,7 +131,7 @@ export class ShardWatcher {
     return timestamp(Math.max(most, this.resolved))
   }
 
-  /** Gives its memory back. */
+  /** Empties the buffer and returns its memory to the budget. */
   clear(): void {
     this.budget.giveBack(this.bytes)
     this.buffer = []

@@ -1,18 +1,18 @@
 /**
- * Watchers of a shard, at its leader (docs/design/05-transactions.md "Watch"; docs/decisions/0013).
+ * The leader's side of watches on one shard.
  *
- * Gateways *ask* for changes, again and again: a request names the resolved timestamp and the
- * number of the last answer that came, and waits here until there is something to say. So no
- * gateway gets more than it can take, and a lost answer is asked for again. A leader may know
- * nothing of a watcher, as it is new or had to forget it. Then it looks in heads and history for
- * what is above the resolved timestamp (shard/reads/changes.ts), and goes on from there with what
- * apply tells of new versions.
+ * Gateways long-poll for changes. A request carries the resolved timestamp and the number of the
+ * last response received, and waits here until there is something to report. Pulling provides
+ * backpressure, and a lost response is simply requested again. If the leader has no state for a
+ * watcher, because the leader is new or has evicted it, it runs a catch-up search of MVCC history
+ * above the resolved timestamp (shard/reads/changes.ts). After that the watcher receives new
+ * versions directly from apply.
  *
- * A watched shard sleeps like any other: the node looks after the requests that wait here, and that
- * wakes nothing. A shard without a new entry for long is woken once. So its resolved timestamp
- * moves on, and a leader that was deposed in its sleep finds out.
+ * A watched shard hibernates like any other: the node times out the waiting requests without waking
+ * it. A shard that has had no new entry for a long time is woken once, so that its resolved
+ * timestamp advances and a leader that was deposed during hibernation notices.
  *
- * Without watchers apply tells of nothing, and nothing here runs.
+ * Without watchers, apply reports no versions and none of this code runs.
  */
 import { RangeIndex } from '../../base/range-index.ts'
 import { RareMap, RareSet } from '../../base/rare-map.ts'
@@ -39,14 +39,23 @@ import { ShardWatcher } from './watcher.ts'
 
 export type ChangesRead = Extract<Read, { kind: 'changes' }>
 
-/** How long a watcher is kept after a response with changes, which its client must take first. */
+/**
+ * How long a watcher is kept after a response with changes, which its client must consume first. In
+ * milliseconds.
+ */
 const SILENT_MS = 30_000
-/** How long it is kept after an empty response, to which a live gateway replies at once. */
+/**
+ * How long a watcher is kept after an empty response, after which a live gateway polls immediately.
+ * In milliseconds.
+ */
 const SILENT_IDLE_MS = 5_000
 const RETRY_AFTER_MS = 1_000
-/** A search without finds says that it is under way. */
+/**
+ * A search that has found nothing for this long sends an empty response to show progress. In
+ * milliseconds.
+ */
 const SEARCH_MS = 2_000
-/** Shard time of a watched shard stands still for no longer. */
+/** Maximum time for which the shard time of a watched shard may stand still, in milliseconds. */
 const STILL_MS = 30_000
 /** Estimated bytes of a watcher and its waiting request, besides its buffer and its key bounds. */
 const WATCHER_BYTES = 1024
@@ -58,17 +67,17 @@ export class Watches {
   private readonly leader: { readonly serving: boolean }
   private readonly proposals: Pick<Proposals, 'raiseCeiling'>
   private readonly watchers = new RareMap<string, ShardWatcher>()
-  /** The same watchers by their keys; undefined while there are none. */
+  /** The same watchers, indexed by key range; undefined while there are none. */
   private index: RangeIndex<ShardWatcher> | undefined
   /** Number of the last response to any watcher. */
   private sent: number
-  /** Watchers that wait for an answer and have changes. */
+  /** Watchers that have both a waiting request and buffered changes. */
   private readonly ready = new RareSet<ShardWatcher>()
-  /** The shard had this range epoch when the first watcher came. */
+  /** The shard's range epoch when the first watcher was added. */
   private rangeEpoch = 0
-  /** Shard time as it was seen last. */
+  /** The last observed shard time. */
   private stillAt: Timestamp | undefined
-  /** Shard time has not moved since. */
+  /** Monotonic time at which shard time last changed, in milliseconds. */
   private stillSinceMs = 0
 
   constructor(
@@ -86,7 +95,7 @@ export class Watches {
     return this.watchers.size === 0
   }
 
-  /** The caller has made sure that this replica serves. */
+  /** Handles a long poll. The caller must have checked that this replica is serving. */
   ask(call: ReadCall, read: ChangesRead): void {
     const { conditions, monotonic, watched } = this.replica.environment
     const { settings } = conditions
@@ -99,21 +108,21 @@ export class Watches {
       return
     }
     if (this.isSuperseded(read)) {
-      call.readAnswered(refused('DEADLINE', 'a later request of the watcher is waiting'))
+      call.readAnswered(refused('DEADLINE', 'a later request of this watcher is already waiting'))
       return
     }
     const watcher = this.find(read) ?? this.admit(call, read)
     if (watcher === undefined) return
-    watcher.call?.readAnswered(refused('DEADLINE', 'the watcher asked again'))
+    watcher.call?.readAnswered(refused('DEADLINE', 'superseded by a new request of this watcher'))
     watcher.call = call
     watcher.askedMs = monotonic.monotonicMs()
     if (!watcher.reading) watched.searches.release(watcher)
-    // A new watcher gets its start timestamp at once.
+    // A new watcher receives its start timestamp immediately.
     if (watcher.live && watcher.sent === 0) this.answer(watcher, [], read.maxBytes)
     else this.serve(watcher)
   }
 
-  /** An entry was applied. */
+  /** Called after an entry has been applied. */
   applied(): void {
     if (this.watchers.size === 0) return
     if (!this.isSameRange) {
@@ -126,7 +135,7 @@ export class Watches {
     for (const watcher of ready) this.serve(watcher)
   }
 
-  /** Now and then, also while the shard sleeps. */
+  /** Called periodically, even while the shard hibernates. */
   tick(nowMs: number): void {
     if (!this.leader.serving) return
     const { resolved } = this.replica.machine
@@ -138,16 +147,21 @@ export class Watches {
         continue
       }
       if (watcher.reading) continue
-      // A watcher whose search is queued is answered too, so that its request does not expire.
+      // A watcher whose search is queued also gets a response, so that its request does not time
+      // out.
       const due = watcher.live && resolved > watcher.resolved ? progressMs : LONG_POLL_MS
-      // Up to a quarter earlier, so that watchers that began together are not answered together.
+      // Up to a quarter earlier, so that watchers that started together do not all get responses at
+      // once.
       const jitter = 1 - (watcher.sent % 16) / 64
       if (nowMs - watcher.askedMs >= due * jitter) this.answer(watcher, [], maxBytesOf(call))
     }
     this.moveOn(nowMs)
   }
 
-  /** By the monotonic clock: where a wall clock has jumped, stamps are ahead of it for long. */
+  /**
+   * Proposes a no-op if shard time has stalled. It uses the monotonic clock, because timestamps
+   * stay ahead of the wall clock for a long time after a clock jump.
+   */
   private moveOn(nowMs: number): void {
     const { machine, environment } = this.replica
     if (machine.lastStamp !== this.stillAt) {
@@ -158,7 +172,7 @@ export class Watches {
     }
   }
 
-  /** Forgets all watchers. */
+  /** Removes all watchers. */
   end(refusal: Refused): void {
     for (const watcher of [...this.watchers.values()]) this.remove(watcher, refusal)
   }
@@ -183,8 +197,8 @@ export class Watches {
     const watcher = this.watchers.get(id)
     if (watcher === undefined) return undefined
     if (watcher.sent === received && watcher.resolved === at) return watcher
-    // An answer did not arrive: what it said is looked for again.
-    this.remove(watcher, refused('DEADLINE', 'the watcher began again'))
+    // A response was lost, so the watcher restarts and searches for its changes again.
+    this.remove(watcher, refused('DEADLINE', 'the watcher was restarted'))
     return undefined
   }
 
@@ -197,7 +211,7 @@ export class Watches {
       return undefined
     }
     if (!rangeContains(range, read.range.start as Parameters<typeof rangeContains>[1])) {
-      call.readAnswered(refused('STALE_EPOCH', 'what is watched is not in this shard any more'))
+      call.readAnswered(refused('STALE_EPOCH', 'the watched range is no longer in this shard'))
       return undefined
     }
     if (!watched.admitWatcher(bytesOfWatcher(read))) {
@@ -251,7 +265,10 @@ export class Watches {
     } else if (watcher.hasChanges) this.answer(watcher, [], maxBytesOf(call))
   }
 
-  /** A queued search may start. Other searches also end while this leader removes its watchers. */
+  /**
+   * Starts a queued search. The check is needed because capacity is also freed while this leader
+   * removes its watchers.
+   */
   private resume(watcher: ShardWatcher): void {
     if (this.leader.serving && this.isSameRange) this.serve(watcher)
   }
@@ -260,7 +277,7 @@ export class Watches {
     return this.replica.machine.descriptor.epoch.range === this.rangeEpoch
   }
 
-  /** Reads pages until there is something to say. */
+  /** Reads pages of history until there is something to report. */
   private async search(watcher: ShardWatcher, call: ReadCall): Promise<void> {
     const { machine, environment } = this.replica
     const { engine, monotonic, watched } = environment
@@ -280,7 +297,8 @@ export class Watches {
         snapshot.close(),
       )
       if (this.watchers.get(watcher.id) !== watcher) return
-      // If the buffer overflowed meanwhile, the search begins again.
+      // If the buffer overflowed in the meantime, the search has restarted and this page is
+      // discarded.
       const counts = watcher.searches === searches
       if (counts) watcher.searched(next)
       const found = counts ? changes : []
@@ -292,7 +310,7 @@ export class Watches {
     }
   }
 
-  /** `found` by the search, and what is in the buffer, behind it. */
+  /** Responds with the changes `found` by the search, followed by buffered changes. */
   private answer(watcher: ShardWatcher, found: readonly Change[], maxBytes: number): void {
     const { machine, environment } = this.replica
     const { call } = watcher
@@ -352,17 +370,17 @@ function maxBytesOf({ read }: ReadCall): number {
   return (read as ChangesRead).maxBytes
 }
 
-/** The watcher may have seen changes that are lost, and would never hear of it. */
+/** The watcher may have seen changes that are now lost, and would otherwise never find out. */
 function beganAnew(since: Timestamp, at: Timestamp): Refused {
   return refused(
     'SNAPSHOT_TOO_OLD',
-    `what changed since ${since} is not all there: a shard lost its majority and began anew at ${at}; watch from now on, then scan for what there is`,
+    `the changes since ${since} are incomplete: a shard lost its quorum and was replaced at ${at}; start a new watch, then scan the current data`,
   )
 }
 
 function tooOld(since: Timestamp, gcPoint: Timestamp): Refused {
   return refused(
     'SNAPSHOT_TOO_OLD',
-    `what changed since ${since} is not all kept any more, only what changed since ${gcPoint}: watch from now on, then scan for what there is`,
+    `the changes since ${since} have been garbage collected; only those since ${gcPoint} remain: start a new watch, then scan the current data`,
   )
 }

@@ -20,7 +20,7 @@ import {
 const on = (sequence: number, key: string): Command =>
   prepare(operationId(sequence), [put(key, 'x'), put(key, 'y')])
 
-describe('the locks that a leader foresees', () => {
+describe('projected locks', () => {
   let shard: TestShard
   let locks: ForeseenLocks
 
@@ -39,14 +39,14 @@ describe('the locks that a leader foresees', () => {
     return locks.blockerOf(command)?.holder.id.sequence
   }
 
-  it('are those of the machine', () => {
+  it('include the locks of the state machine', () => {
     shard.one(on(1, 'a'))
     assert.equal(blockerOf(on(2, 'a')), 1)
     assert.equal(blockerOf(write(operationId(3), put('a', 'x'))), 1)
     assert.equal(blockerOf(on(2, 'b')), undefined)
   })
 
-  it('and those of prepares on their way', () => {
+  it('include the write locks of in-flight prepares', () => {
     locks.proposed(on(1, 'a'))
     assert.equal(blockerOf(on(2, 'a')), 1)
     assert.equal(blockerOf(write(operationId(3), put('a', 'x'))), 1)
@@ -55,25 +55,25 @@ describe('the locks that a leader foresees', () => {
     assert.equal(blockerOf(on(2, 'a')), undefined)
   })
 
-  it('also what they read', () => {
+  it('include the read locks of in-flight prepares', () => {
     locks.proposed(prepare(operationId(1), [], { reads: [readCheck('a', 0, T0)] }))
     assert.equal(blockerOf(on(2, 'a')), 1)
     const reads = [readCheck('a', 0, T0)]
     assert.equal(blockerOf(prepare(operationId(3), [], { reads })), undefined)
   })
 
-  it('without those that an end on its way will release', () => {
+  it('exclude locks that an in-flight commit or abort will release', () => {
     const stamp = stampOf(shard.one(on(1, 'a')))
     locks.proposed(commit(operationId(1), stamp))
     assert.equal(blockerOf(on(2, 'a')), undefined)
     locks.proposed(on(2, 'a'))
     assert.equal(blockerOf(on(3, 'a')), 2)
-    // It did not make it into the log.
+    // The commit never reached the log.
     locks.settled(commit(operationId(1), stamp))
     assert.equal(blockerOf(on(3, 'a')), 1)
   })
 
-  it('an end releases what was prepared before it, not what comes behind', () => {
+  it('are released by a commit or abort only for prepares proposed before it', () => {
     locks.proposed(on(1, 'a'))
     locks.proposed(abort(operationId(1)))
     assert.equal(blockerOf(on(2, 'a')), undefined)
@@ -81,7 +81,7 @@ describe('the locks that a leader foresees', () => {
     assert.equal(blockerOf(on(2, 'a')), 1)
   })
 
-  it('nobody waits for himself', () => {
+  it('never block the transaction that holds them', () => {
     locks.proposed(on(1, 'a'))
     assert.equal(blockerOf(on(1, 'a')), undefined)
     locks.proposed(on(1, 'a'))

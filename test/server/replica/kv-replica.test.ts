@@ -1,4 +1,4 @@
-/** What a shard's leader does with commands and reads, in a group of three real replicas. */
+/** How a shard leader handles commands and reads, in a Raft group of three real replicas. */
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import { operationKey, type OperationId } from '../../../src/base/ids.ts'
@@ -117,14 +117,14 @@ describe('a replica of a shard', () => {
     return summary(call)
   }
 
-  /** Until the others have a leader that serves. */
+  /** Waits until the other replicas have a serving leader. */
   async function otherLeader(): Promise<KvReplica> {
     const replicas = () => others().map((other) => other.node.host.replica(leader.shard)!)
     await cluster.time.until(() => replicas().some(({ serving }) => serving), 'another leader')
     return replicas().find(({ serving }) => serving)!
   }
 
-  it('that does not lead says who does', () => {
+  it('returns a leader hint if it is not the leader', () => {
     for (const other of others()) {
       const call = submit(putOf(1, 'k'), Infinity, other.node.host.replica(leader.shard))
       assert.equal(summary(call), 'NOT_LEADER')
@@ -133,13 +133,13 @@ describe('a replica of a shard', () => {
     }
   })
 
-  it('refuses what was routed by another range', () => {
+  it('rejects a request with a stale range epoch', () => {
     const call = { ...callOf(putOf(1, 'k')), rangeEpoch: 2 }
     leader.submit(call)
     assert.equal(summary(call), 'STALE_EPOCH')
   })
 
-  it('answers only what a majority has', async () => {
+  it('responds to a write only after a majority has it', async () => {
     cluster.network.tap = ({ from, envelopes }) =>
       from !== node.id && envelopes.some(({ message: { type } }) => type === 'MsgAppResp')
         ? 'hold'
@@ -152,7 +152,7 @@ describe('a replica of a shard', () => {
     assert.equal(await done(call), 'written')
   })
 
-  it('promises nothing that its own disk does not have: no votes, no acknowledgements', async () => {
+  it('sends no votes or acknowledgments before they are durable on its disk', async () => {
     const [slow, gone] = others()
     cluster.crash(gone!.id)
     slow!.diskLatencyMs = (operation) => (operation === 'write' ? 300 : 0.2)
@@ -172,7 +172,7 @@ describe('a replica of a shard', () => {
   })
 
   describe('that loses its leadership', () => {
-    it('answers every open command, once: perhaps logged, if it was proposed', async () => {
+    it('rejects every pending command once, as possibly logged if it was proposed', async () => {
       cluster.network.isolate(node.id)
       const calls = [1, 2, 3].map((sequence) => submit(putOf(sequence, 'k')))
       await otherLeader()
@@ -187,7 +187,7 @@ describe('a replica of a shard', () => {
       for (const { answered } of calls) sinon.assert.calledOnce(answered)
     })
 
-    it('lets those that waited for a lock go to the next leader, as never logged', async () => {
+    it('redirects lock waiters to the next leader as never logged', async () => {
       submit(prepare(id(1), [put('k', 'held')]))
       await cluster.time.pass(50)
       const waiting = submit(putOf(2, 'k'))
@@ -201,22 +201,23 @@ describe('a replica of a shard', () => {
       cluster.network.heal()
     })
 
-    it('answers no read from the past after the process stood still', async () => {
+    it('serves no stale read after a process pause', async () => {
       await done(submit(putOf(1, 'k', 'old')))
       node.time.pause()
       const next = await otherLeader()
       assert.equal(await done(submit(putOf(2, 'k', 'new'), Infinity, next)), 'written')
-      // It wakes up, believes to lead, and is asked before it hears of anything.
+      // The old leader resumes, still believes that it leads, and gets a read before any Raft
+      // message.
       const stale = read()
       node.time.resume()
-      await cluster.time.until(() => stale.readAnswered.called, 'an answer')
+      await cluster.time.until(() => stale.readAnswered.called, 'a response')
       assert.equal(valueOf(stale), 'NOT_LEADER')
     })
   })
 
-  it('that becomes leader stamps above its predecessor’s ceiling, whatever its own clock says', async () => {
+  it('writes above its predecessor’s read-timestamp bound after an election, whatever its own clock reads', async () => {
     for (const { time } of cluster.all) time.wallOffsetMicros = -3600 * SECOND
-    // From when all agree on it, stamps rise by single microseconds.
+    // Once all nodes agree on the time, timestamps advance by single microseconds.
     await cluster.time.pass(5_000)
     assert.equal(await done(submit(putOf(1, 'k', 'first'))), 'written')
     const ceilingBefore = leader.machine.ceiling
@@ -230,7 +231,7 @@ describe('a replica of a shard', () => {
     cluster.network.heal()
   })
 
-  it('serves reads by rounds where no clock is to be trusted', async () => {
+  it('serves reads with ReadIndex rounds when clocks are not trusted', async () => {
     await startCluster({ reads: 'read-index' })
     await done(submit(putOf(1, 'k', 'value')))
     cluster.network.tap = ({ beats = [] }) =>
@@ -240,11 +241,11 @@ describe('a replica of a shard', () => {
     sinon.assert.notCalled(call.readAnswered)
     cluster.network.tap = () => 'pass'
     cluster.network.release()
-    await cluster.time.until(() => call.readAnswered.called, 'an answer')
+    await cluster.time.until(() => call.readAnswered.called, 'a response')
     assert.equal(valueOf(call), 'value')
   })
 
-  it('sees to what is prepared too long, also while cluster time stands still behind a clock that was ahead (seed 322)', async () => {
+  it('reports overdue prepares even while cluster time stands still after a clock was ahead (seed 322)', async () => {
     for (const { time } of cluster.all) time.wallOffsetMicros = 60 * SECOND
     await cluster.time.pass(1_000)
     assert.equal(await done(submit(putOf(1, 'k'))), 'written')
@@ -256,7 +257,7 @@ describe('a replica of a shard', () => {
     await cluster.time.until(() => leader.machine.locks.isEmpty, 'the end of the lock', 10_000)
   })
 
-  it('answers a write that is sent again at once, whoever holds its key by then', async () => {
+  it('responds to a duplicate write immediately, even if its key is locked by then', async () => {
     assert.equal(await done(submit(putOf(1, 'k'))), 'written')
     assert.equal(await done(submit(prepare(id(2), [put('k', 'held')]))), 'prepared')
     const repeated = [submit(putOf(1, 'k'))]
@@ -278,7 +279,7 @@ describe('a replica of a shard', () => {
       stamp = stampOf(outcome.reply)
     })
 
-    it('lets writers and readers of it wait, others not, and go on in order', async () => {
+    it('blocks only the writers and readers of that key, and resumes them in order', async () => {
       const order: string[] = []
       const calls = [2, 3, 4].map((sequence) => {
         const call = callOf(putOf(sequence, 'k'))
@@ -300,14 +301,14 @@ describe('a replica of a shard', () => {
       await cluster.time.pass(100)
       assert.deepEqual(calls.map(summary), ['written', 'written', 'written'])
       assert.deepEqual(order, ['2', '3', '4'])
-      // The writers go right behind the commit, in its entry.
+      // The writers follow the commit within the same entry.
       assert.equal(valueOf(reading), '4')
       const after = read()
       await cluster.time.pass(1)
       assert.equal(valueOf(after), '4')
     })
 
-    it('lets a younger transaction go right behind the end of an older one', async () => {
+    it('proposes a younger transaction right behind the commit of an older one', async () => {
       const end = submit(commit(id(1), stamp))
       const younger = submit(prepare(id(2), [put('k', 'mine')], { age: T0 + 6 }))
       assert.equal(summary(younger), 'open')
@@ -315,7 +316,7 @@ describe('a replica of a shard', () => {
       assert.equal(summary(end), 'done')
     })
 
-    it('ends in the entry of the next command, or of its own at the next tick', async () => {
+    it('piggybacks the commit on the next command, or proposes it at the next tick', async () => {
       const { lastIndex } = leader.node
       const end = submit(commit(id(1), stamp))
       await cluster.time.pass(1)
@@ -325,7 +326,7 @@ describe('a replica of a shard', () => {
       assert.equal(leader.node.lastIndex, lastIndex + 1)
     })
 
-    it('is answered at once where its commit comes again: the shard may sleep', async () => {
+    it('responds to a duplicate commit immediately, since the shard may hibernate', async () => {
       assert.equal(await done(submit(commit(id(1), stamp))), 'done')
       assert.equal(await done(submit({ kind: 'forget', ids: [id(1)] })), 'done')
       await cluster.time.until(() => node.node.driver.awakeCount === 1, 'sleep', 120_000)
@@ -334,17 +335,17 @@ describe('a replica of a shard', () => {
       assert(cluster.time.nowMs - sinceMs < 1_000)
     })
 
-    it('ends at once for who waits to read what it wrote', async () => {
+    it('proposes the commit immediately if a read is waiting for it', async () => {
       const { lastIndex } = leader.node
       submit(commit(id(1), stamp))
       const reading = read()
       await cluster.time.pass(0)
       assert.equal(leader.node.lastIndex, lastIndex + 1)
-      await cluster.time.until(() => reading.readAnswered.called, 'an answer')
+      await cluster.time.until(() => reading.readAnswered.called, 'a response')
       assert.equal(valueOf(reading), 'held')
     })
 
-    it('knows before it is applied what a prepare will hold', async () => {
+    it('accounts for the locks of a prepare before it is applied', async () => {
       const first = submit(prepare(id(2), [put('free', 'mine')], { age: T0 + 6 }))
       const younger = submit(prepare(id(3), [put('free', 'mine')], { age: T0 + 7 }))
       assert.equal(summary(younger), 'RETRY')
@@ -355,23 +356,23 @@ describe('a replica of a shard', () => {
       assert.equal(await done(waiting), 'written')
     })
 
-    it('answers a repeated prepare, which does not wait for itself', async () => {
+    it('responds to a duplicate prepare without making it wait for itself', async () => {
       const again = submit(prepare(id(1), [put('k', 'held')], { age: T0 + 5 }))
       assert.equal(await done(again), 'prepared')
     })
 
-    it('lets them go on when the transaction aborts', async () => {
+    it('resumes the waiters when the transaction aborts', async () => {
       const waiting = submit(putOf(2, 'k'))
       submit(abort(id(1)))
       assert.equal(await done(waiting), 'written')
     })
 
-    it('refuses a younger transaction, which would wait for an older one', () => {
+    it('rejects a younger transaction that would wait for an older one', () => {
       const younger = submit(prepare(id(2), [put('k', 'mine')], { age: T0 + 6 }))
       assert.equal(summary(younger), 'RETRY')
     })
 
-    it('lets an older transaction wait, and take the lock next', async () => {
+    it('lets an older transaction wait and acquire the lock next', async () => {
       const older = submit(prepare(id(2), [put('k', 'mine')], { age: T0 + 4 }))
       const behind = submit(putOf(3, 'k'))
       await cluster.time.pass(100)
@@ -383,7 +384,7 @@ describe('a replica of a shard', () => {
       assert.equal(await done(behind), 'written')
     })
 
-    it('answers DEADLINE to who waits too long: nothing happened', async () => {
+    it('fails a waiter with DEADLINE and no effect when its deadline passes', async () => {
       const call = submit(putOf(2, 'k'), node.time.monotonicMs() + 200)
       await cluster.time.pass(190)
       assert.equal(summary(call), 'open')
@@ -394,7 +395,7 @@ describe('a replica of a shard', () => {
       sinon.assert.calledOnce(call.answered)
     })
 
-    it('has it on the next leader, too, until the sweep ends what nobody else ends', async () => {
+    it('keeps the lock on the next leader until the sweep recovers the abandoned transaction', async () => {
       cluster.crash(node.id)
       const next = await otherLeader()
       assert(!next.machine.locks.isEmpty)
@@ -404,7 +405,7 @@ describe('a replica of a shard', () => {
       await cluster.start(node.id)
     })
 
-    it('reads at times before the prepare without waiting', async () => {
+    it('serves reads below the prepare timestamp without waiting', async () => {
       const call = read(leader, { at: timestamp(stamp - 1) })
       await cluster.time.pass(300)
       sinon.assert.calledOnce(call.readAnswered)

@@ -1,4 +1,4 @@
-/** Steps of a change of a shard's members, as its leader takes them. */
+/** How a shard leader executes the steps of a membership change. */
 import assert from 'node:assert/strict'
 import { nodeId, replicaId, type NodeId, type ReplicaId } from '../../../src/base/ids.ts'
 import type { MembersRequest } from '../../../src/net/peer/transport.ts'
@@ -8,10 +8,10 @@ import { changingShard, MemberChanges } from '../../../src/server/replica/member
 import type { Descriptor, ReplicaRole } from '../../../src/shard/descriptor.ts'
 import { TestLedReplica } from './test-leader.ts'
 
-describe('a leader that is asked to change the members', () => {
+describe('a leader that receives a membership request', () => {
   let led: TestLedReplica
   let members: MemberChanges
-  /** What was proposed besides membership changes. */
+  /** Commands proposed other than membership changes. */
   let submitted: string[]
 
   beforeEach(() => {
@@ -25,7 +25,7 @@ describe('a leader that is asked to change the members', () => {
     become(['voter', 'voter', 'voter', 'learner'])
   })
 
-  /** Replica i is on node i; all answer. */
+  /** Replica i is on node i, and all replicas are responsive. */
   function become(roles: readonly ReplicaRole[], changes: Partial<Descriptor> = {}): void {
     const replicas = roles.map((role, i) => ({
       replica: replicaId(i + 1),
@@ -51,20 +51,20 @@ describe('a leader that is asked to change the members', () => {
 
   const changes = () => led.node.changes.map(({ changes: some }) => some)
 
-  it('does nothing by an old map', () => {
+  it('ignores a request with a stale epoch', () => {
     const step = { kind: 'add-learner', node: nodeId(9) } as const
     for (const epoch of [
       { config: 0, range: 1 },
       { config: 1, range: 0 },
     ]) {
-      assert.match(ask(step, epoch).note, /the map/)
+      assert.match(ask(step, epoch).note, /the shard map does not have/)
     }
     assert.deepEqual(changes(), [])
     assert.equal(ask(step).note, '')
     assert.deepEqual(changes(), [[{ kind: 'add-learner', id: 9 }]])
   })
 
-  it('says that a replica has caught up when it was close twice in a row', () => {
+  it('reports a replica as caught up after two consecutive up-to-date polls', () => {
     const look = () => ask({ kind: 'catch-up', replica: replicaId(4) }).done
     led.node.lastIndex = 100
     progress(replicaId(4), { match: 90 })
@@ -76,7 +76,7 @@ describe('a leader that is asked to change the members', () => {
     assert.equal(look(), true)
   })
 
-  it('exchanges voters in one change', () => {
+  it('swaps voters in one change', () => {
     assert.equal(swap(4, 2).note, '')
     assert.deepEqual(changes(), [
       [
@@ -86,31 +86,31 @@ describe('a leader that is asked to change the members', () => {
     ])
   })
 
-  it('exchanges none while the others could not go on without the new one', () => {
+  it('does not swap while the remaining voters lack a quorum without the new one', () => {
     progress(replicaId(3), { recentlyActive: false })
     led.conditions.lives = (node) => node !== 3
-    assert.match(swap(4, 2).note, /1 of the other replicas answer, and 2 must/)
-    assert.equal(swap(4, 3).note, '', 'the one that is silent goes')
+    assert.match(swap(4, 2).note, /1 of the other replicas are responsive, but 2 are required/)
+    assert.equal(swap(4, 3).note, '', 'removing the unresponsive voter is allowed')
   })
 
-  it('counts on voters that should not lead, such as one with a wrong clock', () => {
+  it('counts voters that are ineligible for leadership, such as one with a wrong clock', () => {
     progress(replicaId(3), { recentlyActive: false })
     led.conditions.mayLead = () => false
     assert.equal(swap(4, 2).note, '')
   })
 
-  it('exchanges none while an earlier exchange is not settled, or under way', () => {
+  it('does not swap while an earlier swap is in progress or not finalized', () => {
     become(['voter', 'voter', 'voter', 'learner'], { settled: false })
-    assert.match(swap(4, 2).note, /not settled/)
+    assert.match(swap(4, 2).note, /not finalized/)
     become(['voter', 'outgoing', 'voter', 'incoming'], { settled: false })
-    assert.match(swap(4, 2).note, /being exchanged/)
+    assert.match(swap(4, 2).note, /voter change is in progress/)
     assert.deepEqual(changes(), [])
   })
 
-  it('hands over to the one with the most before it goes itself', () => {
+  it('transfers leadership to the most up-to-date replica before it is removed', () => {
     progress(replicaId(2), { match: 5 })
     progress(replicaId(3), { match: 6 })
-    assert.match(swap(4, 1).note, /takes the lead first/)
+    assert.match(swap(4, 1).note, /transferred to another replica first/)
     assert.deepEqual(led.node.transferLeader.args, [[3]])
     led.conditions.mayLead = (node: NodeId) => node !== 3
     swap(4, 1)
@@ -118,7 +118,7 @@ describe('a leader that is asked to change the members', () => {
     assert.deepEqual(changes(), [])
   })
 
-  it('logs nothing that the members do not allow: each replica would fail on it for ever', () => {
+  it('proposes no invalid change, which would fail on every replica forever', () => {
     for (const [add, remove] of [
       [8, 0],
       [3, 2],
@@ -137,13 +137,13 @@ describe('a leader that is asked to change the members', () => {
     assert.deepEqual(changes(), [])
   })
 
-  it('lets another one vote before it goes, where it is the only voter', () => {
+  it('adds the new voter before removing itself if it is the only voter', () => {
     become(['voter', 'learner'])
     assert.equal(swap(2, 1).note, '')
     assert.deepEqual(changes(), [[{ kind: 'add-voter', id: 2 }]])
   })
 
-  it('logs that a membership is settled, once, and rests only after that', () => {
+  it('finalizes a membership once, and becomes idle only afterwards', () => {
     become(['voter', 'voter', 'voter'])
     members.tick()
     assert.deepEqual([submitted, members.isIdle], [[], true])

@@ -1,7 +1,7 @@
 /**
- * A scan of what is newest reads at a time that is chosen when it begins
- * (docs/design/05-transactions.md). Behind a lock that time grows old: the transaction that held it
- * may commit above it and be acknowledged before the scan goes on, which must not miss it.
+ * A scan of the latest versions chooses its timestamp when it starts. That timestamp becomes stale
+ * while the scan waits for a lock: the holder may commit above it and be acknowledged before the
+ * scan resumes, and the scan must not miss that commit.
  */
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
@@ -10,7 +10,7 @@ import { scanOf, SECOND } from '../../shard/replica.ts'
 import { TestLeader } from './test-leader.ts'
 
 describe('a scan that waited for a lock', () => {
-  it('reads what is newest at a time above the commit that released it', () => {
+  it('reads the latest versions at a timestamp above the commit that released the lock', () => {
     const led = new TestLeader()
     const planScan = sinon.spy(led.machine, 'planScan')
     const release = led.lock()
@@ -25,7 +25,7 @@ describe('a scan that waited for a lock', () => {
     assert(times[1]! > committedAt, `${times[1]} is not above ${committedAt}`)
   })
 
-  it('still reads at the time that its client gave', () => {
+  it('keeps the timestamp that its client specified', () => {
     const led = new TestLeader()
     const planScan = sinon.spy(led.machine, 'planScan')
     const release = led.lock()

@@ -39,13 +39,13 @@ describe('a leader’s proposals', () => {
     return call
   }
 
-  /** The oldest entry under way is applied. */
+  /** Applies the oldest in-flight entry. */
   function settle(): void {
     const { index, term } = led.node.entries.shift()!
     proposals.take(index, term)
   }
 
-  it('put the commands of a turn into one entry, each with a stamp of its own', () => {
+  it('batch the commands of a turn into one entry, each with its own timestamp', () => {
     submit(write(operationId(1), put('a', 'v')))
     submit(write(operationId(2), put('b', 'v')))
     proposals.closeBatch()
@@ -55,11 +55,11 @@ describe('a leader’s proposals', () => {
     const [first, second] = led.node.batches
     assert.equal(first?.commands.length, 2)
     assert.equal(first.rangeEpoch, 1)
-    assert(second!.stamp > first.stamp + 1, 'stamps rise over all commands')
+    assert(second!.stamp > first.stamp + 1, 'timestamps increase across all commands')
   })
 
-  it('have later stamps than the log, though its clock has not heard of that', () => {
-    // As after a restart, or after a snapshot: the replica has applied no entry.
+  it('get timestamps above the log even if the clock has not seen its entries', () => {
+    // As after a restart or a snapshot, the replica has not applied any entry itself.
     led.state.pass(60 * SECOND)
     assert(led.clock.peek() < led.machine.lastStamp)
     submit({ kind: 'settle', config: 1 })
@@ -67,14 +67,14 @@ describe('a leader’s proposals', () => {
     assert(led.node.batches[0]!.stamp > led.machine.lastStamp)
   })
 
-  it('bring everything that evaluation may depend on in the entry', () => {
+  it('carry all inputs of evaluation in the entry', () => {
     submit()
     proposals.closeBatch()
     const [{ keyspaces, limits, rangeEpoch } = assert.fail()] = led.node.batches
     assert.deepEqual([keyspaces, limits, rangeEpoch], [[RULES], LIMITS, 1])
   })
 
-  it('are evaluated by rules that every node knows, and refused if those lack the command', () => {
+  it('use an evaluation version that every node supports, and are rejected if it lacks the command', () => {
     const { settings } = led.conditions
     led.conditions.settings = { ...settings, evaluationVersion: 4 }
     submit()
@@ -86,7 +86,7 @@ describe('a leader’s proposals', () => {
     sinon.assert.calledOnceWithExactly(dropped, early)
   })
 
-  it('for a keyspace that this node has not heard of yet come again, the others go on', () => {
+  it('for a keyspace that this node does not know yet are rejected as retryable, while others proceed', () => {
     const early = submit(write(operationId(1), { ...put('a', 'v'), keyspace: keyspaceId(9) }))
     submit(write(operationId(2), put('b', 'v')))
     proposals.closeBatch()
@@ -95,21 +95,21 @@ describe('a leader’s proposals', () => {
     sinon.assert.calledOnceWithExactly(dropped, early)
   })
 
-  it('for a dropped keyspace are logged without its rules: apply refuses them for good', () => {
+  it('for a dropped keyspace are logged without its rules, so that apply rejects them permanently', () => {
     submit(write(operationId(1), { ...put('a', 'v'), keyspace: DROPPED }))
     proposals.closeBatch()
     const [{ commands, keyspaces } = assert.fail()] = led.node.batches
     assert.deepEqual([commands.length, keyspaces], [1, []])
   })
 
-  it('are stamped above every commit timestamp that was submitted', () => {
+  it('get timestamps above every submitted commit timestamp', () => {
     const committedAt = led.clock.peek() + 5 * SECOND
     submit(commit(operationId(1), committedAt))
     proposals.closeBatch()
     assert(led.node.batches[0]!.stamp > committedAt)
   })
 
-  it('are stamped above earlier ones when the wall clock falls', () => {
+  it('get increasing timestamps when the wall clock goes backwards', () => {
     submit()
     proposals.closeBatch()
     settle()
@@ -120,7 +120,7 @@ describe('a leader’s proposals', () => {
     assert(led.node.batches[1]!.stamp > led.node.batches[0]!.stamp)
   })
 
-  it('promise a ceiling beyond the stamps, and at least the one that a reader wants', () => {
+  it('set a read-timestamp bound beyond their timestamps and at least as high as a reader needs', () => {
     submit()
     proposals.closeBatch()
     settle()
@@ -133,7 +133,7 @@ describe('a leader’s proposals', () => {
     assert.equal(led.node.batches[1]!.ceiling, wanted)
   })
 
-  it('cut what is too much for one entry, in order', () => {
+  it('are divided in order when they exceed one entry', () => {
     const value = 'v'.repeat(400)
     const calls = [1, 2, 3, 4].map((sequence) =>
       submit(write(operationId(sequence), put('k', value))),
@@ -152,10 +152,10 @@ describe('a leader’s proposals', () => {
     for (const { answered } of calls) sinon.assert.notCalled(answered)
   })
 
-  describe('with a split among them', () => {
+  describe('that include a split', () => {
     const kinds = () => led.node.batches.map(({ commands }) => commands.map(({ kind }) => kind))
 
-    it('end an entry with it, and the shard is silent until that is applied', () => {
+    it('end the entry with the split, and pause the shard until it is applied', () => {
       submit(write(operationId(1), put('a', 'v')))
       submit(split(led.machine, 7))
       submit(write(operationId(2), put('b', 'v')))
@@ -166,7 +166,7 @@ describe('a leader’s proposals', () => {
       assert.equal(proposals.splitUnderWay, false)
     })
 
-    it('that is asked for twice are silent for the second one, too: the first may have had no effect', () => {
+    it('also pause for a duplicate split, because the first may have had no effect', () => {
       submit(split(led.machine, 7))
       submit(split(led.machine, 8))
       submit(write(operationId(1), put('a', 'v')))
@@ -177,7 +177,7 @@ describe('a leader’s proposals', () => {
       assert.deepEqual(kinds(), [['split'], ['split']])
     })
 
-    it('cut what is too much for one entry all the same', () => {
+    it('are still divided when they exceed one entry', () => {
       const value = 'v'.repeat(400)
       for (const sequence of [1, 2, 3]) submit(write(operationId(sequence), put('k', value)))
       submit(split(led.machine, 7))
@@ -191,7 +191,7 @@ describe('a leader’s proposals', () => {
     })
   })
 
-  it('know the calls behind an entry by index and term', () => {
+  it('find the calls of an entry by index and term', () => {
     const call = submit()
     proposals.closeBatch()
     const [{ index, term } = assert.fail()] = led.node.entries
@@ -202,7 +202,7 @@ describe('a leader’s proposals', () => {
     sinon.assert.notCalled(call.answered)
   })
 
-  it('that another leader’s entry replaced have certainly not happened', () => {
+  it('are rejected as not logged when another leader’s entry replaces theirs', () => {
     const call = submit()
     proposals.closeBatch()
     const [{ index, term } = assert.fail()] = led.node.entries
@@ -211,7 +211,7 @@ describe('a leader’s proposals', () => {
     sinon.assert.calledOnceWithMatch(call.answered, expected)
   })
 
-  it('are all answered, once, when leadership is lost: logged perhaps, still open certainly not', () => {
+  it('are all rejected once on loss of leadership: in-flight ones as possibly logged, open ones as not logged', () => {
     const logged = submit()
     proposals.closeBatch()
     const open = submit()
@@ -225,7 +225,7 @@ describe('a leader’s proposals', () => {
     assert.equal(led.node.batches.length, 1)
   })
 
-  it('that the core does not take are refused, and the lock queues hear of it', () => {
+  it('are rejected, and the lock queues notified, when the Raft core does not accept them', () => {
     for (const [refusal, code] of [
       ['uncommitted-limit', 'OVERLOADED'],
       ['not-leader', 'NOT_LEADER'],
@@ -238,7 +238,7 @@ describe('a leader’s proposals', () => {
     }
   })
 
-  it('are refused while the outcome table is full, and make shard time move, so that something expires', () => {
+  it('are rejected while the outcome table is full, and advance shard time so that entries expire', () => {
     led.conditions.outcomeBytesMax = -1
     assert.equal(answerTo(submit()), 'OVERLOADED')
     submit(commit(operationId(3), T0))
@@ -247,7 +247,7 @@ describe('a leader’s proposals', () => {
     assert.deepEqual(kinds, ['raise-ceiling', 'commit'])
   })
 
-  it('on a full disk are refused, except what frees space or ends transactions', () => {
+  it('are rejected on a full disk unless they free space or finish transactions', () => {
     led.conditions.isAnyDiskShort = true
     assert.equal(answerTo(submit()), 'DISK_FULL')
     submit(write(operationId(2), remove('k')))
@@ -257,7 +257,7 @@ describe('a leader’s proposals', () => {
     assert.equal(led.node.batches[0]?.commands.length, 3)
   })
 
-  it('on a full disk bring to its end what may be logged already, while some of the reserve is left', () => {
+  it('are admitted on a full disk if they may already be logged and enough of the reserve is left', () => {
     led.conditions.isAnyDiskShort = true
     proposals.submit(callOf(write(operationId(1), put('k', 'v')), { log: true }))
     proposals.closeBatch()

@@ -32,7 +32,7 @@ function rowOf(parts: Partial<ReadRow> = {}): ReadRow {
   }
 }
 
-/** Asks for a split that leaves `k` where it is; the next turn proposes it. */
+/** Requests a split that leaves `k` in this shard. The next turn proposes it. */
 async function askSplit(led: TestLeader): Promise<void> {
   led.submit(
     split(led.machine, (tokenOf(KEYSPACE, keyOfText('k'), RULES.partition) + TOKEN_END) / 2),
@@ -50,7 +50,7 @@ describe('reads on a leader', () => {
   afterEach(() => sinon.assert.notCalled(led.fatal))
 
   describe('while a split is proposed and not applied', () => {
-    it('are not answered: the child may have changed already what they find', async () => {
+    it('are not served, because the right-hand shard may already have changed the data', async () => {
       await askSplit(led)
       led.turn()
       const { ceiling } = led.machine
@@ -61,7 +61,7 @@ describe('reads on a leader', () => {
       assert.deepEqual(calls.map(answerTo), ['rows', 'rows'])
     })
 
-    it('are not answered from rows that were fetched before', async () => {
+    it('are not served from rows that were loaded earlier', async () => {
       await askSplit(led)
       const call = led.read({ keys: [keyOfText('k'), keyOfText('not cached')] })
       led.turn()
@@ -72,7 +72,7 @@ describe('reads on a leader', () => {
       assert.notEqual(answerTo(call), 'open')
     })
 
-    it('are sent elsewhere when leadership is lost meanwhile', async () => {
+    it('are redirected if leadership is lost in the meantime', async () => {
       await askSplit(led)
       led.turn()
       const call = led.read()
@@ -89,8 +89,8 @@ describe('reads on a leader', () => {
       sinon.assert.callOrder(getNewest, hasLease)
     })
 
-    it('are not answered from the past when the process was paused in between', () => {
-      // The pause: when the value has been read, the lease is over.
+    it('return no stale data if the process pauses between the read and the lease check', () => {
+      // Simulates the pause: the lease has expired by the time the value is read.
       sinon.stub(led.machine, 'getNewest').callsFake(() => {
         led.node.isLeased = false
         return { kind: 'rows', rows: [rowOf()] }
@@ -103,7 +103,7 @@ describe('reads on a leader', () => {
       assert.equal(led.node.rounds.length, 1)
     })
 
-    it('check the lease after rows came from the engine, too', async () => {
+    it('also check the lease after loading rows from the engine', async () => {
       const getNewest = sinon.spy(led.machine, 'getNewest')
       const fill = sinon.spy(led.machine, 'fill')
       const hasLease = sinon.spy(led.node, 'hasLease')
@@ -115,7 +115,7 @@ describe('reads on a leader', () => {
       sinon.assert.callOrder(getNewest, fill, getNewest, hasLease)
     })
 
-    it('of more than a node should hold at once are refused before all of it is read', async () => {
+    it('are rejected before loading everything if they exceed the memory limit', async () => {
       const keys = Array.from({ length: 1000 }, (_, i) => keyOfText(`${i}`))
       const value = Buffer.alloc(1_000_000)
       const multiGet = sinon
@@ -129,14 +129,14 @@ describe('reads on a leader', () => {
       sinon.assert.calledOnce(multiGet)
     })
 
-    it('whose rows exceed an answer are refused, also where one key is asked for again and again', () => {
+    it('are rejected if their rows exceed the response limit, even by repeating one key', () => {
       const value = { type: 'bytes', value: Buffer.alloc(1_000_000) } as const
       const rows = new Array<ReadRow>(17).fill(rowOf({ value }))
       sinon.stub(led.machine, 'getNewest').returns({ kind: 'rows', rows })
       assert.equal(answerTo(led.read()), 'ANSWER_TOO_LARGE')
     })
 
-    it('without a lease share one round a turn, and are read again when it is confirmed and applied', () => {
+    it('share one ReadIndex round per turn without a lease, and are evaluated again once it is confirmed and applied', () => {
       led.node.isLeased = false
       const calls = [led.read(), led.read()]
       led.turn()
@@ -153,7 +153,7 @@ describe('reads on a leader', () => {
       sinon.assert.calledTwice(getNewest)
     })
 
-    it('that arrive after a round began are not answered by it', () => {
+    it('are not confirmed by a round that started before they arrived', () => {
       led.node.isLeased = false
       led.read()
       led.turn()
@@ -164,7 +164,7 @@ describe('reads on a leader', () => {
       assert.equal(led.node.rounds.length, 2)
     })
 
-    it('need no clock in mode read-index', () => {
+    it('need no clock in read-index mode', () => {
       led = new TestLeader({ readMode: 'read-index' })
       const hasLease = sinon.spy(led.node, 'hasLease')
       const call = led.read()
@@ -175,14 +175,14 @@ describe('reads on a leader', () => {
       sinon.assert.notCalled(hasLease)
     })
 
-    it('are sent on when the core takes no round', () => {
+    it('are redirected if the Raft core does not start a round', () => {
       led.node.isLeased = led.node.takesRounds = false
       const call = led.read()
       led.turn()
       assert.equal(answerTo(call), 'NOT_LEADER')
     })
 
-    it('wait for a ceiling above a clock reading by which a version expired, then read again', async () => {
+    it('wait for the read-timestamp bound to pass a version’s expiry, and then read again', async () => {
       const expiry = timestamp(led.clock.peek() + SECOND)
       led.submit(write(operationId(2), put('k', 'x', { expiry })))
       led.turn()
@@ -196,20 +196,20 @@ describe('reads on a leader', () => {
       assert(led.machine.ceiling > expiry)
     })
 
-    it('of a dropped keyspace or a key that moved away are refused', () => {
+    it('are rejected for a dropped keyspace or a key that has moved to another shard', () => {
       led.conditions.settings = { ...SETTINGS, wasDropped: (id) => id === DROPPED }
       assert.equal(answerTo(led.read({ keyspace: DROPPED })), 'KEYSPACE_UNKNOWN')
       sinon.stub(led.machine, 'getNewest').returns({ kind: 'stale-epoch' })
       assert.equal(answerTo(led.read()), 'STALE_EPOCH')
     })
 
-    it('of a keyspace that this node has not heard of yet come again', () => {
+    it('are rejected as retryable for a keyspace that this node does not know yet', () => {
       assert.equal(answerTo(led.read({ keyspace: keyspaceId(9) })), 'STALE_EPOCH')
     })
   })
 
-  describe('at a time', () => {
-    it('that is ahead wait for it, and are refused where that is nobody’s time: no reader sets the clock', async () => {
+  describe('at a timestamp', () => {
+    it('wait for a near-future timestamp and reject a distant one, so that readers cannot move the clock', async () => {
       const before = led.clock.peek()
       const soon = led.read({ at: timestamp(before + 0.8 * SECOND) })
       const never = led.read({ at: timestamp(before + 3600 * SECOND) })
@@ -218,7 +218,7 @@ describe('reads on a leader', () => {
       await led.time.pass(200)
       led.leader.tick(led.time.monotonicMs())
       led.turn()
-      assert.equal(led.node.entries.length, 0, 'nothing is asked for before the time is near')
+      assert.equal(led.node.entries.length, 0, 'nothing is proposed until the timestamp is near')
       await led.time.pass(200)
       led.leader.tick(led.time.monotonicMs())
       led.turn()
@@ -226,7 +226,7 @@ describe('reads on a leader', () => {
       assert.equal(answerTo(soon), 'rows')
     })
 
-    it('wait for a ceiling at or above it', () => {
+    it('wait for a read-timestamp bound at or above it', () => {
       const at = timestamp(led.machine.ceiling + 1)
       const call = led.read({ at })
       assert.equal(answerTo(call), 'open')
@@ -236,7 +236,7 @@ describe('reads on a leader', () => {
       assert.equal(answerTo(call), 'rows')
     })
 
-    it('wait until everything that was proposed before is applied', () => {
+    it('wait until all earlier proposals are applied', () => {
       led.submit(write(operationId(2), put('k', 'x')))
       led.turn()
       const call = led.read({ at: led.machine.ceiling })
@@ -246,7 +246,7 @@ describe('reads on a leader', () => {
       assert.equal(answerTo(call), 'rows')
     })
 
-    it('put every later stamp above it', () => {
+    it('push every later write timestamp above it', () => {
       const at = led.machine.ceiling
       led.read({ at })
       assert(led.clock.now() > at)
@@ -263,24 +263,24 @@ describe('reads on a leader', () => {
       assert.equal(answerTo(call), 'rows')
     })
 
-    it('need no lease: nobody can change those rows any more', () => {
+    it('need no lease, because the rows can no longer change', () => {
       led.node.isLeased = false
       assert.equal(answerTo(led.read({ at: led.machine.ceiling })), 'rows')
     })
 
-    it('below the garbage collection point are refused', () => {
+    it('are rejected below the GC point', () => {
       sinon.stub(led.machine, 'getAt').returns({ kind: 'too-old', gcPoint: timestamp(5) })
       assert.equal(answerTo(led.read({ at: timestamp(4) })), 'SNAPSHOT_TOO_OLD')
     })
   })
 
   describe('of ranges', () => {
-    it('of a dropped keyspace are refused', () => {
+    it('are rejected for a dropped keyspace', () => {
       led.conditions.settings = { ...SETTINGS, wasDropped: (id) => id === DROPPED }
       assert.equal(answerTo(led.read(scanOf({ keyspace: DROPPED }))), 'KEYSPACE_UNKNOWN')
     })
 
-    it('of a shard that has split while they waited are refused: it ends sooner than the asker believes', () => {
+    it('are rejected if the shard split while they waited, since it ends earlier than the gateway expects', () => {
       led.lock()
       const call = led.read(scanOf())
       assert.equal(answerTo(call), 'open')
@@ -290,7 +290,7 @@ describe('reads on a leader', () => {
       assert.equal(answerTo(call), 'STALE_EPOCH')
     })
 
-    it('that are to be the newest are vouched for after the page was read', async () => {
+    it('of the latest versions check leadership after the page is read', async () => {
       led.node.isLeased = false
       const planScan = sinon.spy(led.machine, 'planScan')
       const call = led.read(scanOf())
@@ -305,14 +305,14 @@ describe('reads on a leader', () => {
       sinon.assert.calledTwice(planScan)
     })
 
-    it('at a time need no vouching', async () => {
+    it('at a timestamp need no leadership check', async () => {
       led.node.isLeased = false
       const call = led.read(scanOf({ at: led.machine.ceiling }))
       await promisesSettle()
       assert.equal(answerTo(call), 'page')
     })
 
-    it('end the node when the engine has failed, and not whoever let them go on', async () => {
+    it('report an engine failure as fatal instead of throwing into the code that resumed them', async () => {
       const failure = new Error('the engine has failed')
       sinon.stub(led.engine, 'snapshot').throws(failure)
       led.read(scanOf({ at: led.machine.ceiling }))
@@ -321,7 +321,7 @@ describe('reads on a leader', () => {
       led.fatal.resetHistory()
     })
 
-    it('are sent on when leadership was lost while the page was read', async () => {
+    it('are redirected if leadership is lost while the page is read', async () => {
       const call = led.read(scanOf({ at: led.machine.ceiling }))
       led.depose()
       await promisesSettle()
@@ -329,7 +329,7 @@ describe('reads on a leader', () => {
     })
   })
 
-  describe('that confirm what was read', () => {
+  describe('that validate a read set', () => {
     const confirmOf = (at: number) =>
       ({
         kind: 'confirm',
@@ -345,11 +345,11 @@ describe('reads on a leader', () => {
       return outcome.reply.changed
     }
 
-    it('wait for the ceiling and for everything proposed, and put the clock above it', () => {
+    it('wait for the read-timestamp bound and all proposals, and advance the clock past the reads', () => {
       const confirm = sinon.stub(led.machine, 'confirm').returns({ kind: 'unchanged' })
       const at = led.machine.ceiling + 10
       const call = led.read(confirmOf(at))
-      assert(led.clock.peek() >= at, 'what is stamped from here on is above the reads')
+      assert(led.clock.peek() >= at, 'later timestamps are above the reads')
       led.turn()
       assert(led.node.batches.at(-1)!.ceiling >= at)
       led.node.lastIndex++
@@ -359,15 +359,15 @@ describe('reads on a leader', () => {
       led.node.propose(led.state.entry({ kind: 'raise-ceiling' }))
       led.commit()
       sinon.assert.calledOnce(confirm)
-      assert(confirm.firstCall.args[3] >= at, 'expiry is judged again at that time or later')
+      assert(confirm.firstCall.args[3] >= at, 'expiry is evaluated again at that time or later')
       assert.equal(changedOf(call), undefined)
     })
 
-    it('say which key has changed', () => {
+    it('report which key has changed', () => {
       assert.equal(changedOf(led.read(confirmOf(led.machine.ceiling))), keyOfText('k'))
     })
 
-    it('wait for transactions in the way, and look again at everything', () => {
+    it('wait for conflicting transactions, and then validate everything again', () => {
       const release = led.lock()
       const call = led.read(confirmOf(led.machine.ceiling))
       assert.equal(answerTo(call), 'open')
@@ -375,7 +375,7 @@ describe('reads on a leader', () => {
       assert.equal(changedOf(call), keyOfText('k'))
     })
 
-    it('look at the lease last, and after a round look again', () => {
+    it('check the lease last, and validate again after a ReadIndex round', () => {
       const confirm = sinon.stub(led.machine, 'confirm').returns({ kind: 'unchanged' })
       const hasLease = sinon.stub(led.node, 'hasLease').returns(false)
       const call = led.read(confirmOf(led.machine.ceiling))
@@ -384,10 +384,10 @@ describe('reads on a leader', () => {
       led.turn()
       confirm.returns({ kind: 'changed', key: keyOfText('k') })
       led.confirmRound()
-      assert.equal(changedOf(call), keyOfText('k'), 'the second look counts')
+      assert.equal(changedOf(call), keyOfText('k'), 'the second validation decides')
     })
 
-    it('fetch what is not cached, and are sent on when the key is elsewhere', async () => {
+    it('load uncached rows, and are redirected if the key is in another shard', async () => {
       const confirm = sinon.spy(led.machine, 'confirm')
       const reads = [readCheck('not cached', 0, 2)]
       const call = led.read({ ...confirmOf(led.machine.ceiling), reads })
@@ -400,7 +400,7 @@ describe('reads on a leader', () => {
     })
   })
 
-  it('all get an answer, once, when leadership is lost, whatever they wait for', async () => {
+  it('are all rejected once on loss of leadership, whatever they are waiting for', async () => {
     const release = led.lock()
     const forLock = led.read()
     led.node.isLeased = false
@@ -424,7 +424,7 @@ describe('reads on a leader', () => {
     for (const { readAnswered } of calls) sinon.assert.calledOnce(readAnswered)
   })
 
-  it('that wait for a lock give up at their deadline, and no earlier', () => {
+  it('that wait for a lock fail at their deadline, and no earlier', () => {
     const release = led.lock()
     const call = led.read({}, 5_000)
     led.leader.tick(4_999)
@@ -435,7 +435,7 @@ describe('reads on a leader', () => {
     assert.equal(answerTo(call), 'DEADLINE')
   })
 
-  it('wait for their own index, whatever others wait for', () => {
+  it('wait for their own log index, independently of other reads', () => {
     led.submit(write(operationId(2), put('k', 'x')))
     led.turn()
     led.node.lastIndex++
@@ -449,7 +449,7 @@ describe('reads on a leader', () => {
     assert.deepEqual([stuck, confirmed].map(answerTo), ['open', 'rows'])
   })
 
-  it('name the node that leads to those that they send on', () => {
+  it('include a leader hint when they are redirected', () => {
     led.node.isLeased = false
     const call = led.read()
     led.depose()

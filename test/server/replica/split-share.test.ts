@@ -9,7 +9,7 @@ import { TemporaryDirectory } from '../../storage/temporary-directory.ts'
 const directories = new TemporaryDirectory()
 after(() => directories.removeAll())
 
-describe('the share of large values that a split gives away', () => {
+describe('the share of large values that a split moves to the right-hand shard', () => {
   const place = { segment: segment(1), range: { start: 0, end: 100 } }
   const use = { keyspace: keyspaceId(1), keys: 100, bytes: 100 * 5000, historyBytes: 0 }
 
@@ -18,7 +18,7 @@ describe('the share of large values that a split gives away', () => {
     ['on one token below', () => 5, 0],
     ['on one token above', () => 80, 1],
   ] as const) {
-    it(`is ${share} if they lie ${where}`, async () => {
+    it(`is ${share} if they are located ${where}`, async () => {
       const engine = await openRocksEngine({ path: directories.make(), createIfMissing: true })
       const batch = new WriteBatch()
       for (let i = 0; i < 100; i++) {
@@ -29,7 +29,7 @@ describe('the share of large values that a split gives away', () => {
       }
       await engine.write(batch)
       await engine.flush()
-      // The engine's sizes have this one, and none of the others.
+      // The engine's size estimates include this value but none of the others.
       const newest = headKey(place.segment, use.keyspace, tokenOf(99), keyOfText('k99'))
       await engine.write(new WriteBatch().put(newest, Buffer.alloc(200_000)))
       assert.equal(await shareAbove(engine, place, use, 70).finally(() => engine.close()), share)

@@ -1,6 +1,6 @@
 /**
- * How a leader comes to propose a split: nothing prepared, nothing on its way, and not for longer
- * than a second.
+ * A leader proposes a split only when no transaction is prepared or in flight, and waits at most
+ * one second for that.
  */
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
@@ -13,7 +13,7 @@ import { answerTo, TestLeader, type TestCall } from './test-leader.ts'
 const TOKEN = 0.75 * TOKEN_END
 const MILLIONTHS_ABOVE = 250_000
 
-describe('a leader that is to split its shard', () => {
+describe('a leader that receives a split request', () => {
   async function ask(led: TestLeader): Promise<TestCall> {
     const call = led.submit(split(led.machine, TOKEN))
     await promisesSettle()
@@ -24,10 +24,10 @@ describe('a leader that is to split its shard', () => {
   const kinds = ({ node }: TestLeader) =>
     node.entries.map(({ batch }) => batch.commands.map(({ kind }) => kind))
 
-  it('proposes it with the shares that the engine’s sizes make, or those of the ring', async () => {
+  it('proposes it with shares from the engine’s size estimates, or else from the token range', async () => {
     for (const bytes of [1_000, 0]) {
       const led = new TestLeader()
-      // What lies above the token is a third of what lies below it.
+      // The data above the token is a third the size of the data below it.
       sinon
         .stub(led.engine, 'approximateSize')
         .callsFake((gte) => Promise.resolve(gte.readUInt32BE(9) === TOKEN ? bytes : 3 * bytes))
@@ -42,7 +42,7 @@ describe('a leader that is to split its shard', () => {
     }
   })
 
-  it('waits until nothing is locked nor on its way, and holds prepares back meanwhile', async () => {
+  it('waits until no locks are held or in flight, and defers new prepares meanwhile', async () => {
     const led = new TestLeader()
     const release = led.lock()
     const call = await ask(led)
@@ -52,13 +52,13 @@ describe('a leader that is to split its shard', () => {
     release()
     led.turn()
     assert.deepEqual(kinds(led), [['split']])
-    // It came behind the split, and finds its way anew.
+    // The prepare was queued behind the split and will be rerouted.
     assert.equal(answerTo(held), 'open')
     led.commit()
     assert.deepEqual([call, held].map(answerTo), ['done', 'STALE_EPOCH'])
   })
 
-  it('gives up after a second: what was held back goes on', async () => {
+  it('gives up after one second and resumes the deferred prepares', async () => {
     const led = new TestLeader()
     led.lock()
     const call = await ask(led)
@@ -74,7 +74,7 @@ describe('a leader that is to split its shard', () => {
     assert.equal(answerTo(held), 'prepared')
   })
 
-  it('has leftovers recovered, and nothing that is young', async () => {
+  it('triggers recovery of old prepares, but not of recent ones', async () => {
     const led = new TestLeader()
     led.lock()
     await ask(led)
@@ -85,14 +85,14 @@ describe('a leader that is to split its shard', () => {
     assert.deepEqual(led.told, [{ kind: 'overdue', record }])
   })
 
-  it('does one at a time', async () => {
+  it('handles one split at a time', async () => {
     const led = new TestLeader()
     led.lock()
     await ask(led)
     assert.equal(answerTo(await ask(led)), 'OVERLOADED')
   })
 
-  it('answers everybody when it leads no more', async () => {
+  it('rejects the split and all deferred prepares when it steps down', async () => {
     const led = new TestLeader()
     led.lock()
     const call = await ask(led)

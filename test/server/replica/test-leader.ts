@@ -1,6 +1,6 @@
 /**
- * A shard's leader for tests: its real parts, state machine and engine, over a Raft core that does
- * what the test says. What the leader proposes is applied when the test calls `commit`.
+ * A shard leader for tests: real leader components, state machine and engine on top of a fake Raft
+ * core. Proposals are applied when the test calls `commit`.
  */
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
@@ -67,7 +67,9 @@ export const SETTINGS: Settings = {
   wasDropped: () => false,
 }
 
-/** Entries of newer rules can be looked at. */
+/**
+ * The highest evaluation version to decode, so that tests can inspect entries of future versions.
+ */
 const NEWEST_DECODED = 9
 
 interface Proposed {
@@ -77,7 +79,7 @@ interface Proposed {
   readonly batch: Batch
 }
 
-/** A Raft core in a term that it leads. */
+/** A fake Raft core that is the leader of its term. */
 export class TestCore implements LeaderCore {
   isLeader = true
   term = 1
@@ -89,16 +91,16 @@ export class TestCore implements LeaderCore {
   /** Membership changes that were proposed. */
   readonly changes: ConfChange[] = []
   readonly confState = CONF_STATE
-  /** Whether its lease holds. */
+  /** Whether the lease is valid. */
   isLeased = true
   takesRounds = true
-  /** Why the next proposals are not taken. */
+  /** If set, proposals are rejected for this reason. */
   refusal: 'uncommitted-limit' | 'not-leader' | undefined
-  /** Entries that are not committed. */
+  /** Uncommitted entries. */
   readonly entries: Proposed[] = []
   /** All batches that were ever proposed. */
   readonly batches: Batch[] = []
-  /** Contexts of the heartbeat rounds that were asked for. */
+  /** The contexts of the requested ReadIndex rounds. */
   readonly rounds: number[] = []
 
   hasLease(): boolean {
@@ -177,7 +179,7 @@ export class TestLedReplica implements LedReplica {
       fatal: this.fatal,
       ...parts,
     }
-    // The first entry of its term.
+    // The no-op entry of the leader's term.
     this.state.replica.apply(undefined, this.node.term)
     this.node.lastIndex = this.machine.appliedIndex
   }
@@ -222,7 +224,7 @@ export function readOf(read: Partial<Read> = {}, deadlineMs = Infinity): TestRea
   }
 }
 
-/** What the one answer to a call says, in one word; `open` before it has come. */
+/** A one-word summary of a call's only outcome; `open` until there is one. */
 export function answerTo(call: TestCall | TestRead): string {
   const answered = 'answered' in call ? call.answered : call.readAnswered
   if (!answered.called) return 'open'
@@ -233,7 +235,7 @@ export function answerTo(call: TestCall | TestRead): string {
   return reply.kind === 'participant' ? reply.answer.kind : reply.kind
 }
 
-/** A leader that serves. Its shard has the key `k`. */
+/** A serving leader whose shard contains the key `k`. */
 export class TestLeader extends TestLedReplica {
   readonly leader: ShardLeader
 
@@ -257,12 +259,12 @@ export class TestLeader extends TestLedReplica {
     return call
   }
 
-  /** The end of a turn of the event loop. */
+  /** Simulates the end of an event loop turn. */
   turn(): void {
     this.leader.closeBatch()
   }
 
-  /** Commits and applies what was proposed, or only the first `count` entries of it. */
+  /** Commits and applies all proposed entries, or only the first `count`. */
   commit(count = Infinity): void {
     const { entries } = this.node
     for (const { index, term, data } of entries.splice(0, count)) {
@@ -275,7 +277,9 @@ export class TestLeader extends TestLedReplica {
     }
   }
 
-  /** Lets a transaction hold locks on `k`, in both keyspaces. Returns what commits it. */
+  /**
+   * Prepares a transaction that locks `k` in both keyspaces. Returns a function that commits it.
+   */
   lock(): () => void {
     const id = operationId(100)
     const writes = [put('k', 'locked'), put('k', 'locked', { keyspace: ORDERED })]
@@ -292,12 +296,12 @@ export class TestLeader extends TestLedReplica {
     }
   }
 
-  /** The last heartbeat round is confirmed, as of an index of the log. */
+  /** Confirms the last ReadIndex round at the given log index. */
   confirmRound(index = this.machine.appliedIndex): void {
     this.leader.readsConfirmed([{ context: this.node.rounds.at(-1)!, index }])
   }
 
-  /** Another replica leads. */
+  /** Makes this replica step down. */
   depose(): void {
     this.node.isLeader = false
     this.leader.end()

@@ -35,7 +35,7 @@ describe('commands that wait for a lock', () => {
     }
   })
 
-  it('go on once when their gateway sent them again meanwhile, looking for another leader', () => {
+  it('resume only once if their gateway resubmitted them while searching for the leader', () => {
     waiting.wait(call, obstacle)
     assert.equal(waiting.joinLine(call), true)
     waiting.wait(call, obstacle)
@@ -57,8 +57,8 @@ describe('commands that wait for a lock', () => {
   })
 
   for (const isCopy of [false, true]) {
-    const truth = isCopy ? 'they may have happened, as a copy has' : 'nothing happened'
-    it(`hear at their deadline that ${truth}`, () => {
+    const truth = isCopy ? 'a logged copy may have taken effect' : 'they had no effect'
+    it(`are told at their deadline that ${truth}`, () => {
       isKnown = isCopy
       waiting.wait(call, obstacle)
       waiting.tick(DEADLINE_MS)

@@ -1,4 +1,6 @@
-/** What one watcher remembers: bounded, and never what the search will find or has not passed. */
+/**
+ * The buffer of one watcher is bounded, and omits changes that the catch-up search will still find.
+ */
 import assert from 'node:assert/strict'
 import { keyOfText, timestamp, TOKEN_END } from '../../../src/base/ids.ts'
 import { ShardWatcher } from '../../../src/server/replica/watcher.ts'
@@ -32,14 +34,14 @@ describe('a watcher of a shard', () => {
   const keysOf = (from: ShardWatcher): string[] =>
     from.take(Infinity, true).map(({ key }) => key.toString())
 
-  it('that is live remembers every change of its keys, in order', () => {
+  it('buffers every change to its keys in order while it is live', () => {
     const live = watcher(true)
     for (const key of ['c', 'b', 'z', 'c']) change(live, key, 200)
     assert.deepEqual(keysOf(live), ['c', 'b', 'c'])
     assert.equal(budget.usedBytes, 0)
   })
 
-  it('does not keep the frame that brought a small value', () => {
+  it('does not retain the network frame that carried a small value', () => {
     const live = watcher(true)
     const value = {
       type: 'bytes',
@@ -52,7 +54,7 @@ describe('a watcher of a shard', () => {
     assert.equal(kept.value.buffer.byteLength, 10)
   })
 
-  it('that catches up remembers changes only of what the search has passed', () => {
+  it('buffers only changes to keys that the search has passed while it catches up', () => {
     const late = watcher(false)
     assert.equal(change(late, 'b', 200), false)
     late.searched({ token: 7, key: keyOfText('m'), since: undefined })
@@ -60,7 +62,7 @@ describe('a watcher of a shard', () => {
     assert.deepEqual(keysOf(late), ['b'])
   })
 
-  it('remembers everything while a page is read, until it is known how far it went', () => {
+  it('buffers everything while a page is read, until the end of the page is known', () => {
     const late = watcher(false)
     late.reading = true
     for (const key of ['b', 'n']) change(late, key, 200)
@@ -73,7 +75,7 @@ describe('a watcher of a shard', () => {
     assert.equal(budget.usedBytes, 0)
   })
 
-  it('drops what it remembers when that is too much, and searches from what was sent', () => {
+  it('drops its buffer on overflow and searches from its resolved timestamp', () => {
     const live = watcher(true)
     change(live, 'b', 200, 1_000)
     change(live, 'c', 201, 1_000)
@@ -84,7 +86,7 @@ describe('a watcher of a shard', () => {
     assert.equal(budget.usedBytes, 0)
   })
 
-  it('does so, too, when all watchers of the node remember too much together', () => {
+  it('also drops its buffer when the node’s budget for all watchers is exhausted', () => {
     const watchers = [watcher(true), watcher(true), watcher(true)]
     for (const one of watchers) change(one, 'b', 200, 1_500)
     assert.deepEqual(
@@ -96,7 +98,7 @@ describe('a watcher of a shard', () => {
     assert.equal(budget.usedBytes, 0)
   })
 
-  it('is told that nothing is resolved at or above what it has not been sent', () => {
+  it('keeps its resolved timestamp below every unsent change', () => {
     const live = watcher(true)
     change(live, 'b', 300)
     change(live, 'c', 250)
