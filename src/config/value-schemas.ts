@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { z } from 'zod'
 import { addressProblem } from '../base/address.ts'
 
-/** The placement group refuses to register a node that exceeds these limits. */
+/** Placement rejects the registration of a node that exceeds these limits. */
 const LABELS_MAX = 64
 const LABEL_LENGTH_MAX = 256
 const ADDRESS_LENGTH_MAX = 256
@@ -66,7 +66,7 @@ export const path = z.string().transform((text, context) => {
   if (!text.startsWith('~')) return text
   // Earlier releases took the `~` literally. A node must not silently leave its data behind.
   if (!existsSync(text) && /^~(\/|$)/.test(text)) return join(homedir(), text.slice(1))
-  const message = `${text} is ambiguous: give an absolute path, or ./${text} for a name that begins with ~`
+  const message = `${text} is ambiguous: use an absolute path, or ./${text} for a name that begins with ~`
   context.addIssue({ code: 'custom', message })
   return z.NEVER
 })

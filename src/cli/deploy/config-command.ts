@@ -43,7 +43,11 @@ async function run(session: DeploySession, backWithinMs: number): Promise<void> 
       const found = differences(topology, node, state)
       changed.push(...found.map((difference) => ({ node: node.address, ...difference })))
       if (found.length === 0 && state.needsRestart) {
-        const waits = { setting: 'restart', now: 'settings of before', wanted: 'those of its file' }
+        const waits = {
+          setting: 'restart',
+          now: 'previous settings',
+          wanted: 'settings in its file',
+        }
         changed.push({ node: node.address, ...waits })
       }
       if (found.length === 0 && !state.needsRestart) continue

@@ -2,9 +2,9 @@
 import { spawn, type ChildProcess } from 'node:child_process'
 import { closeSync, existsSync, fstatSync, openSync, readFileSync, readSync } from 'node:fs'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { FATAL_EXIT_CODES } from '../../base/errors.ts'
 import type { CredentialFiles } from '../../security/credentials.ts'
+import { kvdCommand } from './kvd-command.ts'
 
 export interface NodePlan {
   /** The number in its directory name. The node id, which placement assigns, may differ. */
@@ -32,14 +32,6 @@ export interface NodeExit {
 const STDERR_KEPT = 4000
 const LOG_TAIL_BYTES = 8192
 const LOG_TAIL_LINES = 8
-
-/** The command that runs kvd: compiled when this file is, else through the TypeScript loader. */
-function kvdCommand(): string[] {
-  const compiled = !import.meta.url.endsWith('.ts')
-  const path = fileURLToPath(new URL(compiled ? '../kvd.js' : '../kvd.ts', import.meta.url))
-  const loader = compiled ? [] : ['--import', import.meta.resolve('tsx')]
-  return [process.execPath, ...loader, path]
-}
 
 function nodeFlags(plan: NodePlan): string[] {
   return [

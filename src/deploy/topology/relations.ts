@@ -51,7 +51,7 @@ function portProblems({ nodes }: Host, path: readonly PropertyKey[]): readonly P
     for (const kind of ['port', 'http'] as const) {
       const port = node[kind]
       const owner = taken.get(port)
-      taken.set(port, `${kind} of ${node.data}`)
+      taken.set(port, `${kind === 'http' ? 'http port' : 'port'} of ${node.data}`)
       const message =
         port > PORT_MAX
           ? `${port} is not a valid port; set one explicitly`

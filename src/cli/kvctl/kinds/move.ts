@@ -7,7 +7,7 @@ export type Move = wire.PlannedMove.$Properties
 
 export const MOVES: Kind<Move> = {
   columns: [
-    { title: 'shard', text: ({ shard }) => String(shard), right: true },
+    { title: 'shard', text: shardText, right: true },
     { title: 'from node', text: ({ from }) => (from ? String(from) : ''), right: true },
     { title: 'to node', text: ({ to }) => (to ? String(to) : 'any'), right: true },
     { title: 'size', text: ({ bytes }) => formatBytes(bytes ?? 0), right: true },
@@ -19,11 +19,7 @@ export const MOVES: Kind<Move> = {
 
 export const REMOVAL_PROBLEMS: Kind<wire.RemovalProblem.$Properties> = {
   columns: [
-    {
-      title: 'shard',
-      text: ({ shard }) => (shard ? String(shard) : 'placement group'),
-      right: true,
-    },
+    { title: 'shard', text: shardText, right: true },
     { title: 'reason', text: ({ code }) => REASONS[code ?? ''] ?? code ?? '' },
     { title: 'domain', text: ({ domain }) => domain ?? '' },
   ],
@@ -35,4 +31,8 @@ export const REMOVAL_PROBLEMS: Kind<wire.RemovalProblem.$Properties> = {
 const REASONS: Readonly<Record<string, string>> = {
   NO_QUORUM: 'would lose its quorum',
   NO_TARGET: 'no node can take the replica',
+}
+
+function shardText({ shard }: { readonly shard?: number | null }): string {
+  return shard ? String(shard) : 'placement group'
 }
