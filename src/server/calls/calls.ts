@@ -1,6 +1,7 @@
 /**
- * Requests to a shard's leader inside a node, and what comes back. The same shapes serve a local
- * leader and one on another node; only the router knows the difference.
+ * The interface between the request path and a shard leader: command calls, read calls and their
+ * outcomes. The same types serve a local leader and a remote one; only the router knows the
+ * difference.
  */
 import type { ErrorCode } from '../../base/errors.ts'
 import type { NodeId, Timestamp } from '../../base/ids.ts'
@@ -9,18 +10,19 @@ import type { Command } from '../../shard/messages/command.ts'
 import type { CommandReply, Read, ReadReply } from '../../shard/messages/request.ts'
 
 /**
- * No leader has executed the request, or it is not known whether one has. Says where to go next,
- * and whether the request may have happened.
+ * A rejection that is not recorded in the Raft log: no leader executed the request, or it is
+ * unknown whether one did. It carries a routing hint and reports whether the request may have taken
+ * effect.
  */
 export interface Refused {
   readonly kind: 'refused'
   readonly code: ErrorCode
   readonly message: string
-  /** With `NOT_LEADER`: the node that leads, as far as known; 0 = unknown. */
+  /** With `NOT_LEADER`: the node that is believed to be the leader; 0 = unknown. */
   readonly leader: NodeId | 0
-  /** The term of that leader; 0 = unknown. */
+  /** That leader's term; 0 = unknown. */
   readonly term: number
-  /** The command may be in the log all the same. */
+  /** The command may be in the Raft log despite the rejection. */
   readonly maybeLogged: boolean
   readonly retryAfterMs: number
 }
@@ -28,21 +30,24 @@ export interface Refused {
 export type CommandOutcome = { readonly kind: 'reply'; readonly reply: CommandReply } | Refused
 export type ReadOutcome = { readonly kind: 'read'; readonly reply: ReadReply } | Refused
 
-/** A command for the local leader. */
+/** A command submitted to the local leader. */
 export interface CommandCall {
   readonly command: Command
-  /** `encodeCommand(command)`, made once, passed on as it is. */
+  /** The result of `encodeCommand(command)`. It is encoded once and passed on unchanged. */
   readonly bytes: Uint8Array
-  /** Only a recorded answer counts (docs/design/05-transactions.md "When an answer is final"). */
+  /**
+   * An earlier copy of the command may be in the Raft log, so only an outcome that the log records
+   * is final.
+   */
   readonly log: boolean
   readonly rangeEpoch: number
-  /** Monotonic milliseconds after which no caller waits for the answer. */
+  /** Monotonic time after which no caller waits for the outcome, in milliseconds. */
   readonly deadlineMs: number
   /** Called exactly once. */
   answered(outcome: CommandOutcome): void
 }
 
-/** A read for the local leader. */
+/** A read submitted to the local leader. */
 export interface ReadCall {
   readonly read: Read
   readonly rangeEpoch: number
@@ -51,8 +56,8 @@ export interface ReadCall {
 }
 
 /**
- * A command that the shard's own leader wants logged.
- * @param ended called when the command was applied, or never will be
+ * Creates a call for a command that the shard leader proposes on its own behalf.
+ * @param onDone called when the command has been applied or rejected
  */
 export function ownCall(command: Command, rangeEpoch: number, ended: () => void): CommandCall {
   return {
@@ -78,12 +83,14 @@ export function refused(code: ErrorCode, message: string, extra: Partial<Refused
   }
 }
 
-/** Versions that were superseded before `oldest` are gone. */
+/**
+ * The error for a read below the MVCC GC point: versions superseded before `oldest` were collected.
+ */
 export function snapshotTooOld(at: Timestamp, oldest: Timestamp): Refused {
   const seconds = Math.ceil((oldest - at) / 1_000_000)
   return refused(
     'SNAPSHOT_TOO_OLD',
-    `history is kept as long as the keyspace's retention says: the oldest time that can still be read is ${oldest}, ` +
-      `${seconds} s after ${at}`,
+    `timestamp ${at} is outside the keyspace's retention: ` +
+      `the oldest readable timestamp is ${oldest}, ${seconds} s later`,
   )
 }

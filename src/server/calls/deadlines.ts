@@ -1,17 +1,20 @@
 /**
- * Keeps the deadlines of many short-lived items with one timer. Items wait in buckets of 4 ms, and
- * the timer is set to the first bucket that has one. Items that end before their deadline are taken
- * out again. A deadline fires up to one bucket late, which the margins of answers allow for
- * (base/answer-margin.ts). While no item waits, no timer runs.
+ * A bucketed timer queue that tracks the deadlines of many short-lived items with one timer.
+ * Deadlines are rounded up to 4 ms buckets, and the timer is set for the earliest non-empty bucket.
+ * An item that completes before its deadline is removed. A deadline fires up to one bucket late,
+ * which the safety margin of response deadlines allows for. No timer runs while the queue is empty.
  */
 import type { Clock, Scheduler, Timer } from '../../base/clock.ts'
 
 const BUCKET_MS = 4
-/** Timers cannot be set much further ahead. A timer that fires too early is set again. */
+/**
+ * Longest timer delay, in milliseconds; timers overflow at 2^31. A timer that fires early is set
+ * again.
+ */
 const TIMER_MS_MAX = 2 ** 30
 
 export interface Expiring {
-  /** Monotonic milliseconds. Must not change while the item waits. */
+  /** Monotonic time in milliseconds. Must not change while the item is queued. */
   readonly deadlineMs: number
   expired(): void
 }
@@ -20,13 +23,13 @@ export class Deadlines<Item extends Expiring> {
   private readonly clock: Clock
   private readonly scheduler: Scheduler
   private readonly buckets = new Map<number, Set<Item>>()
-  /** The numbers of the buckets, rising. */
+  /** Bucket numbers in ascending order. */
   private readonly order: number[] = []
-  /** Runs while an item waits, and a little longer. */
+  /** Set while any item is queued. Removing the last item does not cancel it. */
   private timer: Timer | undefined
-  /** The bucket to which the timer is set. */
+  /** The bucket that the timer is set for. */
   private timerBucket = Infinity
-  /** All buckets below this one have fired, and get no more items. */
+  /** All buckets below this one have fired and accept no more items. */
   private next = 0
   private closed = false
 
@@ -51,19 +54,19 @@ export class Deadlines<Item extends Expiring> {
     if (items?.delete(item) !== true) this.buckets.get(this.next)?.delete(item)
   }
 
-  /** Visits every item that waits. Items may end, and others may be added, meanwhile. */
+  /** Visits every queued item. The callback may add and remove items. */
   each(visit: (item: Item) => void): void {
     for (const items of [...this.buckets.values()]) for (const item of [...items]) visit(item)
   }
 
-  /** Every item expires now. */
+  /** Closes the queue and expires every item immediately. */
   close(): void {
     const all = [...this.buckets.values()]
     this.drop()
     for (const items of all) for (const item of items) item.expired()
   }
 
-  /** No item expires any more. */
+  /** Closes the queue without expiring its items. */
   drop(): void {
     this.closed = true
     this.timer?.cancel()
@@ -72,12 +75,12 @@ export class Deadlines<Item extends Expiring> {
     this.order.length = 0
   }
 
-  /** The first bucket that begins at or after the deadline. */
+  /** The first bucket that starts at or after the deadline. */
   private bucketOf(deadlineMs: number): number {
     return Math.ceil(deadlineMs / BUCKET_MS)
   }
 
-  /** Most deadlines are as far away as the ones before: the place is at the end, or near it. */
+  /** Most deadlines use the same timeout, so the search starts from the end. */
   private insert(bucket: number): void {
     const { order } = this
     let at = order.length
@@ -99,7 +102,7 @@ export class Deadlines<Item extends Expiring> {
     const now = Math.floor(this.clock.monotonicMs() / BUCKET_MS)
     while (this.order.length > 0 && this.order[0]! <= now) {
       const bucket = this.order.shift()!
-      // This comes first: an item that is added while others fire belongs to a later bucket.
+      // Advance first: an item that a callback adds must go into a later bucket.
       this.next = bucket + 1
       const items = this.buckets.get(bucket)!
       this.buckets.delete(bucket)
@@ -109,7 +112,7 @@ export class Deadlines<Item extends Expiring> {
     this.standAtFirst()
   }
 
-  /** Drops empty buckets on the way. */
+  /** Sets the timer for the earliest non-empty bucket, and drops the empty buckets before it. */
   private standAtFirst(): void {
     const { order, buckets } = this
     let empty = 0

@@ -1,21 +1,21 @@
-/** Estimates the size of answers while they are put together. */
+/** Estimates the size of a response while it is being assembled. */
 import type { ReadRow } from '../../shard/messages/request.ts'
 import type { WriteResult } from '../../txn/types.ts'
 import { valueBytes } from '../../versions/value-codec.ts'
 
-/** Bytes of a row in an answer, besides key, value, context and author. */
+/** Encoding overhead of one row in bytes, excluding key, value, context and author. */
 const ROW_BYTES = 64
 
-/** About the bytes of the rows of several keys; 0 for a single row. */
+/** Estimated bytes of the rows of a multi-key read; 0 for a single row. */
 export function rowsBytes(rows: readonly ReadRow[]): number {
-  // Nearly all reads are of one key, whose value has a limit of its own.
+  // Almost all reads are for one key, and the value size limit already bounds those.
   if (rows.length === 1) return 0
   let bytes = 0
   for (const row of rows) bytes += rowBytes(row)
   return bytes
 }
 
-/** About the bytes of a transaction's results in an answer. */
+/** Estimated bytes of a transaction's results in a response. */
 export function resultsBytes(results: readonly (WriteResult | ReadRow)[]): number {
   let bytes = 0
   for (const result of results) {
@@ -25,7 +25,7 @@ export function resultsBytes(results: readonly (WriteResult | ReadRow)[]): numbe
   return bytes
 }
 
-/** About the bytes of a row in an answer. */
+/** Estimated bytes of one row in a response. */
 export function rowBytes({ key, value, context, author }: ReadRow): number {
   const ofValue = value === undefined ? 0 : valueBytes(value)
   return ROW_BYTES + key.length + context.length + author.length + ofValue

@@ -43,7 +43,7 @@ export class SendWindow {
     if (this.reservations.has(sender)) this.reserve(sender, 0, 0)
   }
 
-  /** The sender has ended. */
+  /** Removes a sender that has ended: its reservation and its position in the queue. */
   forget(sender: object): void {
     this.waiting.delete(sender)
     this.release(sender)

@@ -1,24 +1,24 @@
 /**
- * What gateways and leaders agree on about `changes` reads, beyond their encoding.
+ * The long-poll protocol between gateways and shard leaders for `changes` reads.
  *
- * A request acknowledges the previous response by its number, and the leader continues from its own
- * state only if that number is the last one it gave to the watcher. The router may deliver a
+ * A request acknowledges the previous response by its number. The leader continues from its
+ * in-memory state only if that is the last number it sent to the watcher. The router may deliver a
  * request twice, late or to two leaders, and each copy may restart the watcher with different
- * results. So a number must identify one response: it combines the leader's term with a counter
- * that all watchers of the shard share. Leaders of earlier releases count from 1 after every
- * restart of a watcher; see `WatchLane` for how a gateway deals with them.
+ * results. A number must therefore identify exactly one response: it combines the leader's term
+ * with a counter shared by all watchers of the shard. Leaders of earlier releases count from 1
+ * after every restart of a watcher; `ShardPoller` describes how a gateway handles them.
  */
 
 const NUMBERS_PER_TERM = 2 ** 33
 /** Keeps response numbers below 2^53. */
 const TERMS = 2 ** 19
 
-/** The response numbers of a leader in this term follow this one. */
+/** The base for response numbers in `term`; the leader counts up from it. */
 export function firstResponseNumber(term: number): number {
   return (1 + (term % TERMS)) * NUMBERS_PER_TERM
 }
 
-/** Whether the leader that gave this number never reuses one, and understands `CANCEL_BYTES`. */
+/** Whether the leader that issued this number never reuses one, and supports `CANCEL_BYTES`. */
 export function isUniqueResponseNumber(number: number): boolean {
   return number >= NUMBERS_PER_TERM
 }
@@ -26,7 +26,7 @@ export function isUniqueResponseNumber(number: number): boolean {
 /** A request with this `maxBytes` removes its watcher. */
 export const CANCEL_BYTES = 0
 
-/** A request is answered after this time at the latest, in milliseconds. */
+/** Maximum time for which a long poll stays open, in milliseconds. */
 export const LONG_POLL_MS = 10_000
 const PROGRESS_MS_MIN = 1_000
 

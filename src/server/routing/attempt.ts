@@ -1,17 +1,17 @@
 /**
- * One request on its way to the leader of its shard. Until the deadline it keeps trying: through
- * elections, moves and splits the caller only waits. The operation id never changes. From the
- * moment a command may have reached a log, later attempts accept recorded answers only
- * (docs/design/05-transactions.md "When an answer is final").
+ * The retry loop that delivers one request to the leader of its shard. It retries until the
+ * deadline, so that elections, replica moves and splits only delay the caller. The operation id
+ * never changes. Once a command may have reached a Raft log, only an outcome that the log records
+ * is final.
  *
- * The request looks for the leader in rounds. A round asks each replica once at most. A node that
- * is only guessed to lead has a moment to answer. A leader that was elected and does not serve yet
- * says so, and the request waits for it. A leader can live and lead where this node cannot reach
- * it: then other replicas are asked, and pass the request on.
+ * The request searches for the leader in rounds, and a round tries each replica at most once. A
+ * node that is only guessed to be the leader gets a short timeout. A leader that is elected but not
+ * yet serving reports that, and the request waits for it. If the leader is alive but unreachable
+ * from this node, another replica relays the request.
  *
- * Between rounds the request pauses. Each pause is longer than the one before, and longer still
- * where many requests look for the same leader. News of the map or of a leader ends the pause: the
- * first request that is answered calls the others.
+ * Between rounds the request backs off exponentially with jitter, and for longer if many requests
+ * are searching for the same leader. A shard map update or a leader announcement ends the backoff,
+ * and the first request that succeeds wakes the others.
  */
 import { backoffMs } from '../../base/backoff.ts'
 import type { Clock, Scheduler, Timer } from '../../base/clock.ts'
@@ -32,18 +32,21 @@ import type { LocalShards } from './local-shards.ts'
 import type { RoutedRequest, RoutedResult } from './routed-request.ts'
 import type { Sort, WaitingRequest, WaitingRequests } from './waiting-requests.ts'
 
-/** Pauses between rounds: the first, doubling up to the longest, half of each random. */
+/**
+ * Initial and maximum backoff between rounds, in milliseconds. It doubles each round, and half of
+ * it is random.
+ */
 const PAUSE_MIN_MS = 25
 const PAUSE_MAX_MS = 200
 /**
- * Where more than this many requests of one sort look for one leader, they share the pace of so
- * many.
+ * If more requests of one class search for the same leader, their backoff grows so that together
+ * they retry at the rate of this many.
  */
 const SEARCHERS_AT_FULL_PACE = 8
 const CROWDED_PAUSE_MAX_MS = 2_000
 /**
- * How long a node may take to answer if it is not known to lead. It may stand still, and then no
- * news of it will come.
+ * Timeout for a node that is not known to be the leader, in milliseconds. Its process may be
+ * paused, and no event would report that.
  */
 const GUESS_MS = 250
 
@@ -55,23 +58,23 @@ export interface RoutingOptions {
   readonly cluster: ClusterState
   readonly local: LocalShards
   readonly self: NodeId
-  /** Whether that node is asked and answers, as far as is known. */
+  /** Whether the node is reachable, as far as the failure detector knows. */
   readonly reaches: (node: NodeId) => boolean
 }
 
-/** Where an attempt learns whom to ask, and tells what it learns itself. */
+/** The routing state that an attempt consults and updates. */
 export interface Routing {
   readonly options: RoutingOptions
   readonly waiting: WaitingRequests
-  /** The leader of the newest term that is known here; undefined = no leader is known. */
+  /** The leader with the highest term known to this node; undefined = none. */
   leaderOf(shard: ShardId): KnownLeader | undefined
-  /** An answer said that this node leads. */
+  /** Records that a response named `node` as the leader. */
   heardOf(shard: ShardId, node: NodeId, term: number): void
-  /** The node says that it does not lead. Its successor will make itself known. */
+  /** Records that `node` denies being the leader. Its successor will announce itself. */
   leave(shard: ShardId, node: NodeId): void
 }
 
-/** Implements both call shapes, so that a request needs no closures. */
+/** Implements both call interfaces, so that a request allocates no closures. */
 export class Attempt implements CommandCall, ReadCall, WaitingRequest {
   readonly deadlineMs: number
   rangeEpoch = 0
@@ -83,18 +86,18 @@ export class Attempt implements CommandCall, ReadCall, WaitingRequest {
   private registered = false
   private finished = false
   private maybeLogged = false
-  /** The node whose answer is awaited; undefined = none was asked. */
+  /** The node whose response is awaited; undefined = no request is in flight. */
   private asked: NodeId | undefined = undefined
-  /** The leader to which `asked` is to pass the request on, as this node cannot reach it. */
+  /** The leader to which `target` relays the request, because this node cannot reach it. */
   private relayedTo: NodeId | undefined = undefined
-  /** Nodes that were asked in this round and do not lead. */
+  /** Nodes that were tried in this round and are not the leader. */
   private refusers: NodeId[] = NO_NODES
-  /** Rotates over the replicas where no leader is known. */
+  /** Round-robin counter over the replicas, used when no leader is known. */
   private probes = 0
   private rounds = 0
-  /** Runs while no node is asked, or one that is only guessed to lead. */
+  /** The backoff timer, or the timeout for a node that is only guessed to be the leader. */
   private pause: Timer | undefined = undefined
-  /** True during a pause that news may end. */
+  /** True during a backoff that a routing update may end early. */
   private searching = false
   shard = NO_SHARD
   private lastRefusal = 'no leader was reachable'
@@ -162,30 +165,30 @@ export class Attempt implements CommandCall, ReadCall, WaitingRequest {
     } else this.forward(node)
   }
 
-  // ---- whom to ask
+  // ---- choosing a node
 
-  /** A leader here that has a successor elsewhere does not know it yet. */
+  /** Whether the leader is local. A local leader may not know yet that it has a successor. */
   private isLedHere(shard: ShardId): boolean {
     const { local, self } = this.routing.options
     if (!local.leads(shard)) return false
     return (this.routing.leaderOf(shard)?.node ?? self) === self
   }
 
-  /** The request is a read that the replica on this node may answer though it does not lead. */
+  /** Whether the request is a read that the local replica can serve at its closed timestamp. */
   private isHeldHere(shard: ShardId): boolean {
     const { read } = this.request
     if (read === undefined || !isOfAnyReplica(read)) return false
     return read.at !== 0 && read.at <= this.routing.options.local.closedUpTo(shard)
   }
 
-  /** The node to ask next in this round; undefined = none is left. */
+  /** The next node to try in this round; undefined = none is left. */
   private remoteTarget(slot: number): NodeId | undefined {
     const { self, cluster } = this.routing.options
     const leader = this.routing.leaderOf(this.shard)?.node
     const mayAskLeader = leader !== undefined && this.mayAsk(leader)
     if (mayAskLeader && this.routing.options.reaches(leader)) return leader
-    // The leader was elected here and is about to serve: no other node knows better, unless it
-    // takes too long.
+    // The local replica was elected and is about to serve. Other nodes are tried only if that takes
+    // too long.
     if (leader === self && this.rounds === 0) return undefined
     const { shards } = cluster.view
     const count = shards.replicaCountAt(slot)
@@ -229,8 +232,8 @@ export class Attempt implements CommandCall, ReadCall, WaitingRequest {
   }
 
   /**
-   * The node may not lead, or not hear. It has a moment, unless it turns out to be the leader and
-   * to answer.
+   * Starts the short timeout for a node that may not be the leader or may be unreachable. The
+   * timeout is ignored if the node turns out to be a reachable leader.
    */
   private guess(node: NodeId): void {
     const { scheduler, local, reaches } = this.routing.options
@@ -241,7 +244,7 @@ export class Attempt implements CommandCall, ReadCall, WaitingRequest {
     })
   }
 
-  // ---- news
+  // ---- routing updates
 
   mapChanged(): void {
     if (this.searching) this.again()
@@ -260,11 +263,11 @@ export class Attempt implements CommandCall, ReadCall, WaitingRequest {
     }
     const { asked } = this
     if (asked === undefined || (this.relayedTo ?? asked) === leader) return
-    // The command may be in the log of the node that was asked: from here on what is recorded is
-    // the answer.
+    // The command may be in the previous target's log, so only a recorded outcome is final from now
+    // on.
     if (this.isCommand) this.maybeLogged = true
     this.asked = undefined
-    this.lastRefusal = `node ${asked} led the shard and did not answer`
+    this.lastRefusal = `node ${asked}, the previous leader, did not respond`
     this.again()
   }
 
@@ -272,30 +275,30 @@ export class Attempt implements CommandCall, ReadCall, WaitingRequest {
     if (this.finished || this.asked !== node) return
     if (this.isCommand) this.maybeLogged = true
     this.asked = undefined
-    this.lastRefusal = `node ${node} did not answer`
+    this.lastRefusal = `node ${node} did not respond`
     this.goElsewhere(node)
   }
 
-  /** The deadline passed. */
+  /** Called when the deadline has passed. */
   expired(): void {
     this.registered = false
     if (this.finished) return
     const underWay = this.asked !== undefined
-    const why = underWay ? `node ${this.asked} has not answered` : this.lastRefusal
+    const why = underWay ? `node ${this.asked} has not responded` : this.lastRefusal
     const fate = (this.log || underWay) && this.isCommand
     const code = fate ? 'OUTCOME_UNKNOWN' : underWay ? 'DEADLINE' : 'NO_QUORUM'
     const consequence = fate
-      ? 'it may still happen: ask for the outcome of its id'
-      : 'nothing happened'
+      ? 'the request may still take effect: resolve its operation id'
+      : 'the request had no effect'
     this.finish({
       kind: 'failed',
       code,
-      message: `shard ${this.shard} did not answer in time (${why}); ${consequence}`,
+      message: `shard ${this.shard} did not respond in time (${why}); ${consequence}`,
       retryAfterMs: 0,
     })
   }
 
-  // ---- answers
+  // ---- responses
 
   answered(outcome: CommandOutcome): void {
     const { self } = this.routing.options
@@ -308,7 +311,7 @@ export class Attempt implements CommandCall, ReadCall, WaitingRequest {
     else this.finish(outcome)
   }
 
-  /** `relayed`: the answer may be that of the leader, behind the node. */
+  /** @param relayed the response may come from the leader behind `node` */
   private forwarded(node: NodeId, answer: ForwardAnswer, relayed: boolean): void {
     switch (answer.kind) {
       case 'reply':
@@ -336,13 +339,13 @@ export class Attempt implements CommandCall, ReadCall, WaitingRequest {
       return
     }
     this.asked = undefined
-    this.endRound('the shard changed its range')
+    this.endRound("the shard's token range has changed")
   }
 
   private refusedBy(node: NodeId, refusal: Refused): void {
     if (this.finished) return
     if (refusal.maybeLogged) this.maybeLogged = true
-    // Another node was asked meanwhile: the answer of that one counts.
+    // Another node has been tried since, and its response is the one that counts.
     if (this.asked !== node) return
     this.asked = undefined
     this.pause?.cancel()
@@ -352,7 +355,7 @@ export class Attempt implements CommandCall, ReadCall, WaitingRequest {
       this.notLed(node, refusal)
       return
     }
-    // A refusal outside the log is final only if no earlier attempt can have been logged.
+    // A rejection that is not in the log is final only if no earlier attempt can have been logged.
     const mayTellClient = !this.log || this.request.step || this.request.command === undefined
     if (ERROR_TABLE[code].retry === 'route' || !mayTellClient) {
       this.endRound(refusal.message, refusal.retryAfterMs)
@@ -362,7 +365,7 @@ export class Attempt implements CommandCall, ReadCall, WaitingRequest {
     this.finish({ kind: 'failed', code, message, retryAfterMs })
   }
 
-  /** The node does not lead, does not lead yet, or is not there. */
+  /** Handles a node that is not the leader, is not serving yet, or is unavailable. */
   private notLed(node: NodeId, { code, leader, term, message }: Refused): void {
     const { routing, shard } = this
     const { self, local } = routing.options
@@ -378,15 +381,18 @@ export class Attempt implements CommandCall, ReadCall, WaitingRequest {
 
   // ---- rounds
 
-  /** The scheduler comes between, so that two confused nodes cannot recurse. */
+  /**
+   * Tries the next node through the scheduler, so that two nodes that redirect to each other cannot
+   * cause recursion.
+   */
   private goElsewhere(refuser: NodeId): void {
     this.refusers = [...this.refusers, refuser]
     this.again(false)
   }
 
   /**
-   * No node is left to ask in this round, or asking makes no sense yet. A new round begins after a
-   * pause, or at news.
+   * Backs off because no node is left to try or a retry is pointless for now. The next round starts
+   * after the backoff, or earlier on a routing update.
    */
   private endRound(why: string, atLeastMs = 0): void {
     if (this.finished) return
@@ -406,11 +412,11 @@ export class Attempt implements CommandCall, ReadCall, WaitingRequest {
     this.setSearching(false)
     if (this.finished) return
     if (this.request.whole?.() === false) {
-      this.finish({ kind: 'scattered', maybeLogged: this.log })
+      this.finish({ kind: 'spans-shards', maybeLogged: this.log })
     } else this.go()
   }
 
-  /** Goes on in this turn of the scheduler, by default with a new round. */
+  /** Retries without delay through the scheduler, by default with a new round. */
   private again(newRound = true): void {
     if (this.finished) return
     this.setSearching(false)
@@ -450,5 +456,5 @@ export class Attempt implements CommandCall, ReadCall, WaitingRequest {
 }
 
 const NO_NODES: NodeId[] = []
-/** No key-value shard has the placement group's number. */
+/** A sentinel: no key-value shard has the placement group's id. */
 const NO_SHARD = PLACEMENT_SHARD

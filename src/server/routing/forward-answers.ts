@@ -1,4 +1,4 @@
-/** Answers requests of gateways on other nodes, for leaders on this one. */
+/** Serves the requests that gateways on other nodes forward to the shard leaders on this node. */
 import { MalformedBytes, UnknownKind } from '../../base/bytes.ts'
 import { answerMarginMs } from '../../base/answer-margin.ts'
 import type { Clock, Scheduler } from '../../base/clock.ts'
@@ -31,17 +31,17 @@ export interface ForwardAnswersOptions {
   readonly shards: Pick<LocalShards, 'submit' | 'read'>
   readonly clock: Clock
   readonly scheduler: Scheduler
-  /** The leader of the newest term that this node has heard of. */
+  /** The leader with the highest term known to this node. */
   readonly leaderOf: (shard: ShardId) => KnownLeader | undefined
-  /** Whether that node is asked and answers, as far as is known. */
+  /** Whether the node is reachable, as far as the failure detector knows. */
   readonly reaches: (node: NodeId) => boolean
   readonly transport: Pick<Transport, 'forward'>
 }
 
 /**
- * A gateway waits only so long, and then tells its client what it knows. So every request ends here
- * a margin before the time that the gateway gave it, and the gateway knows what this node knows.
- * Every answer names the leader, so that the gateway need not guess.
+ * The forwarding gateway must respond to its client by the deadline. Each request therefore expires
+ * here slightly before its timeout, so that the gateway still learns what this node knows.
+ * Responses include the leader's term or a leader hint, so that the gateway need not guess.
  */
 export class ForwardAnswers {
   private readonly options: ForwardAnswersOptions
@@ -52,7 +52,7 @@ export class ForwardAnswers {
     this.open = new Deadlines(options.clock, options.scheduler)
   }
 
-  /** Calls `respond` exactly once, now or later. */
+  /** Calls `respond` exactly once, synchronously or later. */
   answer(request: ForwardRequest, respond: (answer: ForwardAnswer) => void): void {
     const { clock, shards } = this.options
     if (request.relay && this.passOn(request, respond)) return
@@ -76,8 +76,8 @@ export class ForwardAnswers {
   }
 
   /**
-   * To the leader, which the asker cannot reach. False: it is here, not known, or cannot be reached
-   * from here, either.
+   * Relays the request to a leader that the sender cannot reach. Returns false if the leader is
+   * local, unknown, or unreachable from here too.
    */
   private passOn(request: ForwardRequest, respond: (answer: ForwardAnswer) => void): boolean {
     const { leaderOf, self, reaches, transport } = this.options
@@ -88,13 +88,15 @@ export class ForwardAnswers {
     return true
   }
 
-  /** No request is answered any more. */
+  /** Drops the deadlines of all pending requests without responding. */
   close(): void {
     this.open.drop()
   }
 }
 
-/** One request of a gateway. It implements both call shapes, so that it costs one object. */
+/**
+ * One forwarded request. It implements both call interfaces, so that it costs a single allocation.
+ */
 class Forwarded implements CommandCall, ReadCall, Expiring {
   readonly deadlineMs: number
   readonly log: boolean
@@ -125,7 +127,8 @@ class Forwarded implements CommandCall, ReadCall, Expiring {
     this.rangeEpoch = rangeEpoch
     this.respond = respond
     this.isCommand = command !== undefined
-    // The frame's bytes live on in the log entry: they must not be a view into a larger buffer.
+    // Copied because the bytes live on in the log entry, and a view would keep the whole frame
+    // alive.
     this.bytes = command === undefined ? NO_BYTES : Buffer.from(command)
     this.request = command === undefined ? decodeRead(read ?? NO_BYTES) : decodeCommand(this.bytes)
   }
@@ -160,8 +163,8 @@ class Forwarded implements CommandCall, ReadCall, Expiring {
 
   expired(): void {
     const { isCommand } = this
-    const consequence = isCommand ? 'it may still be logged' : 'nothing was read'
-    const message = `the leader did not finish in time, perhaps as it is cut off: ${consequence}`
+    const consequence = isCommand ? 'the request may still take effect' : 'nothing was read'
+    const message = `the leader did not finish in time and may be partitioned from its followers: ${consequence}`
     this.refuse(refused('DEADLINE', message, { maybeLogged: isCommand }))
   }
 
@@ -184,13 +187,15 @@ class Forwarded implements CommandCall, ReadCall, Expiring {
 
 const NO_BYTES = new Uint8Array(0)
 
-/** The answer says that the transaction has happened, and leaves out results that are too large. */
+/**
+ * Omits results that are too large to send. The reply still reports that the transaction committed.
+ */
 function withoutLargeResults(reply: CommandReply): CommandReply {
   if (reply.kind !== 'transacted') return reply
   return resultsBytes(reply.results) > ANSWER_BYTES_MAX ? { ...reply, results: [] } : reply
 }
 
-/** With NOT_LEADER this node may name itself, if it was elected and does not serve yet. */
+/** With `NOT_LEADER` this node may name itself, if it is elected but not serving yet. */
 function encodeRefusal(
   { code, message, maybeLogged, retryAfterMs }: Refused,
   leader: KnownLeader | undefined,

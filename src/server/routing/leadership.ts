@@ -1,12 +1,12 @@
-/** Finds out what a node can truly say of a shard's leader. */
+/** Determines what this node can reliably report about a shard's leader. */
 import type { NodeId, ShardId } from '../../base/ids.ts'
 import type { Descriptor } from '../../shard/descriptor.ts'
 import type { LocalShards } from './local-shards.ts'
 import type { ShardRouter } from './shard-router.ts'
 
 /**
- * `none`: a replica here knows no leader, and hears most of the others. `unknown`: this node cannot
- * tell.
+ * `none`: a local replica knows no leader although a majority of voters is live. `unknown`: this
+ * node has too little information.
  */
 export type Leadership =
   { readonly kind: 'led'; readonly by: NodeId } | { readonly kind: 'none' | 'unknown' }
@@ -16,7 +16,7 @@ interface LeadershipOptions {
   readonly router: Pick<ShardRouter, 'leaderOf'>
   readonly local: Pick<LocalShards, 'leads' | 'leaderOf'>
   readonly holds: (shard: ShardId) => boolean
-  /** Whether that node lives, as far as this one hears. */
+  /** Whether the node is live according to the failure detector. */
   readonly hears: (node: NodeId) => boolean
 }
 
@@ -24,7 +24,7 @@ export function leadershipOf(options: LeadershipOptions, descriptor: Descriptor)
   const { self, router, local, holds, hears } = options
   const { shard, replicas } = descriptor
   const by = router.leaderOf(shard)?.node
-  // A leader that is not heard any more may have lost its office.
+  // A leader whose node is no longer live may have been deposed.
   if (by !== undefined && (by === self ? local.leads(shard) : hears(by))) return { kind: 'led', by }
   const voters = replicas.filter(({ role }) => role === 'voter')
   const heard = voters.filter(({ node }) => node === self || hears(node))

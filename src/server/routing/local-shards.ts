@@ -1,17 +1,23 @@
-/** What the router needs of this node's own replicas. */
+/** The router's interface to the replicas on this node. */
 import type { ShardId, Timestamp } from '../../base/ids.ts'
 import type { CommandCall, ReadCall } from '../calls/calls.ts'
 import type { KnownLeader } from '../cluster/leader-table.ts'
 
 export interface LocalShards {
-  /** Whether the leader of this shard is here and serves. */
+  /** Whether the local replica is the serving leader of this shard. */
   leads(shard: ShardId): boolean
   submit(shard: ShardId, call: CommandCall): void
   read(shard: ShardId, call: ReadCall): void
-  /** The replica here answers reads of any replica up to this time; 0 = there is no replica. */
+  /**
+   * The timestamp up to which the local replica can serve follower reads; 0 = there is no local
+   * replica.
+   */
   closedUpTo(shard: ShardId): Timestamp
-  /** The leader that the local replica of the shard, if there is one, knows. */
+  /** The leader according to the local replica, if there is one. */
   leaderOf(shard: ShardId): KnownLeader | undefined
-  /** The supposed leader did not answer as one: a replica that sleeps here should look. */
+  /**
+   * Reports that the presumed leader did not respond as leader. A hibernating local replica wakes
+   * up and checks.
+   */
   doubtLeader(shard: ShardId): void
 }

@@ -1,24 +1,24 @@
-/** A request to a shard's leader, wherever that is, and how it ends. */
+/** A request for a shard's leader, local or remote, and its result. */
 import type { ErrorCode } from '../../base/errors.ts'
 import type { Command } from '../../shard/messages/command.ts'
 import type { CommandReply, Read, ReadReply } from '../../shard/messages/request.ts'
 
 export interface RoutedRequest {
-  /** The request goes to the shard that owns this token now. */
+  /** The request is sent to the shard that currently owns this token. */
   readonly token: number
   readonly command: Command | undefined
   readonly read: Read | undefined
   readonly deadlineMs: number
-  /** The id was sent before, by another gateway or attempt. */
+  /** The operation id has been sent before, by another gateway or attempt. */
   readonly resent: boolean
   /**
-   * True for a step of the commit protocol. Its caller treats refusals outside the log as hints,
-   * and wants to hear of them and of changed ranges at once.
+   * True for a message of the commit protocol. Its sender treats unlogged rejections as hints, and
+   * needs them and range changes reported immediately instead of retried.
    */
   readonly step: boolean
   /**
-   * Whether one shard still owns everything that is asked for. Must not throw. A request without
-   * this method asks for one token only.
+   * Whether one shard still owns all requested keys. Must not throw. A request without this method
+   * concerns a single token.
    */
   whole?(): boolean
   /** Called each time the request is sent to another node. Every copy may be executed. */
@@ -30,7 +30,7 @@ export interface RoutedRequest {
 export type RoutedResult =
   | { readonly kind: 'reply'; readonly reply: CommandReply }
   | { readonly kind: 'read'; readonly reply: ReadReply }
-  /** The deadline has passed, or another attempt cannot change the error. */
+  /** The deadline has passed, or the error is not retryable. */
   | {
       readonly kind: 'failed'
       readonly code: ErrorCode
@@ -38,7 +38,7 @@ export type RoutedResult =
       readonly retryAfterMs: number
     }
   /**
-   * The shard has split, and several shards own now what is asked for. `maybeLogged`: an attempt
-   * may have been logged all the same. Then what is recorded of the id is the answer.
+   * After a split, the requested keys span several shards. If `maybeLogged` is set, an attempt may
+   * still be in a Raft log, and the recorded outcome of the operation id decides.
    */
-  | { readonly kind: 'scattered'; readonly maybeLogged: boolean }
+  | { readonly kind: 'spans-shards'; readonly maybeLogged: boolean }

@@ -1,14 +1,13 @@
 /**
- * Whom to ask: brings a request to the leader of the shard that owns its token, here or on another
- * node.
+ * Routes a request to the leader of the shard that owns its token, on this node or another one.
  *
- * Terms order what is known of leaders (leader-table.ts). A refusal, an answer and news of other
- * nodes all say in which term a node leads, and only a newer term sends a request elsewhere. So no
- * request goes back to a leader that has a successor. A request may also wait at an old leader that
- * cannot answer, because its process stands still or its network is cut: it moves on when this node
- * hears of the successor.
+ * The leader cache is ordered by Raft term. Rejections, responses and leader announcements all
+ * carry the term in which a node leads, and only a higher term redirects a request. A request
+ * therefore never returns to a leader that is known to have a successor. A request may also be
+ * stuck at an old leader whose process is paused or partitioned; it is resent when this node learns
+ * of the successor.
  *
- * How one request looks for its leader is in attempt.ts, what waits meanwhile in
+ * The retry loop of one request is in attempt.ts, and the set of in-flight requests is in
  * waiting-requests.ts.
  */
 import type { NodeId, ShardId } from '../../base/ids.ts'
@@ -19,14 +18,14 @@ import type { RoutedRequest } from './routed-request.ts'
 import { WaitingRequests } from './waiting-requests.ts'
 
 export interface ShardRouterOptions extends RoutingOptions {
-  /** Another leader of the shard is known now, or none. */
+  /** Called when the known leader of a shard changes or becomes unknown. */
   readonly leaderChanged: (shard: ShardId) => void
 }
 
 export class ShardRouter implements Routing {
   readonly options: ShardRouterOptions
   readonly waiting: WaitingRequests
-  /** Leaders as heard from other nodes, and from replicas here. */
+  /** The leader cache, fed by other nodes and by local replicas. */
   private readonly leaders = new LeaderTable()
   private readonly stopListening: () => void
 
@@ -44,15 +43,16 @@ export class ShardRouter implements Routing {
   }
 
   /**
-   * A replica here, the leader itself or placement says who leads. Requests that look for the
-   * leader, or wait for an older one, go there, also when the leader was known and serves only now.
+   * Records a leader reported by a local replica, by the leader itself or by the placement group.
+   * Requests that are searching for it or waiting on an older leader are sent there. This also
+   * applies if the leader was already known but has only now started serving.
    */
   leaderFound(shard: ShardId, node: NodeId, term: number): void {
     if (this.leaders.take(shard, node, term)) this.options.leaderChanged(shard)
     this.callTo(shard, node)
   }
 
-  /** A node says which shards it leads. */
+  /** Records a leader announcement: the shards that `node` leads, and their terms. */
   leadersFound(node: NodeId, shards: readonly ShardId[], terms: readonly number[]): void {
     const led = new Set<ShardId>()
     for (const [at, shard] of shards.entries()) {
@@ -73,8 +73,9 @@ export class ShardRouter implements Routing {
   }
 
   /**
-   * A stream from the node broke, or the node does not answer. Requests that wait for its answer
-   * ask elsewhere. That the node led stays known: it may lead still, and would not say so again.
+   * Called when a stream from the node breaks or the node is unresponsive. Requests that are
+   * waiting for it try other nodes. The leader cache is kept, because the node may still be the
+   * leader and would not announce that again.
    */
   peerLost(node: NodeId): void {
     this.waiting.peerLost(node)

@@ -1,35 +1,35 @@
 /**
- * What waits: all requests of this gateway that are under way. They end by their deadlines, and
- * news of leaders, of the map and of broken streams move them on before that.
+ * The set of this gateway's in-flight routed requests. It enforces their deadlines, and notifies
+ * them of leader changes, shard map updates and lost peers.
  *
- * Some of them look for a leader. They are counted for each shard, so that many of them look less
- * often, and the first that is answered calls the others.
+ * Requests that are searching for a leader are counted per shard. A large number of them backs off
+ * longer, and the first one that succeeds wakes the others.
  */
 import type { Clock, Scheduler } from '../../base/clock.ts'
 import type { NodeId, ShardId } from '../../base/ids.ts'
 import { Deadlines, type Expiring } from '../calls/deadlines.ts'
 
 /**
- * What a request is to the leader that it looks for. Steps of the commit protocol are a sort of
- * their own: transactions that cannot be ended must not slow down clients.
+ * The classes in which searching requests are counted. Commit protocol messages have their own
+ * class, so that transactions that cannot finish do not slow down client requests.
  */
 export type Sort = 'read' | 'write' | 'step'
 
 export interface WaitingRequest extends Expiring {
-  /** The shard that owns its token by the map. */
+  /** The shard that owns the request's token according to the shard map. */
   readonly shard: ShardId
   mapChanged(): void
-  /** This node leads the request's shard. */
+  /** Called when `leader` is known to lead the request's shard. */
   leaderFound(leader: NodeId): void
-  /** The leader of that shard has answered a request of that sort. */
+  /** Called when the leader of `shard` has served a request of the given class. */
   served(shard: ShardId, sort: Sort): void
-  /** The node may not answer any more. */
+  /** Called when `node` may no longer respond. */
   peerLost(node: NodeId): void
 }
 
 export class WaitingRequests {
   private readonly open: Deadlines<WaitingRequest>
-  /** How many requests look for the leader of a shard. */
+  /** The number of requests searching for each shard's leader, by class. */
   private readonly searching: Readonly<Record<Sort, Map<ShardId, number>>> = {
     read: new Map(),
     write: new Map(),
@@ -48,7 +48,7 @@ export class WaitingRequests {
     this.open.remove(request)
   }
 
-  /** One more request looks for the leader of this shard, or one less. */
+  /** Adjusts the number of requests that are searching for this shard's leader. */
   countSearcher(shard: ShardId, sort: Sort, change: 1 | -1): void {
     const searching = this.searching[sort]
     const count = (searching.get(shard) ?? 0) + change
@@ -60,7 +60,7 @@ export class WaitingRequests {
     return this.searching[sort].get(shard) ?? 0
   }
 
-  // ---- news
+  // ---- routing updates
 
   mapChanged(): void {
     this.open.each((request) => request.mapChanged())
@@ -78,7 +78,10 @@ export class WaitingRequests {
     })
   }
 
-  /** A leader whose clock is wrong takes no commands, but answers reads. */
+  /**
+   * A served read wakes only other reads, because a leader with a wrong clock serves reads but
+   * rejects commands.
+   */
   served(shard: ShardId, sort: Sort): void {
     const { read, write, step } = this.searching
     const isAwaited = read.has(shard) || (sort !== 'read' && (write.has(shard) || step.has(shard)))
@@ -89,7 +92,7 @@ export class WaitingRequests {
     this.open.each((request) => request.peerLost(node))
   }
 
-  /** Every request expires now. */
+  /** Expires every request immediately. */
   close(): void {
     this.open.close()
   }

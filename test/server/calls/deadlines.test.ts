@@ -3,7 +3,7 @@ import sinon from 'sinon'
 import { systemClock, systemScheduler } from '../../../src/base/clock.ts'
 import { Deadlines, type Expiring } from '../../../src/server/calls/deadlines.ts'
 
-/** One bucket. */
+/** The width of one bucket, in milliseconds. */
 const LATE_MS = 4
 
 describe('deadlines', () => {
@@ -41,7 +41,7 @@ describe('deadlines', () => {
     }
   })
 
-  it('fire for what was past already when it was added', () => {
+  it('fire for an item whose deadline had passed when it was added', () => {
     clock.tick(10_000)
     const one = item(-5_000)
     deadlines.add(one)
@@ -49,7 +49,7 @@ describe('deadlines', () => {
     sinon.assert.calledOnce(one.expired)
   })
 
-  it('do not fire for what was taken out, be it past its deadline', () => {
+  it('do not fire for a removed item, even if its deadline has passed', () => {
     clock.tick(10_000)
     const [future, past] = [item(100), item(-5_000)]
     for (const one of [future, past]) {
@@ -61,7 +61,7 @@ describe('deadlines', () => {
     sinon.assert.notCalled(past.expired)
   })
 
-  it('fire for what is added while they fire, although its time is past', () => {
+  it('fire for an overdue item that is added by an expiry callback', () => {
     const second = item(0)
     const first = item(0, () => deadlines.add(second))
     deadlines.add(first)
@@ -70,7 +70,7 @@ describe('deadlines', () => {
     sinon.assert.calledOnce(second.expired)
   })
 
-  it('catch up in order after the process stood still', () => {
+  it('catch up in order after a process pause', () => {
     const [first, second] = [item(40), item(400)]
     deadlines.add(second)
     deadlines.add(first)
@@ -78,7 +78,7 @@ describe('deadlines', () => {
     sinon.assert.callOrder(first.expired, second.expired)
   })
 
-  it('need no timer while nothing waits, and begin anew when something does', () => {
+  it('run no timer while empty, and restart it when an item is added', () => {
     assert.equal(clock.countTimers(), 0)
     const [ended, expired] = [item(100), item(200)]
     for (const one of [ended, expired]) deadlines.add(one)
@@ -96,7 +96,7 @@ describe('deadlines', () => {
     sinon.assert.notCalled(ended.expired)
   })
 
-  it('need no timer ticks until the first is due, however far away', () => {
+  it('do not wake up before the earliest deadline, however distant it is', () => {
     const never = item(Infinity)
     const far = item(40 * 24 * 3600 * 1000)
     const soon = item(7)

@@ -13,7 +13,7 @@ import { encodeRead } from '../../../src/shard/messages/request-codec.ts'
 const TIMEOUT_MS = 2_000
 const UNREACHED = nodeId(3)
 
-describe('answers to requests of other gateways', () => {
+describe('the handler for forwarded requests', () => {
   let clock: sinon.SinonFakeTimers
   let calls: (CommandCall | ReadCall)[]
   let answers: ForwardAnswer[]
@@ -62,7 +62,7 @@ describe('answers to requests of other gateways', () => {
   })
   const command = encodeCommand({ kind: 'forget', ids: [] })
 
-  it('come from the leader behind this node where the asker cannot reach it, over one node only', () => {
+  it('relays a request to a leader that the sender cannot reach, over one hop only', () => {
     leader = { node: nodeId(2), term: 4 }
     ask({ command, read: undefined }, true)
     assert.deepEqual(
@@ -77,13 +77,13 @@ describe('answers to requests of other gateways', () => {
     leader = { node: nodeId(1), term: 6 }
     ask({ command, read: undefined }, true)
     assert.equal(passedOn.length, 1)
-    assert.equal(calls.length, 3, 'the others are answered here')
+    assert.equal(calls.length, 3, 'the others are handled locally')
   })
 
-  it('leave before the asking gateway itself must answer, and say of commands that they may be logged', () => {
+  it('responds before the sender’s deadline, and reports commands as possibly logged', () => {
     ask({ command: undefined, read })
     ask({ command, read: undefined })
-    // 5 % of two seconds, less the grain of deadlines.
+    // The margin is 5% of two seconds; 4 ms is the granularity of deadlines.
     clock.tick(TIMEOUT_MS - 100 - 4)
     assert.equal(answers.length, 0)
     clock.tick(8)
@@ -97,7 +97,7 @@ describe('answers to requests of other gateways', () => {
     )
   })
 
-  it('refuse a request with neither a command nor a read in it', () => {
+  it('rejects a request that has neither a command nor a read', () => {
     ask({ command: undefined, read: undefined })
     const [answer] = answers
     assert(answer?.kind === 'error')
@@ -105,7 +105,7 @@ describe('answers to requests of other gateways', () => {
     assert.equal(calls.length, 0)
   })
 
-  it('leave once: what the shard says later is dropped, and nothing is left waiting', () => {
+  it('responds once, drops a late reply from the shard and leaves nothing pending', () => {
     ask({ command, read: undefined })
     const [call] = calls
     assert.ok(call && 'answered' in call)

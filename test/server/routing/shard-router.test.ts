@@ -81,7 +81,7 @@ describe('the shard router', () => {
 
   afterEach(() => router.close())
 
-  /** The map: one shard on these nodes. */
+  /** Sets the shard map to one shard with replicas on these nodes. */
   function placeOn(...nodes: number[]): void {
     version++
     cluster.apply({
@@ -128,7 +128,7 @@ describe('the shard router', () => {
     })
     return {
       done,
-      /** How it ended; it must have, once. */
+      /** The request's result. Asserts that there is exactly one. */
       get result(): RoutedResult {
         sinon.assert.calledOnce(done)
         return done.firstCall.args[0]
@@ -176,7 +176,7 @@ describe('the shard router', () => {
       assert.equal(forwarded.length, 0)
     })
 
-    it('lets a replica here look for its leader where the node that it names does not lead', () => {
+    it('wakes the local replica if the node that it names is not the leader', () => {
       placeOn(9, 2, 3)
       local.leaderOf.returns(leader(2, 1))
       send()
@@ -185,7 +185,7 @@ describe('the shard router', () => {
       assert.deepEqual(local.doubtLeader.args, [[SHARD]])
     })
 
-    it('goes where a refusal points, and remembers it', async () => {
+    it('follows a leader hint and caches it', async () => {
       placeOn(1, 2, 3)
       const first = send()
       assert.equal(last().to, 1)
@@ -198,7 +198,7 @@ describe('the shard router', () => {
       assert.equal(last().to, 3)
     })
 
-    it('asks each replica once when nobody knows, then pauses', async () => {
+    it('tries each replica once if no leader is known, and then backs off', async () => {
       placeOn(1, 2, 3)
       send()
       for (let i = 0; i < 3; i++) {
@@ -207,14 +207,14 @@ describe('the shard router', () => {
       }
       assert.deepEqual(asked(), [1, 2, 3])
       await time.pass(10)
-      assert.deepEqual(asked(), [1, 2, 3], 'a pause')
+      assert.deepEqual(asked(), [1, 2, 3], 'backing off')
       await time.pass(20)
       assert.deepEqual(asked(), [1, 2, 3, 1], 'a new round')
     })
 
     for (const here of [undefined, 1, 2]) {
-      const whom = here === undefined ? 'nobody' : `node ${here}`
-      it(`does not chase two nodes that name each other, with a replica here that follows ${whom}`, async () => {
+      const whom = here === undefined ? 'no leader' : `node ${here}`
+      it(`does not loop between two nodes that name each other, with a local replica that follows ${whom}`, async () => {
         placeOn(1, 2, 9)
         local.leaderOf.returns(here === undefined ? undefined : leader(here, 1))
         send({}, 10_000)
@@ -224,13 +224,13 @@ describe('the shard router', () => {
           }
           await time.pass(1)
         }
-        assert(forwarded.length > 10, `asked ${forwarded.length} times: it does go on`)
-        // Two a round, and rounds at least 100 ms apart in the end.
+        assert(forwarded.length > 10, `asked ${forwarded.length} times: it must keep retrying`)
+        // Two requests per round, and rounds are eventually at least 100 ms apart.
         assert(forwarded.length < 50, `asked ${forwarded.length} times in 2 s`)
       })
     }
 
-    it('ends its pause at news of the leader, or of the map', async () => {
+    it('ends its backoff on a leader announcement or a shard map update', async () => {
       placeOn(1, 2)
       const rounds = async () => {
         for (let i = 0; i < 2; i++) {
@@ -254,7 +254,7 @@ describe('the shard router', () => {
       assert.equal(last().to, 3)
     })
 
-    describe('with a crowd', () => {
+    describe('with many concurrent requests', () => {
       const CROWD = 200
       let answered: number
 
@@ -276,18 +276,18 @@ describe('the shard router', () => {
         }
       }
 
-      it('asks each replica at a bounded pace, however many look for the leader', async () => {
+      it('bounds the request rate per replica, however many requests search for the leader', async () => {
         crowd()
         await nobodyLeadsFor(3_000)
         const before = forwarded.length
         await nobodyLeadsFor(5_000)
         const perSecond = (forwarded.length - before) / 5
-        // Each for itself, they would ask some 2 500 times a second.
-        assert(perSecond > 100, `asked ${perSecond} times a second: it does go on`)
+        // With independent backoff they would send about 2,500 requests per second.
+        assert(perSecond > 100, `asked ${perSecond} times a second: it must keep retrying`)
         assert(perSecond < 500, `asked ${perSecond} times a second`)
       })
 
-      it('lets all come when the first of them was answered', async () => {
+      it('wakes all requests when the first one succeeds', async () => {
         const all = crowd()
         await nobodyLeadsFor(3_000)
         const before = forwarded.length
@@ -298,7 +298,7 @@ describe('the shard router', () => {
         assert.equal(all.filter(({ done }) => done.called).length, 1)
       })
 
-      it('lets no steps of transactions that cannot be ended slow down a client', async () => {
+      it('does not let stuck commit protocol messages slow down a client request', async () => {
         crowd({ step: true })
         await nobodyLeadsFor(3_000)
         const command = write(operationId(2), put('key', 'of a client'))
@@ -306,12 +306,12 @@ describe('the shard router', () => {
         send({ command }, 60_000)
         await nobodyLeadsFor(4_000)
         const asked = forwarded.filter(({ request }) => bytes.equals(request.command!))
-        // Two replicas a round, and rounds at most 200 ms apart.
+        // Two replicas per round, and rounds are at most 200 ms apart.
         assert(asked.length > 40, `asked ${asked.length} times in 4 s`)
       })
     })
 
-    it('asks the node that a refusal names, though the replica here follows another one', async () => {
+    it('follows a leader hint even if the local replica follows another node', async () => {
       placeOn(1, 2, 9)
       local.leaderOf.returns(leader(1, 1))
       send()
@@ -320,7 +320,7 @@ describe('the shard router', () => {
       assert.deepEqual(asked(), [1, 2])
     })
 
-    it('never asks itself over the network', async () => {
+    it('never sends to itself over the network', async () => {
       placeOn(9, 2)
       local.leaderOf.returns({ node: SELF, term: 1 })
       send()
@@ -332,7 +332,7 @@ describe('the shard router', () => {
       assert(forwarded.every(({ to }) => to === 2))
     })
 
-    it('waits for a map', async () => {
+    it('waits for a shard map', async () => {
       const sent = send()
       assert.equal(forwarded.length, 0)
       placeOn(1)
@@ -341,7 +341,7 @@ describe('the shard router', () => {
       assert.equal(sent.code, 'ok')
     })
 
-    it('asks somebody else when the node it was sent to cannot be reached', async () => {
+    it('tries another node if the hinted one is unreachable', async () => {
       placeOn(1, 2, 3)
       router.leaderFound(SHARD, nodeId(3), 1)
       send()
@@ -350,7 +350,7 @@ describe('the shard router', () => {
       assert.equal(last().to, 1)
     })
 
-    it('asks elsewhere what a lost node has not answered, and goes on knowing who led', async () => {
+    it('resends the pending requests of a lost peer elsewhere, and keeps the cached leader', async () => {
       placeOn(1, 2, 3)
       router.leaderFound(SHARD, nodeId(2), 1)
       const sent = send()
@@ -358,7 +358,11 @@ describe('the shard router', () => {
       await time.pass(1)
       assert.deepEqual(asked(), [2, 1])
       assert.equal(last().request.log, true)
-      assert.equal(router.leaderOf(SHARD)?.node, 2, 'it may lead still, and would not say so again')
+      assert.equal(
+        router.leaderOf(SHARD)?.node,
+        2,
+        'it may still lead, and would not announce that again',
+      )
       refuse('NOT_LEADER', { leader: 2, term: 1 })
       await time.pass(1)
       refuse('NOT_LEADER')
@@ -373,7 +377,7 @@ describe('the shard router', () => {
     })
   })
 
-  describe('where a node stands still', () => {
+  describe('when a node is paused', () => {
     const read = {
       kind: 'get',
       keyspace: DEFAULT_KEYSPACE,
@@ -382,7 +386,7 @@ describe('the shard router', () => {
     } as const
     const rows = { kind: 'rows', rows: [], readAt: timestamp(5) } as const
 
-    it('takes a read to the new leader, and takes the first answer that comes', async () => {
+    it('resends a read to the new leader and accepts the first response', async () => {
       placeOn(1, 2)
       for (const [first, term] of [
         ['new', 1],
@@ -405,7 +409,7 @@ describe('the shard router', () => {
       }
     })
 
-    it('does not heed what the old leader refuses when it wakes up', async () => {
+    it('ignores a rejection from the old leader after it resumes', async () => {
       placeOn(1, 2)
       router.leaderFound(SHARD, nodeId(1), 1)
       const sent = send({ command: undefined, read })
@@ -426,7 +430,7 @@ describe('the shard router', () => {
       assert.equal(sent.done.callCount, 1)
     })
 
-    it('takes a write to the new leader, where only a recorded answer counts', async () => {
+    it('resends a write to the new leader and accepts only a recorded outcome', async () => {
       placeOn(1, 2)
       router.leaderFound(SHARD, nodeId(1), 1)
       const sent = send()
@@ -441,7 +445,7 @@ describe('the shard router', () => {
       assert.equal(sent.code, 'ok')
     })
 
-    it('takes a step of the commit protocol to the new leader, too', async () => {
+    it('also resends a commit protocol message to the new leader', async () => {
       placeOn(1, 2)
       router.leaderFound(SHARD, nodeId(1), 1)
       send({ step: true })
@@ -450,13 +454,14 @@ describe('the shard router', () => {
       assert.deepEqual(asked(), [1, 2])
     })
 
-    it('never goes back to it, whatever the new leader refuses and others say', async () => {
+    it('never returns to the old leader, despite rejections from the new one and stale hints', async () => {
       placeOn(1, 2, 3)
       router.leaderFound(SHARD, nodeId(1), 1)
       const sent = send({}, 10_000)
       router.leaderFound(SHARD, nodeId(2), 2)
       await time.pass(1)
-      // Elected, and not serving yet; placement and a replica here still know the old one.
+      // The new leader is elected but not serving; the placement group and the local replica still
+      // name the old one.
       for (let i = 0; i < 5; i++) {
         refuse('NOT_LEADER', { leader: 2, term: 2 })
         router.leaderFound(SHARD, nodeId(1), 1)
@@ -469,7 +474,7 @@ describe('the shard router', () => {
       assert.equal(sent.code, 'ok')
     })
 
-    it('asks the new leader again as soon as that serves', async () => {
+    it('retries the new leader as soon as it is serving', async () => {
       placeOn(1, 2)
       router.leaderFound(SHARD, nodeId(2), 2)
       send({}, 10_000)
@@ -484,7 +489,7 @@ describe('the shard router', () => {
       assert.equal(forwarded.length, before + 1)
     })
 
-    it('lets who is only guessed to lead think for a moment, and asks the others', async () => {
+    it('gives a guessed leader a short timeout, and then tries the others', async () => {
       placeOn(1, 2, 3)
       const sent = send({}, 10_000)
       await time.pass(300)
@@ -494,7 +499,7 @@ describe('the shard router', () => {
       assert.equal(sent.code, 'ok')
     })
 
-    it('waits for one that turns out to be the leader', async () => {
+    it('keeps waiting for a guessed node that turns out to be the leader', async () => {
       placeOn(1, 2, 3)
       send({}, 10_000)
       router.leaderFound(SHARD, nodeId(1), 4)
@@ -502,7 +507,7 @@ describe('the shard router', () => {
       assert.deepEqual(asked(), [1])
     })
 
-    it('asks the successor of a leader here that does not know of it', () => {
+    it('sends to the successor of a local leader that does not know it was deposed', () => {
       placeOn(9, 2)
       local.leads.returns(true)
       local.leaderOf.returns({ node: SELF, term: 1 })
@@ -511,7 +516,7 @@ describe('the shard router', () => {
       assert.deepEqual(asked(), [2])
     })
 
-    it('comes back to a leader here when the successor has resigned before that heard of it', async () => {
+    it('returns to the local leader if the successor steps down before the local leader learns of it', async () => {
       placeOn(9, 2)
       local.leads.returns(true)
       local.leaderOf.returns(leader(SELF, 5))
@@ -521,11 +526,11 @@ describe('the shard router', () => {
       refuse('NOT_LEADER')
       await time.pass(0)
       assert.equal(local.submit.callCount, 2)
-      // It may stand in a line there still (replica/waiting.ts).
+      // The call may still be in a lock wait queue there (`LockWaiters`).
       assert.equal(local.submit.secondCall.args[1], local.submit.firstCall.args[1])
     })
 
-    it('learns from answers and refusals, by their terms, and says so', async () => {
+    it('learns leaders from responses and rejections by term, and reports each change', async () => {
       placeOn(1, 2, 3)
       send()
       reply(DONE, 5)
@@ -539,7 +544,7 @@ describe('the shard router', () => {
       sinon.assert.callCount(leaderChanged, 2)
     })
 
-    it('stays where it is while nothing new is heard', async () => {
+    it('does not resend a request without new routing information', async () => {
       placeOn(1, 2)
       send({ command: undefined, read })
       router.leaderFound(SHARD, nodeId(1), 1)
@@ -548,8 +553,8 @@ describe('the shard router', () => {
     })
   })
 
-  describe('trying again', () => {
-    it('sends the same id and bytes, with the epoch of the newest map and the time that is left', async () => {
+  describe('retries', () => {
+    it('send the same id and bytes, with the latest epoch and the remaining timeout', async () => {
       placeOn(1)
       send()
       refuse('STALE_EPOCH')
@@ -568,7 +573,7 @@ describe('the shard router', () => {
       assert(last().request.timeoutMs <= 900)
     })
 
-    it('accepts recorded answers only, from when the command may have been logged', async () => {
+    it('accept only recorded outcomes once the command may have been logged', async () => {
       placeOn(1)
       const sent = send({}, 10_000)
       assert.equal(last().request.log, false)
@@ -585,7 +590,7 @@ describe('the shard router', () => {
       assert.equal(sent.code, 'ok')
     })
 
-    it('treats DEADLINE from a relay as an unknown outcome, as an older relay may still send', async () => {
+    it('treat DEADLINE from a relay as an unknown outcome, as an older relay may still send', async () => {
       placeOn(1, 2)
       router.leaderFound(SHARD, nodeId(1), 1)
       unreached.add(nodeId(1))
@@ -596,7 +601,7 @@ describe('the shard router', () => {
       assert.equal(sent.code, 'OUTCOME_UNKNOWN')
     })
 
-    it('accepts recorded answers only for what was sent before by somebody else', async () => {
+    it('accept only recorded outcomes for a resent request', async () => {
       placeOn(1)
       const sent = send({ resent: true })
       assert.equal(last().request.log, true)
@@ -607,14 +612,14 @@ describe('the shard router', () => {
       assert.equal(sent.code, 'ok')
     })
 
-    it('passes an unlogged refusal on where nothing can have been logged', () => {
+    it('return an unlogged rejection if no attempt can have been logged', () => {
       placeOn(1)
       const sent = send()
       refuse('OVERLOADED')
       assert.equal(sent.code, 'OVERLOADED')
     })
 
-    it('tells the commit protocol of every refusal, which is a hint there', async () => {
+    it('report every rejection to the commit protocol, which treats it as a hint', async () => {
       placeOn(1)
       const sent = send({ step: true })
       refuse('NOT_LEADER', { maybeLogged: true })
@@ -626,7 +631,7 @@ describe('the shard router', () => {
       assert.deepEqual(stale.result, { kind: 'reply', reply: { kind: 'stale-epoch' } })
     })
 
-    it('takes local refusals as it takes those of others', async () => {
+    it('treat local and remote rejections alike', async () => {
       placeOn(9, 2)
       local.leads.onFirstCall().returns(true)
       local.submit.callsFake((_, call) =>
@@ -647,14 +652,14 @@ describe('the shard router', () => {
       at: timestamp(0),
     } as const
 
-    it('does not know the fate of a write that is under way', async () => {
+    it('reports an unknown outcome for an in-flight write', async () => {
       placeOn(1)
       const sent = send()
       await time.pass(1_100)
       assert.equal(sent.code, 'OUTCOME_UNKNOWN')
     })
 
-    it('does not know the fate of a write that may have been logged by an earlier attempt', async () => {
+    it('reports an unknown outcome for a write that an earlier attempt may have logged', async () => {
       placeOn(1)
       const sent = send({}, 50)
       refuse('NO_QUORUM', { maybeLogged: true })
@@ -664,7 +669,7 @@ describe('the shard router', () => {
       assert.equal(sent.code, 'OUTCOME_UNKNOWN')
     })
 
-    it('does not know the fate of a write that somebody sent before, and that it never got through itself', async () => {
+    it('reports an unknown outcome for a resent write, even if this attempt reached no leader', async () => {
       placeOn(1)
       const sent = send({ resent: true }, 50)
       refuse('NOT_LEADER')
@@ -674,7 +679,7 @@ describe('the shard router', () => {
       assert.equal(sent.code, 'OUTCOME_UNKNOWN')
     })
 
-    it('says NO_QUORUM where no leader was found: nothing happened', async () => {
+    it('reports NO_QUORUM and no effect if no leader was found', async () => {
       placeOn(1)
       const sent = send({}, 40)
       refuse('NOT_LEADER')
@@ -684,20 +689,20 @@ describe('the shard router', () => {
       assert.equal(sent.code, 'NO_QUORUM')
     })
 
-    it('says DEADLINE where a leader did not answer a read', async () => {
+    it('reports DEADLINE if a leader did not respond to a read', async () => {
       placeOn(1)
       const sent = send({ command: undefined, read }, 40)
       await time.pass(100)
       assert.equal(sent.code, 'DEADLINE')
     })
 
-    it('says NO_QUORUM while there is no map at all', async () => {
+    it('reports NO_QUORUM while there is no shard map', async () => {
       const sent = send({}, 50)
       await time.pass(200)
       assert.equal(sent.code, 'NO_QUORUM')
     })
 
-    it('answers once, whatever comes later', async () => {
+    it('completes once and ignores later responses', async () => {
       placeOn(1)
       const sent = send({}, 50)
       await time.pass(200)
