@@ -1,14 +1,14 @@
-/** Which replicas are in the wrong, by what most of them say. */
+/** Decides by a majority vote over digests which replicas have diverged. */
 import type { NodeId } from '../../base/ids.ts'
 
 export type Verdict =
   | { readonly kind: 'equal' }
-  /** More than half of all that were compared agree; these do not. */
+  /** More than half of the compared replicas agree, and `nodes` differ from them. */
   | { readonly kind: 'minority'; readonly nodes: readonly NodeId[] }
-  /** They differ, and no majority agrees: of two replicas either may be the wrong one. */
+  /** The replicas differ and no majority agrees. With two replicas, either one may be corrupt. */
   | { readonly kind: 'unclear' }
 
-/** @param digests of each replica that was compared, by its node */
+/** @param digests the digest of each compared replica, by node */
 export function verdictOf(digests: ReadonlyMap<NodeId, string>): Verdict {
   const votes = new Map<string, number>()
   for (const digest of digests.values()) votes.set(digest, (votes.get(digest) ?? 0) + 1)

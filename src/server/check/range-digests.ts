@@ -1,9 +1,9 @@
 /**
- * Reads ranges of this node's replicas for digests (docs/design/03-storage.md "Replica check"), for
- * whoever compares them. That takes a while, so it happens in the background: a small page at a
- * time, at a bounded rate, from an engine snapshot that is held for one range only.
+ * Computes digests (checksums) of key ranges of this node's replicas for the replica consistency
+ * check. This is slow, so it runs in the background: one small page at a time, rate-limited, from
+ * an engine snapshot that is held for a single range only.
  *
- * The asker asks again until the answer is there. Work for which nobody asks any more is dropped.
+ * The requester polls until the digest is ready. A job that is no longer polled is abandoned.
  */
 import type { Clock, Scheduler } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
@@ -29,16 +29,19 @@ import {
 } from '../../storage/engine.ts'
 import { ByteRate } from '../snapshot/byte-rate.ts'
 
-/** Of all digests of the node together. */
+/** Read rate limit, shared by all digest jobs of the node. */
 const BYTES_PER_SECOND = 4 << 20
-/** What is decoded at once: well below a millisecond. */
+/** Rows and bytes decoded in one step, which takes well under a millisecond. */
 const PAGE = { limit: 256, maxBytes: 32 << 10 }
-/** Digests that are made at once; each holds an engine snapshot. */
+/** Maximum number of concurrent jobs. Each holds an engine snapshot. */
 const JOBS_MAX = 4
-/** The engine trails the log by some seconds; a replica that trails by more gives no digest. */
+/**
+ * How long a job waits for the engine to reach the requested state, in milliseconds. The engine
+ * normally trails the Raft log by a few seconds; a replica that lags longer returns no digest.
+ */
 const BEHIND_MS = 30_000
 const LOOK_AGAIN_MS = 250
-/** A digest is dropped if nobody has asked for it so long. */
+/** A job is abandoned when it has not been polled for this long, in milliseconds. */
 const FORGOTTEN_MS = 10_000
 
 interface Job {
@@ -63,7 +66,7 @@ export class RangeDigests {
     this.rate = new ByteRate(options.clock, options.scheduler, BYTES_PER_SECOND)
   }
 
-  /** Begins the digest, or hands it out. It is handed out once. */
+  /** Starts the job or polls it. A finished digest is returned once and then discarded. */
   answer(request: DigestRequest): DigestAnswer {
     const name = JSON.stringify(request)
     const askedMs = this.options.clock.monotonicMs()
@@ -102,13 +105,13 @@ export class RangeDigests {
         await snapshot.close()
       }
     } catch (error) {
-      // The engine refuses reads while the node stops.
+      // The engine rejects reads during shutdown.
       const stops = error instanceof RingKvError && error.code === 'SHUTTING_DOWN'
       if (!stops) fatal(error)
     }
   }
 
-  /** Waits until the engine holds the state that is asked for, but not for ever. */
+  /** Waits up to `CATCH_UP_TIMEOUT_MS` for the engine to contain the requested state. */
   private async caughtUp(job: Job, request: DigestRequest): Promise<void> {
     const { engine, clock, scheduler } = this.options
     const untilMs = clock.monotonicMs() + BEHIND_MS
@@ -152,7 +155,7 @@ export class RangeDigests {
     }
   }
 
-  /** Waits as long as these rows cost, and returns their bytes. */
+  /** Charges the rows to the rate limiter and returns their size in bytes. */
   private async paid(rows: readonly Row[]): Promise<number> {
     let bytes = 0
     for (const row of rows) bytes += rowBytes(row)

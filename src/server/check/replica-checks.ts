@@ -1,14 +1,13 @@
 /**
- * When replicas are compared, and what becomes of differences (docs/design/03-storage.md "Replica
- * check").
+ * Schedules replica consistency checks and turns the differences that they find into alarms.
  *
- * Each shard has its moment in every period, by its id, so that checks spread over the period. Who
- * leads the shard then, checks it: one shard after the other. A person may ask for a check at any
- * time.
+ * Each shard is due once per period, at an offset derived from its id, so that checks are spread
+ * over the period. The node that leads the shard at that time runs the check, one shard after
+ * another. An administrator can request a check at any time.
  *
- * A difference is an alarm until a later check finds none. Placement replaces a replica that is
- * named, and then the shard is checked again. Alarms stay with the leader: a node that
- * no longer leads the shard has the new leader check it, and forgets its own alarm.
+ * A difference raises an alarm until a later check finds none. Placement replaces a replica that an
+ * alarm names, and the shard is then checked again. Alarms follow the leader: a node that has lost
+ * leadership asks the new leader to run a check, and then clears its own alarm.
  */
 import type { Clock, Scheduler } from '../../base/clock.ts'
 import { keyText, type NodeId, type ShardId } from '../../base/ids.ts'
@@ -28,20 +27,20 @@ import type { KvReplica } from '../replica/kv-replica.ts'
 import type { RangeDigests } from './range-digests.ts'
 import { ShardCheck, type ShardCheckOptions } from './shard-check.ts'
 
-/** How often another node is asked about a check that it does. */
+/** Interval between polls of a check that runs on another node, in milliseconds. */
 const LOOK_AGAIN_MS = 5_000
-/** How often this node looks for shards whose moment has come, in cluster time. */
+/** Interval between searches for due shards, in microseconds of cluster time. */
 const LOOK_MICROS = 10_000_000
-/** Multiples of the golden ratio, without their whole parts, lie evenly between 0 and 1. */
+/** The fractional parts of multiples of the golden ratio are spread evenly over [0, 1). */
 const GOLDEN = 0.618_033_988_749_895
 
 export interface ReplicaChecksOptions {
   readonly self: NodeId
   readonly clock: Clock
   readonly scheduler: Scheduler
-  /** Cluster time, microseconds. */
+  /** Cluster time in microseconds. */
   readonly now: () => number
-  /** Each shard is checked once in so many milliseconds; 0 = only when a person asks. */
+  /** Interval between checks of one shard, in milliseconds; 0 = only on request. */
   readonly everyMs: number
   readonly settings: () => ShardSettings
   readonly transport: Pick<Transport, 'digest' | 'checkReplicas'>
@@ -55,11 +54,11 @@ export interface ReplicaChecksOptions {
 
 export class ReplicaChecks {
   private readonly options: ReplicaChecksOptions
-  /** The last check of each shard that this node has done. */
+  /** The latest check that this node ran for each shard. */
   private readonly checks = new Map<ShardId, ShardCheck>()
-  /** The last check that was done to its end, of shards where it found differences. */
+  /** The latest completed check of each shard for which it found differences. */
   private readonly alarming = new Map<ShardId, ShardCheck>()
-  /** Shards whose moment has come. */
+  /** Shards that are due for a check. */
   private readonly due = new Set<ShardId>()
   private lastLook: number | undefined
   private lastId = 0
@@ -78,7 +77,7 @@ export class ReplicaChecks {
     if (!this.isHandingOver && this.alarming.size > 0) void this.handOver()
   }
 
-  /** Begins a check, or says how one goes. */
+  /** Starts a check (id 0) or reports the progress of an existing one. */
   answer({ shard, check: id }: CheckRequest): CheckReport {
     const known = this.checks.get(shard)
     if (
@@ -87,22 +86,22 @@ export class ReplicaChecks {
     ) {
       return known.report
     }
-    if (id !== 0) return givenUp(shard, id, 'the node that checked the shard has restarted')
+    if (id !== 0) return givenUp(shard, id, 'the node that ran the check has restarted')
     const replica = this.options.replicaOf(shard)
-    if (replica?.serving !== true) return givenUp(shard, 0, 'the shard has another leader')
+    if (replica?.serving !== true) return givenUp(shard, 0, 'the shard leader has changed')
     const check = this.prepare(replica)
     void this.run(check)
     return check.report
   }
 
-  /** The differences that are known here, for placement and people. */
+  /** The differences known to this node, for the placement group and administrators. */
   alarms(): ReplicaAlarm[] {
     return [...this.alarming.values()].flatMap((check) => {
       return alarmsOf(check.report).filter(({ node }) => node === 0 || this.isHere(check, node))
     })
   }
 
-  /** Whether the node still has the replica that was compared. */
+  /** Whether `node` still has the replica that was compared. */
   private isHere({ descriptor }: ShardCheck, node: NodeId): boolean {
     const now = this.options.replicaOf(descriptor.shard)?.descriptor
     return (
@@ -110,14 +109,14 @@ export class ReplicaChecks {
     )
   }
 
-  /** A replica that differed has been replaced. */
+  /** Whether a diverged replica has been replaced since the check. */
   private isOutdated(check: ShardCheck): boolean {
     return check.report.differences.some(({ nodes }) => {
       return nodes.some((node) => !this.isHere(check, node))
     })
   }
 
-  /** Adds the shards that are led here and whose moment has passed since the last call. */
+  /** Marks the locally led shards whose scheduled time has passed since the last call. */
   private findDue(): void {
     const { everyMs, replicas, now } = this.options
     const before = this.lastLook
@@ -176,7 +175,7 @@ export class ReplicaChecks {
     return node === self ? digests.answer(request) : transport.digest(node, request)
   }
 
-  /** Has the new leaders of shards with alarms check them. */
+  /** For each shard with an alarm that another node now leads, asks that node to run a check. */
   private async handOver(): Promise<void> {
     this.isHandingOver = true
     for (const shard of this.alarming.keys()) {
@@ -198,7 +197,7 @@ export class ReplicaChecks {
         check = report.check
       }
     } catch {
-      // It does not answer: the next tick tries again, perhaps with another leader.
+      // The leader is unreachable. The next tick retries, possibly with another leader.
       return false
     }
   }
@@ -209,7 +208,7 @@ function givenUp(shard: ShardId, check: number, reason: string): CheckReport {
   return { shard, check, state: 'given-up', reason, ...counts, replicas: [], differences: [] }
 }
 
-/** One for each replica that differs, and one for all ranges without a majority. */
+/** One alarm per diverged replica, plus one for all ranges without a majority. */
 function alarmsOf({ shard, differences }: CheckReport): ReplicaAlarm[] {
   const alarms: ReplicaAlarm[] = []
   for (const node of new Set(differences.flatMap(({ nodes }) => nodes))) {
@@ -222,14 +221,14 @@ function alarmsOf({ shard, differences }: CheckReport): ReplicaAlarm[] {
   return alarms
 }
 
-/** @param others how many more ranges differ in the same way */
+/** @param others the number of additional ranges that differ in the same way */
 function textOf(shard: ShardId, difference: ReplicaDifference, others: number): string {
   const { first, last, nodes, keyspace } = difference
   const keys = first === last ? `at key ${name(first)}` : `from key ${name(first)} to ${name(last)}`
   const more = others === 0 ? '' : ` and in ${others} more ${others === 1 ? 'range' : 'ranges'}`
-  const where = `${keys} of keyspace ${keyspace}, in the order of tokens${more}`
+  const where = `${keys} of keyspace ${keyspace} (in token order)${more}`
   return nodes.length === 0
-    ? `the replicas of shard ${shard} differ ${where}, and no majority says which one is right`
+    ? `the replicas of shard ${shard} differ ${where}, and no majority agrees on the data`
     : `the replica of shard ${shard} on node ${nodes.join(' and ')} differs from the others ${where}`
 }
 

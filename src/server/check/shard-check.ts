@@ -1,11 +1,11 @@
 /**
- * One comparison of all replicas of a shard, by its leader (docs/design/03-storage.md "Replica
- * check"). It logs an entry without effects: what was applied up to there is compared. Then it goes
- * through the shard, range by range: its own replica says where a range ends, the others read the
- * same range.
+ * One consistency check of a shard, run by its leader. The leader commits a no-op entry, and the
+ * state applied up to that entry is what the replicas compare. It then walks the shard range by
+ * range: the local replica determines where a range ends, and the other replicas compute a digest
+ * of the same range.
  *
- * Whatever gets into its way ends it, a change of leaders or a split among it: the next check
- * comes. So nothing of it is stored.
+ * Any disruption, such as a leader change or a split, aborts the check. The next scheduled check
+ * starts over, so no progress is persisted.
  */
 import type { Clock, Scheduler } from '../../base/clock.ts'
 import {
@@ -37,39 +37,41 @@ import { verdictOf } from './majority.ts'
 
 const RANGE_BYTES = 4 << 20
 /**
- * History that will be out of retention within this time is not compared: it may be collected
- * while the replicas read.
+ * History that leaves retention within this time is not compared, because it may be garbage
+ * collected while the replicas read. In microseconds.
  */
 const READING_MICROS = 60_000_000
 const ASK_AGAIN_MS = 250
-/** A replica that has not answered for so long is left out. */
+/** A replica that has not responded for this long is excluded, in milliseconds. */
 const SILENT_MS = 30_000
-/** So often in a row garbage may be collected too soon. */
+/**
+ * Maximum number of consecutive retries of a range because garbage collection overtook the check.
+ */
 const RENEWALS_MAX = 10
-/** More of them are not named. */
+/** Maximum number of differences listed in a report. */
 const DIFFERENCES_MAX = 100
 
 export interface ShardCheckOptions {
   readonly clock: Clock
   readonly scheduler: Scheduler
-  /** Cluster time, microseconds. */
+  /** Cluster time in microseconds. */
   readonly now: () => number
   readonly settings: () => ShardSettings
   readonly digest: (node: NodeId, request: DigestRequest) => Promise<DigestAnswer>
-  /** Whether this very replica still leads its shard. */
+  /** Whether this replica instance is still the leader of its shard. */
   readonly leads: (replica: KvReplica) => boolean
-  /** A range differs. */
+  /** Called for each range in which the replicas differ. */
   readonly differs: (difference: ReplicaDifference) => void
 }
 
-/** Something has changed that the check relied on. */
+/** Thrown when a precondition of the check no longer holds. */
 class GivenUp extends Error {
-  override readonly name = 'GivenUp'
+  override readonly name = 'CheckAborted'
 }
 
 export class ShardCheck {
   readonly id: number
-  /** As it was when the check began. */
+  /** The descriptor at the start of the check. */
   readonly descriptor: Descriptor
   private readonly replica: KvReplica
   private readonly options: ShardCheckOptions
@@ -93,7 +95,7 @@ export class ShardCheck {
     this.replica = replica
     this.options = options
     this.rangeEpoch = epoch.range
-    // A learner may still be getting its state.
+    // Learners are skipped: they may still be receiving a snapshot.
     this.nodes = replicas.filter(({ role }) => role !== 'learner').map(({ node }) => node)
   }
 
@@ -105,7 +107,7 @@ export class ShardCheck {
     return { shard, check: this.id, state, reason, ...counts, replicas, differences }
   }
 
-  /** Resolves when the check has ended, however. */
+  /** Resolves when the check has completed or was aborted. */
   async run(): Promise<void> {
     try {
       let settled = await this.logged()
@@ -126,7 +128,7 @@ export class ShardCheck {
     return this.hasUnclear ? 'unclear' : 'equal'
   }
 
-  /** An entry without effects is applied here: the state behind it, for all replicas to show. */
+  /** Commits a no-op entry and returns the state after it, which all replicas then compare. */
   private logged(): Promise<SettledState> {
     const { replica, rangeEpoch } = this
     return new Promise((resolve, reject) => {
@@ -135,13 +137,13 @@ export class ShardCheck {
         answered: (outcome) => {
           const isApplied = outcome.kind === 'reply' && outcome.reply.kind === 'done'
           if (isApplied) resolve(settledState(replica.machine))
-          else reject(new GivenUp('the shard could not log the request'))
+          else reject(new GivenUp('the shard could not commit the check request'))
         },
       })
     })
   }
 
-  /** Returns the state that was compared last. */
+  /** Returns the state used for the last range, which is newer than `from` after a retry. */
   private async compareKeyspace(keyspace: KeyspaceId, from: SettledState): Promise<SettledState> {
     const { machine } = this.replica
     let settled = from
@@ -154,10 +156,11 @@ export class ShardCheck {
       const compared = await this.compareRange(range)
       if (compared === 'gone') {
         if (machine.wasDropped(keyspace)) break
-        throw new GivenUp('the shard has changed')
+        throw new GivenUp('the shard changed during the check')
       }
       if (compared === 'collected') {
-        if (++renewals > RENEWALS_MAX) throw new GivenUp('history is collected too soon')
+        if (++renewals > RENEWALS_MAX)
+          throw new GivenUp('history is garbage collected faster than it can be compared')
         settled = await this.logged()
         continue
       }
@@ -167,7 +170,7 @@ export class ShardCheck {
     return settled
   }
 
-  /** Replicas may remove what is older than this while they are asked. */
+  /** The timestamp up to which replicas may garbage collect while they compute their digests. */
   private collectedUpTo(keyspace: KeyspaceId, { settledAt }: SettledState): Timestamp {
     const { now, settings } = this.options
     const retention = settings().keyspaces.get(keyspace)?.retentionMicros ?? 0
@@ -182,7 +185,7 @@ export class ShardCheck {
     const self = this.replica.environment.self
     const own = await this.ask(self, { ...range, end: undefined, cutBytes: RANGE_BYTES })
     if (own?.kind === 'collected' || own?.kind === 'gone') return own.kind
-    if (own?.kind !== 'digest') throw new GivenUp('the leader is behind')
+    if (own?.kind !== 'digest') throw new GivenUp("the leader's storage engine lags behind its log")
     const others = this.nodes.filter((node) => node !== self && !this.silent.has(node))
     const digests = new Map([[self, own]])
     const answers = await Promise.all(
@@ -193,7 +196,7 @@ export class ShardCheck {
       if (answer?.kind === 'digest') digests.set(others[i]!, answer)
       else this.silent.add(others[i]!)
     }
-    if (digests.size === 1 && this.nodes.length > 1) throw new GivenUp('no other replica answers')
+    if (digests.size === 1 && this.nodes.length > 1) throw new GivenUp('no other replica responds')
     this.ranges += 1
     this.versions += own.versions
     this.bytes += own.bytes
@@ -217,13 +220,13 @@ export class ShardCheck {
     this.options.differs(difference)
   }
 
-  /** Undefined: the node is silent. */
+  /** Polls `node` until it has a result. Returns undefined if the node is unresponsive. */
   private async ask(node: NodeId, request: DigestRequest): Promise<DigestAnswer | undefined> {
     const { clock, scheduler, digest } = this.options
     let heardMs = clock.monotonicMs()
     for (;;) {
       const answer = await digest(node, request).catch(() => undefined)
-      if (!this.options.leads(this.replica)) throw new GivenUp('the shard has another leader')
+      if (!this.options.leads(this.replica)) throw new GivenUp('the shard leader has changed')
       if (answer !== undefined && answer.kind !== 'working') return answer
       const nowMs = clock.monotonicMs()
       if (answer !== undefined) heardMs = nowMs

@@ -1,21 +1,27 @@
-/** Spreads bytes over time, so that bulk leaves room for everything else on disk and network. */
+/**
+ * A byte rate limiter without burst capacity. It paces bulk transfers so that they leave disk and
+ * network bandwidth for foreground work.
+ */
 import type { Clock, Scheduler } from '../../base/clock.ts'
 
 export class ByteRate {
   private readonly clock: Clock
   private readonly scheduler: Scheduler
   private readonly bytesPerSecond: number
-  /** When all bytes that were let go so far are paid for. */
+  /** Monotonic time at which the next bytes may be released, in milliseconds. */
   private paidAtMs = 0
 
-  /** `bytesPerSecond` 0 = no limit. */
+  /** @param bytesPerSecond 0 = unlimited */
   constructor(clock: Clock, scheduler: Scheduler, bytesPerSecond: number) {
     this.clock = clock
     this.scheduler = scheduler
     this.bytesPerSecond = bytesPerSecond
   }
 
-  /** Resolves when these bytes may go: when those before them are paid for. */
+  /**
+   * Resolves when these bytes may be sent, which is when the time for all earlier bytes has
+   * elapsed.
+   */
   async take(bytes: number): Promise<void> {
     if (this.bytesPerSecond === 0) return
     const now = this.clock.monotonicMs()

@@ -1,16 +1,17 @@
 /**
- * One snapshot on its way into a replica: whether it can still succeed, and which offer follows it.
+ * Tracks one incoming Raft snapshot: whether it can still succeed, and which offer to handle next.
  *
  * The Raft core ignores a snapshot from an earlier term, and a dead sender may never close its
- * stream. So every wait for the sender ends as soon as the term has moved on or the sender is
- * unresponsive. Otherwise the replica would be closed to the new leader until a timeout.
+ * stream. Every wait for the sender therefore ends as soon as the term advances or the sender is
+ * unresponsive. Otherwise the replica could not accept a snapshot from the new leader until a
+ * timeout.
  */
 import type { Scheduler, Timer } from '../../base/clock.ts'
 import type { NodeId } from '../../base/ids.ts'
 import type { Message, Snapshot } from '../../raft/index.ts'
 import type { Replica } from '../multiraft/raft-group.ts'
 
-/** Interval between checks whether an incoming snapshot is still of use, in milliseconds. */
+/** Interval between checks whether an incoming snapshot is still useful, in milliseconds. */
 export const CHECK_MS = 100
 
 export interface Offer {
@@ -22,14 +23,16 @@ export interface Offer {
 
 export interface IncomingOptions {
   readonly scheduler: Scheduler
-  /** Whether the failure detector has had no sign of this node for several election timeouts. */
+  /**
+   * Whether the failure detector has received nothing from this node for several election timeouts.
+   */
   readonly isUnresponsive: (node: NodeId) => boolean
 }
 
 export class IncomingSnapshot {
   readonly offer: Offer
   private readonly options: IncomingOptions
-  /** The newest offer that has come since. */
+  /** The newest offer received during this transfer. */
   private queued: Offer | undefined
   private appliedWhenQueued = 0
 
@@ -38,7 +41,10 @@ export class IncomingSnapshot {
     this.options = options
   }
 
-  /** A leader repeats an offer only after ten seconds, so it must not be dropped. */
+  /**
+   * Queues an offer. It must not be dropped, because a leader repeats an offer only after ten
+   * seconds.
+   */
   queue(offer: Offer): void {
     if (offer.message.term < (this.queued ?? this.offer).message.term) return
     this.queued = offer
@@ -46,15 +52,17 @@ export class IncomingSnapshot {
   }
 
   /**
-   * The offer to take after this one. The response to a snapshot that arrived also settles the
-   * offers that its leader made before it was installed.
+   * The offer to handle next. The response to a received snapshot also covers the offers that the
+   * same leader made before it was installed.
    */
   nextOffer(arrived: Snapshot | undefined): Offer | undefined {
     const isSettled = arrived !== undefined && this.appliedWhenQueued < arrived.index
     return isSettled && !this.isSuperseded ? undefined : this.queued
   }
 
-  /** Whether the core will not restore this snapshot from now on, even if it still holds it. */
+  /**
+   * Whether the Raft core can no longer restore this snapshot, even if it still holds the message.
+   */
   cannotRestore({ index }: Snapshot): boolean {
     const { replica, message } = this.offer
     return replica.node.term > message.term || replica.node.commit >= index
@@ -74,7 +82,9 @@ export class IncomingSnapshot {
     })
   }
 
-  /** The chunks of the stream, until it is abandoned. The caller closes the stream. */
+  /**
+   * Yields the chunks of the stream until the transfer is abandoned. The caller closes the stream.
+   */
   async *read(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
     const iterator = chunks[Symbol.asyncIterator]()
     for (;;) {

@@ -1,30 +1,32 @@
 /**
- * How fast replicas may move, so that requests do not notice (docs/design/06-placement.md "Who
- * decides"). While this process answers late, or its disk writes slowly, snapshots get half of
- * their rate, and half of that a second later; afterwards they get it back little by little. What
- * replaces a lost replica keeps a quarter: until it is there, one more loss may take the shard's
- * majority.
+ * Adaptive throttling of snapshot transfers, so that replica moves do not hurt request latency. In
+ * every second in which the event loop lags or the disk is slow, the rate is halved; otherwise it
+ * recovers gradually. A snapshot that replaces a lost replica keeps at least a quarter of the rate,
+ * because until it completes, one more failure may cost the shard its quorum.
  */
 
-/** By so much things are done late, at most in a second. */
+/** The node is busy if the maximum event loop lag within a second exceeds this, in milliseconds. */
 const LATE_MS = 20
-/** Writes take so many times their usual time. */
+/** The node is busy if log writes take more than this multiple of their usual time. */
 const SLOW = 3
 const SHARE_MIN = 1 / 64
 const REPAIR_SHARE_MIN = 1 / 4
-/** Half the rate is regained in about seven seconds. */
+/** Growth factor per second. The rate doubles in about seven seconds. */
 const REGAIN = 1.1
 
 export class MovePace {
   private share = 1
 
-  /** Call once a second. `slowness`: how many times its usual time a log write takes. */
+  /**
+   * Call once per second.
+   * @param slowness the current log write latency as a multiple of its usual value
+   */
   look(lateMs: number, slowness: number): void {
     const isBusy = lateMs > LATE_MS || slowness > SLOW
     this.share = isBusy ? Math.max(SHARE_MIN, this.share / 2) : Math.min(1, this.share * REGAIN)
   }
 
-  /** The part of the full rate that a move gets now, above 0. */
+  /** The fraction of the full rate that a transfer may use now; always above 0. */
   shareOf(isRepair: boolean): number {
     return isRepair ? Math.max(REPAIR_SHARE_MIN, this.share) : this.share
   }

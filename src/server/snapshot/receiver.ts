@@ -1,16 +1,16 @@
 /**
- * Brings a snapshot in (docs/design/03-storage.md "Snapshot install"), in this order:
+ * Receives and installs Raft snapshots, in a crash-safe order:
  *
- * 1. The rows go into a fresh segment, and the engine is flushed.
+ * 1. The rows are written to a fresh segment (key prefix), and the engine is flushed.
  * 2. The Raft core accepts the snapshot.
- * 3. A mark goes into the log together with the hard state, and is durable.
- * 4. The staged `meta` row becomes the replica's, and the snapshot is acknowledged.
+ * 3. A snapshot mark is written durably to the Raft log, together with the hard state.
+ * 4. The staged `meta` row replaces the replica's, and the snapshot is acknowledged.
  *
- * After a crash, a mark that is newer than `meta` repeats the last step. Rows without a mark are
- * garbage; the next start deletes them.
+ * After a crash, a mark that is newer than `meta` causes the last step to be redone. Rows without a
+ * mark are garbage and are deleted at the next start.
  *
- * A shard receives one snapshot at a time. A transfer is abandoned as soon as it cannot succeed any
- * more (incoming.ts), and the offer of a new leader then takes its place.
+ * A shard receives one snapshot at a time. A transfer is abandoned as soon as it can no longer
+ * succeed (incoming.ts), and the offer of a new leader then replaces it.
  */
 import { assert } from '../../base/assert.ts'
 import { MalformedBytes } from '../../base/bytes.ts'
@@ -38,29 +38,37 @@ import type { Replica } from '../multiraft/raft-group.ts'
 import { CHECK_MS, IncomingSnapshot, type IncomingOptions, type Offer } from './incoming.ts'
 import { discardSegment } from './segment-garbage.ts'
 
-/** Placement keeps no rows under a segment. */
+/** The placement group stores no rows in a segment. */
 const NO_SEGMENT = segment(0)
 
-/** How long the rows of a broken transfer are kept: the next one may go on from there. */
+/**
+ * How long the rows of an interrupted transfer are kept so that it can be resumed, in milliseconds.
+ */
 const PARTIAL_MAX_MS = 60_000
-/** A staged snapshot that the core has neither accepted nor rejected blocks its shard this long. */
+/**
+ * How long a staged snapshot that the Raft core has neither accepted nor rejected blocks its shard,
+ * in milliseconds.
+ */
 const STAGED_MAX_MS = 30_000
-/** How long a replica asks a busy sender. After that the leader makes another offer. */
+/**
+ * How long a replica retries a busy sender, in milliseconds. After that the leader makes another
+ * offer.
+ */
 const TURN_WAIT_MAX_MS = 60_000
 
 interface Staged {
   readonly segment: Segment
   readonly index: number
-  /** Whether the core has accepted it: then its installation is under way. */
+  /** Whether the Raft core has accepted the snapshot, so that its installation is in progress. */
   accepted: boolean
 }
 
-/** Rows of a transfer that broke off. */
+/** The rows of an interrupted transfer. */
 interface Partial {
   readonly from: NodeId
   readonly index: number
   readonly segment: Segment
-  /** How many chunks are written. */
+  /** Number of chunks written. */
   readonly chunks: number
 }
 
@@ -70,7 +78,7 @@ export interface SnapshotReceiverOptions extends IncomingOptions {
   readonly random: Random
   readonly transport: Pick<Transport, 'fetchSnapshot'>
   readonly newSegment: () => Segment
-  /** Hands the message to the core, with the snapshot that was fetched. */
+  /** Passes the message, with the fetched snapshot, to the Raft core. */
   readonly step: (shard: ShardId, message: Message) => void
   readonly log: (message: string, fields: Record<string, unknown>) => void
 }
@@ -85,9 +93,9 @@ export class SnapshotReceiver {
     this.options = options
   }
 
-  /** A leader offers a snapshot. While another one is coming in, the newest offer waits for it. */
+  /** Handles a leader's snapshot offer. During another transfer, the newest offer is queued. */
   offered(from: NodeId, replica: Replica, message: Message): void {
-    // The core would ignore it.
+    // The Raft core would ignore it.
     if (message.term < replica.node.term) return
     const { shard } = replica
     const offer: Offer = { from, replica, message }
@@ -101,8 +109,8 @@ export class SnapshotReceiver {
   }
 
   /**
-   * Call at start. Finishes an installation whose mark is in the log and whose `meta` row was not
-   * written before the crash.
+   * Call at startup. Completes an installation whose mark is in the log but whose `meta` row was
+   * not written before the crash.
    */
   async redo(log: ShardLog): Promise<void> {
     const { engine } = this.options
@@ -116,30 +124,33 @@ export class SnapshotReceiver {
     const indexOf = (row: Buffer): number =>
       (shard === PLACEMENT_SHARD ? decodePlacementRow(row) : decodeMeta(row)).appliedIndex
     const meta = await engine.get(metaKey(shard))
-    // The same snapshot may have come again after it was installed, and the log may begin far
-    // behind it by now.
+    // The same snapshot may have been received again after it was installed, and the log may since
+    // have been truncated far past it.
     const isMadeGood = meta !== undefined && indexOf(meta) >= mark.index
-    // The staged row may be of a later snapshot, whose mark never became durable.
+    // The staged row may belong to a later snapshot whose mark never became durable.
     if (!isMadeGood && indexOf(staged) === mark.index) await this.activate(shard, true)
   }
 
-  /** The segment with the rows of a snapshot that the core has accepted. */
+  /** The segment that contains the rows of a snapshot that the Raft core has accepted. */
   segmentOf(shard: ShardId, snapshot: Snapshot): Segment {
     const staged = this.staged.get(shard)
-    assert(staged?.index === snapshot.index, () => `no rows of snapshot ${snapshot.index} are here`)
+    assert(
+      staged?.index === snapshot.index,
+      () => `the rows of snapshot ${snapshot.index} are not staged`,
+    )
     staged.accepted = true
     return staged.segment
   }
 
   /**
-   * The mark is durable: the staged `meta` row becomes the replica's. Returns that row.
-   * @param keepLists keep the old lists of garbage, as another replica in the old segment may still
-   *   have to copy its part
+   * Call once the mark is durable. Makes the staged `meta` row the replica's, and returns it.
+   * @param keepLists keep the old garbage lists, because another replica in the old segment may
+   *   still have to copy its entries
    */
   async activate(shard: ShardId, keepLists: boolean): Promise<Buffer> {
     const { engine } = this.options
     const meta = await engine.get(stagedMetaKey(shard))
-    assert(meta !== undefined, () => `the staged meta row of shard ${shard} is gone`)
+    assert(meta !== undefined, () => `the staged meta row of shard ${shard} is missing`)
     const old = await engine.get(metaKey(shard))
     const batch = new WriteBatch().put(metaKey(shard), meta).delete(stagedMetaKey(shard))
     if (old !== undefined && shard !== PLACEMENT_SHARD) {
@@ -153,10 +164,7 @@ export class SnapshotReceiver {
     return meta
   }
 
-  /**
-   * Whether a snapshot of the shard is on its way, from its first row to the last step of its
-   * installation.
-   */
+  /** Whether a snapshot of the shard is being received or installed. */
   isBusy(shard: ShardId): boolean {
     return this.incoming.has(shard) || this.staged.get(shard)?.accepted === true
   }
@@ -173,21 +181,21 @@ export class SnapshotReceiver {
       await this.untilDecided(incoming, snapshot)
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error)
-      this.options.log('a snapshot did not arrive', { shard, from, reason })
+      this.options.log('failed to receive a snapshot', { shard, from, reason })
     }
     this.incoming.delete(shard)
     const next = incoming.nextOffer(snapshot)
     if (next !== undefined) this.offered(next.from, next.replica, next.message)
   }
 
-  /** Waits until the staged snapshot is installed, or deletes its rows when it never will be. */
+  /** Waits until the staged snapshot is installed, or deletes its rows if it never will be. */
   private async untilDecided(incoming: IncomingSnapshot, snapshot: Snapshot): Promise<void> {
     const { clock, scheduler } = this.options
     const { shard, node } = incoming.offer.replica
     const staged = this.staged.get(shard)!
     const giveUpMs = clock.monotonicMs() + STAGED_MAX_MS
     while (clock.monotonicMs() < giveUpMs) {
-      // If the core has just restored it, `segmentOf` is called at the end of this turn.
+      // If the Raft core has just restored it, `segmentOf` is called at the end of this turn.
       const isLastChance = incoming.cannotRestore(snapshot)
       await new Promise<void>((resolve) => scheduler.afterTurn(resolve))
       if (isLastChance && !staged.accepted) return this.discardStaged(shard)
@@ -200,7 +208,10 @@ export class SnapshotReceiver {
     return new Promise((resolve) => void this.options.scheduler.after(delayMs, resolve))
   }
 
-  /** Placement's state is small: it comes inside the message, and is staged like a `meta` row. */
+  /**
+   * The placement group's state is small, so it arrives inside the message and is staged like a
+   * `meta` row.
+   */
   private async stageInline({ offer }: IncomingSnapshot): Promise<Snapshot> {
     const { engine, log } = this.options
     const { shard } = offer.replica
@@ -209,7 +220,7 @@ export class SnapshotReceiver {
     await engine.write(new WriteBatch().put(stagedMetaKey(shard), Buffer.from(snapshot.data)))
     await engine.flush()
     this.staged.set(shard, { segment: NO_SEGMENT, index: snapshot.index, accepted: false })
-    log('a snapshot arrived', { shard, index: snapshot.index, bytes: snapshot.data.length })
+    log('received a snapshot', { shard, index: snapshot.index, bytes: snapshot.data.length })
     return snapshot
   }
 
@@ -220,7 +231,7 @@ export class SnapshotReceiver {
     if (staged.segment !== NO_SEGMENT) await discardSegment(this.options.engine, staged.segment)
   }
 
-  /** Returns how many bytes came. */
+  /** Writes the streamed rows to the segment, and returns the number of bytes received. */
   private async writeRows(incoming: IncomingSnapshot, source: SnapshotSource, fresh: Segment) {
     const { from, replica } = incoming.offer
     const { shard } = replica
@@ -258,8 +269,8 @@ export class SnapshotReceiver {
   }
 
   /**
-   * The segment for the rows of this source: that of the broken transfer which it continues, or a
-   * new one.
+   * The segment for this source's rows: that of the interrupted transfer that it resumes, or a new
+   * one.
    */
   private async segmentFor(shard: ShardId, { header }: SnapshotSource): Promise<Segment> {
     const partial = this.partials.get(shard)
@@ -268,14 +279,15 @@ export class SnapshotReceiver {
       return this.options.newSegment()
     }
     const fits = partial?.index === header.index && partial.chunks === header.firstChunk
-    if (!fits) throw new MalformedBytes('a snapshot goes on that was never begun')
+    if (!fits)
+      throw new MalformedBytes('the sender resumed a snapshot transfer that is unknown here')
     this.partials.delete(shard)
     return partial.segment
   }
 
   /**
-   * Repeats the request while the sender is busy with others. The sender says when to ask again,
-   * and its offer stands as long as this replica asks.
+   * Fetches the snapshot, retrying after the sender's retry hint while it is busy. The offer stays
+   * valid as long as this replica keeps retrying.
    */
   private async fetch(incoming: IncomingSnapshot): Promise<Snapshot> {
     const { clock, random } = this.options
@@ -311,10 +323,10 @@ export class SnapshotReceiver {
       await engine.write(new WriteBatch().put(stagedMetaKey(shard), metaUnder(meta, fresh)))
       await engine.flush()
       this.staged.set(shard, { segment: fresh, index, accepted: false })
-      log('a snapshot arrived', { shard, from, index, bytes, firstChunk })
+      log('received a snapshot', { shard, from, index, bytes, firstChunk })
       return { index, term, confState, data: new Uint8Array() }
     } catch (error) {
-      // Closing the stream frees the sender's slot. It may be dead, so nothing waits for it.
+      // Closing the stream frees the sender's slot. The sender may be dead, so this is not awaited.
       opening.then(({ chunks }) => chunks[Symbol.asyncIterator]().return?.()).catch(() => undefined)
       throw error
     }

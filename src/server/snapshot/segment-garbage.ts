@@ -1,7 +1,7 @@
 /**
- * Finds rows that belong to no replica: they are of snapshots that were never installed, or of
- * replicas that are gone. The rows of a snapshot go into a fresh segment. So a segment that no
- * replica names is garbage as a whole, and the first row of each segment is enough to find it.
+ * Deletes orphaned rows: those of snapshots that were never installed and of replicas that were
+ * removed. A snapshot's rows are always written to a fresh segment. A segment that no replica
+ * references is therefore garbage as a whole, and one seek per segment is enough to find it.
  */
 import { segment, type Segment } from '../../base/ids.ts'
 import { SEGMENT_BYTES, SEGMENT_OFFSET, TABLE } from '../../shard/rows/keys.ts'

@@ -1,15 +1,15 @@
 /**
- * Gives a replica's state to a follower that fell behind the log (docs/design/03-storage.md,
- * docs/design/02-raft.md "Log lifecycle"). Everything comes from one engine snapshot, at the
- * applied index that stands in it. The follower asks for it; the Raft core is told how the transfer
- * ended.
+ * Streams Raft snapshots to followers that have fallen behind the truncated log. All data comes
+ * from one engine snapshot, at the applied index stored in it. The leader sends an offer, the
+ * follower pulls the data, and the result is reported to the Raft core.
  *
- * A follower that never asks, or stops taking, is given up after a while and gets another offer.
- * Its stream may end before it asks for the first row, and then no error reports that. An offer
- * ends with the term in which it was made, because the follower would ignore its snapshot.
+ * A follower that never fetches the snapshot, or stops reading, times out and gets another offer.
+ * The timeout is needed because a stream that ends before the first chunk is requested reports no
+ * error. An offer expires with the term in which it was made, because the follower would ignore its
+ * snapshot.
  *
- * When a stream breaks, the state that the follower was getting is kept for a while. If the log
- * still reaches back to it, the next offer continues the transfer.
+ * When a stream breaks, its engine snapshot is retained for a while. If the log still reaches back
+ * to that index, the next offer resumes the transfer.
  */
 import type { Clock, Scheduler } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
@@ -26,36 +26,42 @@ import type { Peers } from '../peers/peers.ts'
 import { SnapshotTransfer } from './transfer.ts'
 
 /**
- * A follower that does not ask for an offered snapshot, or for its first chunk, within this time
- * gets another offer.
+ * A follower that does not request an offered snapshot, or its first chunk, within this many
+ * milliseconds gets another offer.
  */
 const PATIENCE_MS = 10_000
 /**
- * A transfer ends when no chunk was asked for within this time. Receivers wait less long for a
- * chunk.
+ * A transfer fails when no chunk is requested for this long, in milliseconds. Receivers time out
+ * sooner.
  */
 const STALL_MS = 60_000
-/** How long a broken transfer is kept. Meanwhile its engine snapshot holds back compaction. */
+/**
+ * How long an interrupted transfer is retained, in milliseconds. Its engine snapshot holds back
+ * compaction meanwhile.
+ */
 const KEPT_MS = 30_000
-/** When a follower asks again if all transfers are in use. Its offer stands meanwhile. */
+/**
+ * The retry hint for a follower when all transfer slots are in use, in milliseconds. Its offer
+ * stays valid.
+ */
 const RETRY_AFTER_MS = 500
 
 interface Offer {
   readonly shard: ShardId
   readonly to: ReplicaId
-  /** The term in which this node led the shard when it made the offer. */
+  /** The term in which this node, as leader, made the offer. */
   readonly term: number | undefined
-  /** When the offer was made, or its transfer last progressed. */
+  /** Monotonic time of the offer or of the transfer's last progress, in milliseconds. */
   sinceMs: number
   fetching: boolean
-  /** Whether the follower has asked for a chunk. */
+  /** Whether the follower has requested a chunk. */
   begun: boolean
   transfer: SnapshotTransfer | undefined
-  /** Whether the transfer has ended, complete or not. */
+  /** Whether the transfer has ended, successfully or not. */
   over: boolean
 }
 
-/** A broken transfer. */
+/** An interrupted transfer that can be resumed. */
 interface Kept {
   readonly transfer: SnapshotTransfer
   readonly sinceMs: number
@@ -68,14 +74,14 @@ export interface SnapshotSenderOptions {
   readonly peers: Pick<Peers, 'isLive'>
   readonly clock: Clock
   readonly scheduler: Scheduler
-  /** The most transfers at once. */
+  /** Maximum number of concurrent transfers. */
   readonly concurrentMax: number
-  /** The rate of all transfers together; 0 = no limit. */
+  /** Combined rate limit of all transfers; 0 = unlimited. */
   readonly bytesPerSecond: number
-  /** By how much this process was late since the last call, at most. */
+  /** The maximum event loop lag since the last call, in milliseconds. */
   readonly lateMs: () => number
   readonly replica: (shard: ShardId) => KvReplica | undefined
-  /** Index of the first entry that this node's log of the shard still has. */
+  /** The index of the oldest entry in this node's Raft log of the shard. */
   readonly firstIndexOf: (shard: ShardId) => number
 }
 
@@ -84,8 +90,8 @@ export class SnapshotSender {
   private readonly offers = new Map<string, Offer>()
   private readonly kept = new Map<string, Kept>()
   /**
-   * Offers whose transfer is under way, even if a later offer to the same follower has replaced
-   * them.
+   * Offers with a transfer in progress, including those that a later offer to the same follower has
+   * replaced.
    */
   private readonly sending = new Set<Offer>()
   private readonly rate: ByteRate
@@ -97,8 +103,8 @@ export class SnapshotSender {
   }
 
   /**
-   * What the Raft core may offer now: the state as applied. The transfer sends that state or a
-   * newer one.
+   * The snapshot metadata for the Raft core to offer: the applied state. The transfer sends that
+   * state or a newer one.
    */
   snapshotOf(shard: ShardId): Snapshot | 'fetching' {
     const replica = this.options.replica(shard)
@@ -114,7 +120,7 @@ export class SnapshotSender {
     this.offers.set(offerKey(shard, to), { shard, to, term, sinceMs, ...state })
   }
 
-  /** A follower asks for the snapshot that was offered to it. */
+  /** Handles a follower's request for the snapshot that it was offered. */
   async send({ shard, replica: to, resume }: SnapshotRequest): Promise<SnapshotSource> {
     const { clock } = this.options
     const offer = this.offers.get(offerKey(shard, to))
@@ -126,12 +132,12 @@ export class SnapshotSender {
     }
     offer.sinceMs = clock.monotonicMs()
     if ((this.options.replica(shard)?.machine.inherits.length ?? 0) > 0) {
-      const message = `shard ${shard} was split off just now and still copies lists`
+      const message = `shard ${shard} was just created by a split and is still copying its garbage lists`
       throw new RingKvError('OVERLOADED', message, { retryAfterMs: RETRY_AFTER_MS })
     }
     this.endDeposed()
     if (this.sending.size >= this.options.concurrentMax) {
-      const message = `${this.sending.size} snapshots are being sent already`
+      const message = `${this.sending.size} snapshots are already being sent`
       throw new RingKvError('OVERLOADED', message, { retryAfterMs: RETRY_AFTER_MS })
     }
     offer.fetching = true
@@ -141,14 +147,14 @@ export class SnapshotSender {
       const transfer = known ?? (await this.freeze(shard))
       if (offer.over) {
         await transfer.close()
-        throw new RingKvError('NOT_LEADER', `the offer of a snapshot of shard ${shard} has ended`)
+        throw new RingKvError('NOT_LEADER', `the snapshot offer for shard ${shard} has expired`)
       }
       offer.transfer = transfer
       return transfer.from(
         known === undefined ? 0 : resume!.chunks,
         async (bytes) => {
           offer.begun = true
-          // While moves get a part of the rate only, a byte costs as much as several.
+          // While transfers are throttled, each byte is charged at a multiple.
           await this.rate.take(bytes / this.pace.shareOf(this.isRepair(shard)))
           offer.sinceMs = clock.monotonicMs()
         },
@@ -160,7 +166,10 @@ export class SnapshotSender {
     }
   }
 
-  /** Call once a second. Gives up followers that never came, or that went away. */
+  /**
+   * Call once per second. Updates the throttle, and times out followers that never fetched or have
+   * stalled.
+   */
   tick(): void {
     const { clock, driver, lateMs } = this.options
     const now = clock.monotonicMs()
@@ -186,13 +195,13 @@ export class SnapshotSender {
     return node === undefined || !node.isLeader || node.term !== term
   }
 
-  /** Whether the follower's node is silent. When it comes back, it may continue the transfer. */
+  /** Whether the follower's node is not live. It can resume the transfer when it returns. */
   private isLost({ shard, to }: Offer): boolean {
     const place = this.options.replica(shard)?.nodeOf(to)
     return place === undefined || !this.options.peers.isLive(place)
   }
 
-  /** Whether a voter of the shard is silent: the snapshot makes its loss good. */
+  /** Whether a voter of the shard is not live, in which case the snapshot restores redundancy. */
   private isRepair(shard: ShardId): boolean {
     const { peers, replica } = this.options
     const { replicas = [] } = replica(shard)?.descriptor ?? {}
@@ -208,7 +217,8 @@ export class SnapshotSender {
   }
 
   /**
-   * The kept transfer, if the follower wants to continue it and the log reaches back to its index.
+   * The retained transfer, if the follower wants to resume it and the log still reaches back to its
+   * index.
    */
   private takeKept(
     { shard, to }: Offer,
@@ -249,7 +259,7 @@ export class SnapshotSender {
 
   private report(offer: Offer, complete: boolean): void {
     const key = offerKey(offer.shard, offer.to)
-    // This node may have offered another snapshot meanwhile: that offer reports for itself.
+    // This node may have made a newer offer since, which reports its own result.
     if (this.offers.get(key) !== offer) return
     this.offers.delete(key)
     this.options.driver.replica(offer.shard)?.node.reportSnapshot(offer.to, complete)

@@ -1,7 +1,7 @@
 /**
- * A replica's state as of one moment, chunk by chunk. It remembers where each chunk began that was
- * handed out. So a broken transfer can go on with the next chunk, as long as this frozen view is
- * kept.
+ * Streams a replica's state from one engine snapshot, chunk by chunk. It records the start key of
+ * each chunk, so that an interrupted transfer can resume at any chunk boundary while the engine
+ * snapshot is retained.
  */
 import { assert } from '../../base/assert.ts'
 import { RingKvError } from '../../base/errors.ts'
@@ -16,14 +16,14 @@ import { scanPages, type EngineSnapshot, type Row, type ScanRange } from '../../
 const CHUNK_ROWS = 512
 const CHUNK_BYTES = 1 << 20
 
-/** Where a chunk begins: the range, and the key in it. */
+/** The start of a chunk: the index of a key range, and a key in it. */
 interface Place {
   readonly range: number
   readonly gte: Buffer
 }
 
 export class SnapshotTransfer {
-  /** The index of the last entry whose effects are in the state. */
+  /** The index of the last entry whose effects are in the snapshot. */
   readonly index: number
   private readonly snapshot: EngineSnapshot
   private readonly header: Omit<SnapshotHeader, 'firstChunk'>
@@ -31,7 +31,7 @@ export class SnapshotTransfer {
   private readonly starts: Place[]
   private isClosed = false
 
-  /** Takes the engine snapshot over, and closes it with `close`. */
+  /** Takes ownership of the engine snapshot; `close` releases it. */
   static async of(snapshot: EngineSnapshot, shard: ShardId): Promise<SnapshotTransfer> {
     const meta = await snapshot.get(metaKey(shard))
     assert(meta !== undefined, () => `shard ${shard} has no meta row`)
@@ -48,14 +48,14 @@ export class SnapshotTransfer {
     this.starts = [{ range: 0, gte: this.ranges[0]!.gte }]
   }
 
-  /** Whether a follower that has the first `chunks` chunks can go on from there. */
+  /** Whether a follower that has the first `chunks` chunks can resume from there. */
   reaches(chunks: number): boolean {
     return chunks < this.starts.length
   }
 
   /**
-   * Everything from chunk `first` on. `pace` is awaited before each chunk leaves; `ended` is called
-   * once.
+   * Streams all chunks starting at `first`. `pace` is awaited before each chunk is sent, and
+   * `ended` is called once.
    */
   from(
     first: number,
@@ -71,10 +71,13 @@ export class SnapshotTransfer {
     return this.snapshot.close()
   }
 
-  /** A follower may ask for more after it was given up. That is not an engine failure. */
+  /**
+   * A follower may request more after its transfer was aborted. That must not count as an engine
+   * failure.
+   */
   iterate(range: ScanRange): Promise<Row[]> {
     if (!this.isClosed) return this.snapshot.iterate(range)
-    return Promise.reject(new RingKvError('NOT_LEADER', 'the snapshot transfer was given up'))
+    return Promise.reject(new RingKvError('NOT_LEADER', 'the snapshot transfer was aborted'))
   }
 
   private async *chunks(

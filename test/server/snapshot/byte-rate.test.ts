@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { ByteRate } from '../../../src/server/snapshot/byte-rate.ts'
 import { FakeTime } from '../../client/fake-time.ts'
 
-describe('a byte rate', () => {
+describe('a byte rate limiter', () => {
   let time: FakeTime
   let gone: number[]
 
@@ -16,13 +16,13 @@ describe('a byte rate', () => {
     for (const size of sizes) void rate.take(size).then(() => gone.push(time.monotonicMs() - start))
   }
 
-  it('lets each go when those before it are paid for', async () => {
+  it('releases each request when the time for earlier bytes has elapsed', async () => {
     send(new ByteRate(time, time, 1_000), 500, 100, 1_000, 1)
     await time.pass(5_000)
     assert.deepEqual(gone, [0, 500, 600, 1_600])
   })
 
-  it('saves nothing up', async () => {
+  it('accumulates no burst capacity while idle', async () => {
     const rate = new ByteRate(time, time, 1_000)
     send(rate, 10)
     await time.pass(60_000)
@@ -32,7 +32,7 @@ describe('a byte rate', () => {
     assert.deepEqual(gone, [0, 1_000])
   })
 
-  it('of nothing is none', async () => {
+  it('is unlimited at a rate of 0', async () => {
     send(new ByteRate(time, time, 0), 1e9, 1e9)
     await time.settle()
     assert.deepEqual(gone, [0, 0])

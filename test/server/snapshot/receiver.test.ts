@@ -1,6 +1,6 @@
 /**
- * What a start does with a snapshot whose installation a crash may have cut short.
- * snapshots.test.ts has whole installations.
+ * Crash recovery of an interrupted snapshot installation. Complete installations are tested in
+ * snapshots.test.ts.
  */
 import assert from 'node:assert/strict'
 import { PLACEMENT_SHARD, segment } from '../../../src/base/ids.ts'
@@ -25,13 +25,13 @@ function row(appliedIndex: number): Buffer {
 }
 
 interface Left {
-  /** Applied index of the state in the engine; undefined = there is none. */
+  /** The applied index of the state in the engine; undefined = there is none. */
   readonly state: number | undefined
   readonly staged: number | undefined
   readonly mark: number | undefined
 }
 
-/** The applied index of the state with which the start goes on. */
+/** The applied index of the replica's state after recovery. */
 async function stateAfterStart({ state, staged, mark }: Left): Promise<number | undefined> {
   const engine = new MemoryStore().open()
   const batch = new WriteBatch()
@@ -44,10 +44,10 @@ async function stateAfterStart({ state, staged, mark }: Left): Promise<number | 
     clock: time,
     scheduler: time,
     random: new SeededRandom(1),
-    transport: { fetchSnapshot: () => assert.fail('nothing is fetched at a start') },
+    transport: { fetchSnapshot: () => assert.fail('nothing is fetched at startup') },
     isUnresponsive: () => false,
     newSegment: () => segment(1),
-    step: () => assert.fail('the core is not there yet'),
+    step: () => assert.fail('the Raft core does not exist yet'),
     log: () => undefined,
   })
   const log: Pick<ShardLog, 'shard' | 'snapshotMark'> = {
@@ -60,18 +60,18 @@ async function stateAfterStart({ state, staged, mark }: Left): Promise<number | 
   return found === undefined ? undefined : decodePlacementRow(found).appliedIndex
 }
 
-describe('a start after a snapshot', () => {
+describe('startup after a snapshot', () => {
   it('finishes an installation whose mark is durable', async () => {
     assert.equal(await stateAfterStart({ state: 21, staged: 43, mark: 43 }), 43)
     assert.equal(await stateAfterStart({ state: undefined, staged: 43, mark: 43 }), 43)
   })
 
-  it('leaves alone what was staged without a mark, or behind the marked one', async () => {
+  it('ignores a staged snapshot that has no mark or is newer than the mark', async () => {
     assert.equal(await stateAfterStart({ state: 21, staged: 43, mark: undefined }), 21)
     assert.equal(await stateAfterStart({ state: 43, staged: 51, mark: 43 }), 43)
   })
 
-  it('does not go back to a snapshot that came again after it had been installed', async () => {
+  it('does not roll back to a snapshot that was received again after its installation', async () => {
     assert.equal(await stateAfterStart({ state: 44, staged: 43, mark: 43 }), 44)
   })
 })

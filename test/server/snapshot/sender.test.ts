@@ -12,7 +12,10 @@ import { SHARD, TestReplica } from '../../shard/replica.ts'
 
 const FOLLOWER = replicaId(2)
 
-/** A sender whose follower has been offered a snapshot, and what the Raft core is told of it. */
+/**
+ * A sender that has offered a snapshot to a follower, and the results that it reports to the Raft
+ * core.
+ */
 async function offering() {
   const { engine: rows, machine } = new TestReplica()
   const engine = new MemoryStore().open()
@@ -55,7 +58,7 @@ async function offering() {
 const request = { shard: SHARD, replica: FOLLOWER, resume: undefined }
 
 describe('a snapshot that was offered', () => {
-  it('is offered again when the answer to its request was lost', async () => {
+  it('is offered again if the response to the follower’s request was lost', async () => {
     const { sender, reports, passSeconds } = await offering()
     await sender.send(request)
     await passSeconds(9)
@@ -71,7 +74,7 @@ describe('a snapshot that was offered', () => {
     assert.deepEqual(reports, [false])
   })
 
-  it('frees its slot and ends its stream when the term is over', async () => {
+  it('frees its slot and ends its stream when the term ends', async () => {
     const { sender, node } = await offering()
     const { chunks } = await sender.send(request)
     node.term++
@@ -94,7 +97,7 @@ describe('a snapshot that was offered', () => {
     await assert.rejects(iterator.next(), { code: 'NOT_LEADER' })
   })
 
-  it('has a minute for each chunk once the follower takes them', async () => {
+  it('allows one minute per chunk once the follower has started reading', async () => {
     const { sender, reports, passSeconds } = await offering()
     const { chunks } = await sender.send(request)
     const iterator = chunks[Symbol.asyncIterator]()
