@@ -1,4 +1,4 @@
-/** A node that only answers the Admin service, with a small cluster that is the same every time. */
+/** A fake node that serves only the Admin service, describing a small, fixed cluster. */
 import {
   Server,
   ServerCredentials,
@@ -23,7 +23,7 @@ function node(id: number, more: Node = {}): Node {
   }
 }
 
-/** The ring in quarters. */
+/** Each shard covers a quarter of the ring. */
 function shard(id: number, leader: number, nodes: readonly number[]): Shard {
   const start = (id - 1) * 2 ** 30
   return {
@@ -103,7 +103,7 @@ const TASKS: readonly wire.TaskInfo.$Properties[] = [
 const EVENTS: readonly wire.EventInfo.$Properties[] = [
   {
     ...{ at: ASKED_AT, kind: 'operator', id: 17, state: 'failed', by: 'repair' },
-    ...{ text: 'shard 2 gets a replica on node 4', note: 'node 4 takes no replicas any more' },
+    ...{ text: 'add a replica of shard 2 on node 4', note: 'node 4 no longer accepts replicas' },
   },
   {
     ...{ at: ASKED_AT + 60_000_000, kind: 'task', id: 3, state: 'done', by: 'ada' },
@@ -176,7 +176,7 @@ const ANSWERS: Partial<Record<keyof typeof ADMIN_SERVICE, object>> = {
   },
 }
 
-/** Its address, and how to end it. */
+/** Returns the fixture's address and a function that stops it. */
 export async function serveFixture(): Promise<{ address: string; close: () => void }> {
   const server = new Server()
   const handlers: UntypedServiceImplementation = {}

@@ -28,7 +28,7 @@ describe('kvctl cert', () => {
     return printed
   }
 
-  it('makes a CA, a node and a user, lists and renews them', async () => {
+  it('creates, lists and renews CA, node and client certificates', async () => {
     assert.match(await cert('create-ca'), /36(50|49)d/)
     assert.match(await cert('create-node', 'localhost', '127.0.0.1'), /localhost, 127\.0\.0\.1/)
     const [ada] = JSON.parse(await cert('create-client', 'ada', '--for', '7d', '-o', 'json')) as [
@@ -43,7 +43,7 @@ describe('kvctl cert', () => {
     }
   })
 
-  it('ends with a code for scripts', async () => {
+  it('exits with a distinct code for each kind of failure', async () => {
     const codeOf = (...words: readonly string[]) =>
       cert(...words).then(
         () => 0,

@@ -6,7 +6,7 @@ import { NODES, SHARDS, STATUS } from './admin-fixture.ts'
 
 const WELL: Cluster = { status: STATUS, nodes: NODES, shards: SHARDS }
 
-/** Severity, kind, nodes and shards of what is found. */
+/** The severity, kind, nodes and shards of each finding. */
 function found(changes: Partial<Cluster>): string[] {
   return findingsOf({ ...WELL, ...changes }).map(({ severity, kind, nodes, shards }) =>
     [severity, kind, nodes.join(' '), shards.join(' ')].join('|'),
@@ -18,18 +18,18 @@ function withStates(...states: readonly string[]) {
 }
 
 describe('kvctl doctor', () => {
-  it('finds nothing where nothing is wrong', () => {
+  it('finds nothing in a healthy cluster', () => {
     assert.deepEqual(found({}), [])
   })
 
-  it('notes that the version of the cluster could rise, only where somebody has to say so', () => {
+  it('notes an available version upgrade only when the cluster version is pinned', () => {
     const version = { version: 2, reachable: 3, held: true }
     assert.deepEqual(found({ version }), ['note|version-held||'])
     assert.deepEqual(found({ version: { ...version, held: false } }), [])
     assert.deepEqual(found({ version: { ...version, reachable: 2 } }), [])
   })
 
-  it('passes on what nodes say of their certificates and audit files', () => {
+  it('reports the certificate and audit log problems of nodes', () => {
     const problems = ['certificate', 'audit'].map((kind) => ({ kind, node: 2, text: 'node 2: …' }))
     assert.deepEqual(found({ status: { ...STATUS, problems } }), [
       'warning|certificate|2|',
@@ -37,14 +37,14 @@ describe('kvctl doctor', () => {
     ])
   })
 
-  it('says of a dead node that the next one stops its shards', () => {
+  it('warns that the shards of a dead node cannot tolerate another failure', () => {
     assert.deepEqual(found({ nodes: withStates('up', 'down') }), [
       'error|node-down|2|',
       'warning|next-failure-stops||1 2 3 4',
     ])
   })
 
-  it('tells a lost majority from an election, and names the nodes to start', () => {
+  it('distinguishes quorum loss from an election, and names the nodes to restart', () => {
     const shards = SHARDS.map((shard) => ({ ...shard, leader: 0 }))
     assert.deepEqual(found({ nodes: withStates('up', 'down', 'suspect'), shards }).slice(0, 2), [
       'error|majority-lost|2 3|1 2 3 4',
@@ -56,7 +56,7 @@ describe('kvctl doctor', () => {
     assert.deepEqual(found({ shards: unheard }), ['warning|leader-unknown||1'])
   })
 
-  it('finds replicas that share a failure domain, only where they need not', () => {
+  it('reports replicas that share a failure domain only if that is avoidable', () => {
     const inZones = (...zones: readonly string[]) =>
       zones.map((zone, i) => ({ ...NODES[0], id: i + 1, labels: { zone } }))
     assert.deepEqual(found({ nodes: inZones('a', 'a', 'b') }), [])
@@ -65,14 +65,14 @@ describe('kvctl doctor', () => {
     ])
   })
 
-  it('does not count nodes that were removed', () => {
+  it('ignores removed nodes', () => {
     const labels = { zone: 'gone' }
     const gone = { ...NODES[0], id: 9, intent: 'removed', version: '0.0.1', labels }
     const nodes = NODES.map((node, i) => ({ ...node, labels: { zone: i === 0 ? 'a' : 'b' } }))
     assert.deepEqual(found({ nodes: [...nodes, gone] }), [])
   })
 
-  it('passes on what nodes report, the worst first', () => {
+  it('lists the problems that nodes report, most severe first', () => {
     const problems = [
       { kind: 'memory', node: 1, text: 'node 1 uses 900 MiB, its limit is 800 MiB' },
       { kind: 'disk-full', node: 3, text: 'the disk of node 3 is nearly full' },
@@ -86,7 +86,7 @@ describe('kvctl doctor', () => {
     ])
   })
 
-  it('finds small disks, few replicas, crowded leaders, empty nodes and old software', () => {
+  it('finds low disk space, under-replication, unbalanced leaders, empty nodes and old versions', () => {
     const [first, second, third] = NODES
     const nodes = [
       { ...first, diskFreeBytes: 2 ** 30 },
@@ -102,16 +102,16 @@ describe('kvctl doctor', () => {
     ])
   })
 
-  it('says what is wrong, what to do and what to type', () => {
+  it('prints the problem, the remedy and the next command', () => {
     let text = ''
     const output = new Output('table', false, (part) => (text += String(part)))
     printFindings(output, findingsOf({ ...WELL, nodes: withStates('up', 'down') }))
     assert.deepEqual(text.split('\n'), [
       'error    node 2 at 10.0.0.2:7401 is down: 4 shards lack a replica',
-      '         Start it again with its data: it catches up by itself. If that is lost, give it up: "kvctl node remove 2 --lost"',
+      '         Restart it with its data and it will catch up. If the data is lost, remove the node: "kvctl node remove 2 --lost"',
       '         kvctl node show 2 --watch',
-      'warning  shards 1 2 3 4 have just a majority left: the next node that fails stops them',
-      '         Bring the missing nodes back before you stop any other.',
+      'warning  shards 1 2 3 4 have a bare quorum: one more node failure causes an outage',
+      '         Restore the missing nodes before stopping any other node.',
       '         kvctl placement show',
       '',
     ])

@@ -39,13 +39,13 @@ const ENVIRONMENT = {
   ...{ write: () => undefined, tell: () => undefined, ask: () => Promise.resolve(undefined) },
 }
 
-/** The words that a POSIX shell makes of a line. */
+/** Splits a line into words with a real POSIX shell. */
 function shellWords(line: string): string[] {
   const printed = execFileSync('sh', ['-c', `printf '%s\\0' ${line}`], { encoding: 'utf8' })
   return printed.split('\0').slice(0, -1)
 }
 
-/** What the parser of the line's program makes of it; no action runs. */
+/** Parses the line with its program's real parser, without running an action. */
 async function parsed(line: string) {
   const [name, ...words] = shellWords(line)
   const program =
@@ -111,7 +111,7 @@ describe('commands that are printed for copying', () => {
       const cases: [Record<string, string>, string | undefined][] = [
         [files, 'ada'],
         [{ ...files, RINGKV_USER: 'bob', RINGKV_PASSWORD: 'secret' }, 'bob'],
-        [{ ...files, RINGKV_TOKEN: 'of somebody' }, undefined],
+        [{ ...files, RINGKV_TOKEN: 'some token' }, undefined],
         [{ RINGKV_ENDPOINTS: 'a:1' }, undefined],
       ]
       for (const [variables, user] of cases) {
@@ -145,9 +145,9 @@ describe('commands that are printed for copying', () => {
     }
     const patterns = [
       /^ +(kvctl put .*)$/m,
-      /Read it again with (.*), make your change/,
-      /whatever is there: (.*), without --context/,
-      /for the whole, (.*)\)$/m,
+      /Read it again with (.*), reapply your change/,
+      /overwrite their value: (.*), without --context/,
+      /to see the full value, (.*)\)$/m,
     ]
     for (const keyBytes of KEYS) {
       // The first context is `-oAA` in base64url; the second is too short to be offered.

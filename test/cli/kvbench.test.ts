@@ -87,7 +87,7 @@ describe('kvbench', () => {
     '--workers 2 --in-flight 1',
     '--hot',
   ]) {
-    it(`refuses mixed ${line}, and names the flag`, () => {
+    it(`rejects mixed ${line}, and names the flag`, () => {
       const words = line.split(' ')
       const flags = buildProgram()
         .parse(['mixed', ...words], { from: 'user' })
@@ -97,27 +97,30 @@ describe('kvbench', () => {
     })
   }
 
-  it('refuses a rate together with a number in flight', () => {
+  it('rejects --rate combined with --in-flight', () => {
     const program = buildProgram().configureOutput({ writeErr: () => undefined })
     const words = ['put', '--rate', '100', '--in-flight', '4']
     assert.throws(() => program.parse(words, { from: 'user' }), /--rate.*--in-flight/)
   })
 
-  it('survives a run in which nothing ended', () => {
+  it('summarizes a run in which no operation completed', () => {
     const { summary } = summarize([measured([])])
     assert.equal(summary.operations, 0)
     assert.equal(summary.latencyMs['max'], 0)
     assert.doesNotMatch(describeSummary(PLAN, 1, summary), /latency/)
   })
 
-  it('says before the run that results cannot be written where they are to go', () => {
+  it('reports an unwritable output path before the run', () => {
     const belowFile = `${fileURLToPath(import.meta.url)}/results`
     const message = /^--out: cannot write to .*kvbench\.test\.ts/
     assert.throws(() => prepareOut(belowFile), { message, exitCode: 2 })
-    assert.throws(() => prepareOut('results/'), { message: /needs a name/, exitCode: 2 })
+    assert.throws(() => prepareOut('results/'), {
+      message: /needs a file name prefix/,
+      exitCode: 2,
+    })
   })
 
-  it('mixes the operations of YCSB by their shares', () => {
+  it('mixes YCSB operations in the specified proportions', () => {
     const random = new SeededRandom(3)
     for (const [workload, step, share] of [
       ['ycsb-a', 'update', 0.5],
@@ -133,7 +136,7 @@ describe('kvbench', () => {
     }
   })
 
-  it('picks keys uniformly, or a few of them much more often', () => {
+  it('picks keys with a uniform or a Zipfian distribution', () => {
     const counts = (zipf: number): number[] => {
       const pick = keyPicker(1000, zipf, new SeededRandom(7))
       const times = new Array<number>(1000).fill(0)

@@ -22,7 +22,7 @@ describe('the checkpoint of a load', () => {
 
   afterEach(() => rmSync(folder, { recursive: true }))
 
-  it('comes back as it was kept, until it is dropped', () => {
+  it('is read back as saved until it is dropped', () => {
     assert.deepEqual(new LoadCheckpoint(file, 'here').read().line, 0)
     new LoadCheckpoint(file, 'here').save(standing)
     assert.deepEqual(new LoadCheckpoint(file, 'here').read(), standing)
@@ -30,7 +30,7 @@ describe('the checkpoint of a load', () => {
     assert.deepEqual(new LoadCheckpoint(file, 'here').read().line, 0)
   })
 
-  it('is of one file in one place; what may still happen counts for any', () => {
+  it('resumes only the same file and target, but always returns unresolved puts', () => {
     new LoadCheckpoint(file, 'here').save(standing)
     const elsewhere = { ...standing, line: 0 }
     assert.deepEqual(new LoadCheckpoint(file, 'another keyspace').read(), elsewhere)
@@ -38,7 +38,7 @@ describe('the checkpoint of a load', () => {
     assert.deepEqual(new LoadCheckpoint(file, 'here').read(), elsewhere)
   })
 
-  it('of an older version, or damaged, begins at the first line', () => {
+  it('starts at the first line if it is corrupt or from an older version', () => {
     for (const text of ['{', '{"size":4,"modifiedMs":1,"line":3}']) {
       writeFileSync(`${file}.load-progress`, text)
       assert.equal(new LoadCheckpoint(file, 'here').read().line, 0)

@@ -99,7 +99,7 @@ describe('kvctl load: input', () => {
     const [row] = (await withFields({ TTL: '30m', keyspace: 'users', expiry: null })).rows
     assert.deepEqual([row?.ttlMs, row?.keyspace, row?.expiry], [1_800_000, 'users', 0])
     assert.equal((await withFields({ ttl: 60 })).rows[0]?.ttlMs, 60_000)
-    assert.match((await withFields({ ttl: 0 })).errors, /above 0/)
+    assert.match((await withFields({ ttl: 0 })).errors, /a positive duration/)
     assert.match((await withFields({ ttl: 1, expiry: 4102444800 })).errors, /not both/)
     assert.match((await withFields({ keyspace: 'a' }, { keyspace: 'b' })).errors, /--keyspace/)
     assert.match((await withFields({ Key: 'other' })).errors, /twice/)

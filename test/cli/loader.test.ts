@@ -14,11 +14,11 @@ interface Put {
   readonly reject: (error: Error) => void
 }
 
-/** A target whose puts end when the test says so. */
+/** A target whose puts complete under the test's control. */
 class Target {
   readonly puts: Put[] = []
 
-  /** What became of operations in doubt; without an entry that is not known. */
+  /** The outcomes of in-doubt operations; a missing entry means unknown. */
   readonly outcomes = new Map<number, string>()
 
   put(key: string | Uint8Array, value: unknown): Promise<unknown> {
@@ -45,7 +45,7 @@ function linesOf(lines: readonly string[]) {
 const rowOf = (key: string, value: string): string => JSON.stringify({ key, value })
 const row = (key: string): string => rowOf(key, 'v')
 
-/** The answer to put number `sequence` was lost. */
+/** The error for put number `sequence` whose response was lost. */
 function lost(sequence: number): Error {
   const id = { client: 'ab', sequence, expiry: timestamp(9) }
   return outcomeUnknown({ id, keys: [{ keyspace: '', key: Buffer.from('k') }] }, 'lost')
@@ -66,7 +66,7 @@ function make(skip = 0, options: Partial<LoaderOptions> = {}) {
 }
 
 describe('kvctl load', () => {
-  it('tries a row again that the cluster was too busy for', async () => {
+  it('retries a row that was rejected with OVERLOADED', async () => {
     const { target, loader, bad } = make()
     const run = loader.run(linesOf([row('a')]))
     await settle()
@@ -77,7 +77,7 @@ describe('kvctl load', () => {
     assert.deepEqual([loader.counts.stored, loader.doneThrough, bad], [1, 1, []])
   })
 
-  it('keeps so many puts under way, and no more', async () => {
+  it('keeps exactly the configured number of puts in flight', async () => {
     const { target, loader } = make()
     const run = loader.run(linesOf(['a', 'b', 'c', 'd', 'e'].map(row)))
     await settle()
@@ -94,7 +94,7 @@ describe('kvctl load', () => {
     assert.equal(loader.doneThrough, 5)
   })
 
-  it('knows up to which line everything is stored, whatever the order of answers', async () => {
+  it('tracks the last contiguous stored line when responses arrive out of order', async () => {
     const { target, loader } = make()
     const run = loader.run(linesOf(['a', 'b', 'c'].map(row)))
     await settle()
@@ -109,7 +109,7 @@ describe('kvctl load', () => {
     assert.equal(loader.doneThrough, 3)
   })
 
-  it('goes on behind the lines that are stored already', async () => {
+  it('resumes after the lines that are already stored', async () => {
     const { target, loader } = make(2)
     const run = loader.run(linesOf(['a', 'b', 'c'].map(row)))
     await settle()
@@ -122,7 +122,7 @@ describe('kvctl load', () => {
     assert.equal(loader.doneThrough, 3)
   })
 
-  it('reports wrong lines by number and passes over them', async () => {
+  it('reports invalid lines by number and skips them', async () => {
     const { target, loader, bad } = make()
     const run = loader.run(linesOf(['', 'nonsense', row('a'), '{"key":""}', row('b')]))
     await settle()
@@ -133,7 +133,7 @@ describe('kvctl load', () => {
     assert.equal(loader.doneThrough, 5)
   })
 
-  it('passes over rows that the cluster refuses for themselves', async () => {
+  it('skips rows that the cluster rejects individually', async () => {
     const { target, loader, bad } = make()
     const run = loader.run(linesOf([row('a'), row('b')]))
     await settle()
@@ -144,7 +144,7 @@ describe('kvctl load', () => {
     assert.equal(loader.counts.stored, 1)
   })
 
-  it('ends with the line and the exit code when the cluster cannot be reached', async () => {
+  it('fails with the line number and exit code when the cluster is unreachable', async () => {
     const { target, loader } = make()
     const run = loader.run(linesOf(['a', 'b', 'c', 'd', 'e', 'f'].map(row)))
     await settle()
@@ -169,12 +169,12 @@ describe('kvctl load', () => {
     assert.deepEqual([target.puts.length, loader.counts.expired, loader.doneThrough], [0, 1, 1])
   })
 
-  it('ends after too many wrong lines', async () => {
+  it('aborts after too many invalid lines', async () => {
     const { loader } = make(0, { errorsMax: 1 })
-    await assert.rejects(loader.run(linesOf(['x', 'y', 'z'])), /more than 1 lines are wrong/)
+    await assert.rejects(loader.run(linesOf(['x', 'y', 'z'])), /more than 1 lines are invalid/)
   })
 
-  it('stops between lines when asked, and waits for what is under way', async () => {
+  it('stops between lines on request and waits for in-flight puts', async () => {
     const { target, loader } = make()
     let over = false
     const run = loader.run(linesOf(['a', 'b', 'c', 'd', 'e'].map(row))).then(() => {
@@ -190,7 +190,7 @@ describe('kvctl load', () => {
     assert.equal(loader.doneThrough, 3)
   })
 
-  it('puts lines of one key one by one, so that the last of them wins', async () => {
+  it('writes the lines of one key sequentially, so that the last one wins', async () => {
     const { target, loader } = make(0, { inFlight: 10 })
     const asBytes = JSON.stringify({ key: { bytes: 'aw==' }, value: '2' })
     const run = loader.run(linesOf([rowOf('k', '1'), row('other'), asBytes, rowOf('k', '3')]))
@@ -208,7 +208,7 @@ describe('kvctl load', () => {
     assert.equal(loader.doneThrough, 4)
   })
 
-  it('resolves a put whose answer was lost before a later line of its key goes', async () => {
+  it('resolves a put with a lost response before sending a later line for its key', async () => {
     const { target, loader } = make()
     const run = loader.run(linesOf([rowOf('k', '1'), rowOf('k', '2')]))
     await settle()
@@ -225,7 +225,7 @@ describe('kvctl load', () => {
     assert.deepEqual(loader.unresolved, [])
   })
 
-  it('ends, and names the put, when it cannot be found out whether it may still happen', async () => {
+  it('fails and reports the put when its outcome cannot be resolved', async () => {
     const { target, loader } = make()
     const run = loader.run(linesOf([rowOf('k', '1'), rowOf('k', '2')]))
     await settle()
@@ -239,7 +239,7 @@ describe('kvctl load', () => {
     )
   })
 
-  it('waits for what is under way when its input breaks', async () => {
+  it('waits for in-flight puts when reading the input fails', async () => {
     const { target, loader } = make()
     async function* breaking(): AsyncGenerator<string> {
       yield `${row('a')}\n`
@@ -256,7 +256,7 @@ describe('kvctl load', () => {
     assert.equal(loader.doneThrough, 1)
   })
 
-  it('shows progress with rate and time to go', () => {
+  it('shows progress with the rate and the remaining time', () => {
     assert.equal(
       renderProgress({ rows: 5000, fraction: 0.5 }, 10_000),
       '[############------------]  50 %  5,000 rows  500/s  ETA 10s',

@@ -1,18 +1,18 @@
-/** What `ringkv-deploy logs` makes of a node's log. */
+/** How `ringkv-deploy logs` formats a node's log. */
 import assert from 'node:assert/strict'
 import { pino } from 'pino'
 import { logLineText, readLogLine } from '../../src/cli/deploy/log-line.ts'
 
 const NODE = '10.0.0.1:7400'
 
-describe('a line of a log', () => {
+describe('a log line', () => {
   function logged(write: (log: ReturnType<typeof pino>) => void): string {
     let text = ''
     write(pino({ base: { self: 1 } }, { write: (line: string) => (text = line.trimEnd()) }))
     return text
   }
 
-  it('says when, which node, how bad, what, and its fields', () => {
+  it('shows the time, node, level, message and fields', () => {
     const text = logged((log) => log.warn({ ms: 300, file: 'a b', of: [1] }, 'slow'))
     assert.match(
       logLineText(readLogLine(NODE, text)),
@@ -29,7 +29,7 @@ describe('a line of a log', () => {
   })
 
   for (const text of ['kvd: cannot listen', '{"level": 30', '{"level":"x","time":1}', '{}']) {
-    it(`leaves alone what is no line of the log: ${text}`, () => {
+    it(`passes through unstructured output: ${text}`, () => {
       assert.deepEqual(readLogLine(NODE, text), { node: NODE, message: text })
       assert.equal(logLineText(readLogLine(NODE, text)), `${NODE} ${text}`)
     })

@@ -61,27 +61,27 @@ describe('kvctl: output', () => {
     assert.match(rendered('wide'), /│ 20 │ twenty │ \+20 {2}│/)
   })
 
-  it('is data for programs', () => {
+  it('is structured data in the machine-readable formats', () => {
     assert.deepEqual(JSON.parse(rendered('json')), LISTING.rows)
     assert.equal(rendered('yaml'), '- id: 1\n  name: one\n- id: 20\n  name: twenty\n')
     assert.equal(rendered('name'), 'one\ntwenty\n')
   })
 
-  it('says so when there is nothing, to people only', () => {
+  it('prints the empty message only in table formats', () => {
     const empty = { ...LISTING, rows: [] }
     assert.equal(rendered('table', empty), 'no things\n')
     assert.equal(rendered('json', empty), '[]\n')
     assert.equal(rendered('name', empty), '')
   })
 
-  it('has no colours but on a terminal', () => {
+  it('uses colors only on a terminal', () => {
     const plain = new Output('table', false, () => undefined)
     const terminal = new Output('table', true, () => undefined)
     assert.equal(plain.paint('red', 'x'), 'x')
     assert.notEqual(terminal.paint('red', 'x'), 'x')
   })
 
-  it('lets nothing of others steer a terminal, and gives scripts all of it', () => {
+  it('escapes control characters on a terminal, and preserves them for scripts', () => {
     const nasty = { id: 1, name: 'a\x1b[2J\n\x9b\u202e' }
     const listing = { ...LISTING, rows: [nasty] }
     const shown = 'a\\x1b[2J\\x0a\\xc2\\x9b\\xe2\\x80\\xae'
@@ -121,7 +121,7 @@ describe('kvctl: output', () => {
     assert.deepEqual(parse(text), data)
   })
 
-  it('refuses unknown formats', () => {
+  it('rejects unknown formats', () => {
     assert.throws(() => parseFormat('xml'), /table, wide, json, yaml, name/)
   })
 })
@@ -173,7 +173,7 @@ describe('kvctl: error messages', () => {
     assert.deepEqual(describeError(error).split('\n'), [
       'error: the write conflicts (CONFLICT)',
       '',
-      'CONFLICT on "ada\'s doc": it was written again after its context was read.',
+      'CONFLICT on "ada\'s doc": the key was modified after it was read.',
       '',
       '  base    ["milk", "eggs"]',
       '          written 1970-01-01T00:00:05.000000Z by "ada"',
@@ -182,7 +182,7 @@ describe('kvctl: error messages', () => {
       '            - "eggs"',
       '            + "six eggs"',
       '  mine    ["milk", "no eggs", "salt"]',
-      '          refused 1970-01-01T00:00:10.000000Z',
+      '          rejected 1970-01-01T00:00:10.000000Z',
       '            - "eggs"',
       '            + "no eggs"',
       '            + "salt"',
@@ -193,26 +193,26 @@ describe('kvctl: error messages', () => {
       '            | "eggs"',
       '',
       'What you can do:',
-      '  - Make your change on top of theirs, and write it with their context:',
+      '  - Reapply your change to their value and write it with their context:',
       "      kvctl put 'ada'\\''s doc' VALUE --context AQL9",
-      '  - To let the later edit win whole, add --on-conflict lww.',
-      "  - To keep mine whatever is there: kvctl put 'ada'\\''s doc' VALUE, without --context; theirs stays in history.",
+      '  - To let the last write win, add --on-conflict lww.',
+      "  - To overwrite their value: kvctl put 'ada'\\''s doc' VALUE, without --context; theirs stays in history.",
     ])
   })
 
-  it('name the keyspace where it is another one, and say how to get what was cut', () => {
+  it('name a non-default keyspace, and explain how to see truncated values', () => {
     const theirs = { ...side('y', 'bob', 9_000_000), truncated: true }
     const elsewhere = { ...conflict, keyspace: 'notes', theirs, newestContext: new Uint8Array() }
     const details = { conflicts: [elsewhere] }
     const text = describeError(new RingKvError('CONFLICT', 'the write conflicts', details))
     assert.match(
       text,
-      /\(cut; for the whole, kvctl why 'ada.*doc' --keyspace notes --at 10000000\)/,
+      /\(truncated; to see the full value, kvctl why 'ada.*doc' --keyspace notes --at 10000000\)/,
     )
     assert.match(text, /Read it again with kvctl get 'ada.*doc' --keyspace notes --context/)
   })
 
-  it('tell of a key’s conflicts, how each ended, and how far back the log reaches', () => {
+  it("list a key's conflicts, their outcomes, and how far back the conflict log goes", () => {
     const logged: LoggedConflict = {
       ...conflict,
       reason: 'RESOLVED',
@@ -233,7 +233,7 @@ describe('kvctl: error messages', () => {
     assert.equal(lines[0], '1970-01-01T00:00:11.000000Z  merged, policy auto')
     assert.equal(
       lines[2],
-      'Resolved conflict on "ada\'s doc": it was written again after its context was read.',
+      'Resolved conflict on "ada\'s doc": the key was modified after it was read.',
     )
     assert.deepEqual(lines.slice(-9), [
       '',
@@ -243,7 +243,7 @@ describe('kvctl: error messages', () => {
       '            + "six eggs"',
       '            + "salt"',
       '',
-      'the log of its shard reaches back to 1970-01-01T00:00:05.000000Z',
+      "the shard's conflict log goes back to 1970-01-01T00:00:05.000000Z",
       '',
     ])
     assert.equal(ids, '11000000\n')
@@ -257,11 +257,14 @@ describe('kvctl: error messages', () => {
     ])
   })
 
-  it('tell how to find out about an unknown outcome', () => {
+  it('explain how to resolve an unknown outcome', () => {
     const id = { client: 'ab'.repeat(16), sequence: 7, expiry: timestamp(99) }
     const operation = { id, keys: [{ keyspace: '', key: Buffer.from('k') }] }
-    const text = describeError(outcomeUnknown(operation, 'no answer before the deadline'))
-    assert.match(text, /^error: no answer before the deadline; it may or may not have happened/)
+    const text = describeError(outcomeUnknown(operation, 'no response before the deadline'))
+    assert.match(
+      text,
+      /^error: no response before the deadline; it may or may not have been applied/,
+    )
     assert.ok(text.endsWith(`kvctl resolve ${'ab'.repeat(16)}/7/99 k`))
   })
 })
@@ -278,7 +281,7 @@ const program = await buildProgram(
 )
 
 describe('kvctl: commands', () => {
-  it('are all there, and known to completion', () => {
+  it('are all registered and known to shell completion', () => {
     const words = completionWords(program)
     const top = words.get('')!.words
     for (const name of [
@@ -333,14 +336,14 @@ describe('kvctl: commands', () => {
     assert.throws(() => findEndpoints(undefined, inEnvironment), /in RINGKV_ENDPOINTS is not/)
   })
 
-  it('take no retention of nothing for the default', () => {
+  it('reject a zero retention instead of using the default', () => {
     assert.equal(parseRetention('1m'), 60_000)
     for (const text of ['0', '0s', '0.1ms', '999999999999d']) {
-      assert.throws(() => parseRetention(text), /above 0/)
+      assert.throws(() => parseRetention(text), /greater than 0/)
     }
   })
 
-  it('read partition rules and exits', () => {
+  it('parse partition rules', () => {
     assert.deepEqual(parsePartition('first:2'), { kind: 'first', parts: 2, separator: ':' })
     assert.deepEqual(parsePartition('first:1:/'), { kind: 'first', parts: 1, separator: '/' })
     assert.deepEqual(parsePartition('all'), { kind: 'all' })
@@ -349,7 +352,7 @@ describe('kvctl: commands', () => {
     assert.equal(describeExit({ code: null, signal: 'SIGKILL' }), 'killed by SIGKILL')
   })
 
-  it('call a cluster well only when nothing is wrong', () => {
+  it('report a cluster as healthy only when it has no problems', () => {
     const well = {
       nodes: 3,
       nodesUp: 3,
@@ -370,18 +373,18 @@ describe('kvctl: commands', () => {
     const full = { kind: 'disk-full', node: 2, text: 'the disk of node 2 is nearly full' }
     assert.deepEqual(problemsOf({ ...well, problems: [full] }), [full.text])
     assert.deepEqual(problemsOf({ ...well, placementLeader: 0 }), [
-      'the placement service has no leader',
+      'the placement group has no leader',
     ])
     const wrongClocks = [
       { node: 3, aheadMs: 30 * 86_400_000 },
       { node: 2, aheadMs: -700 },
     ]
     assert.deepEqual(problemsOf({ ...well, wrongClocks, timeAgreed: true }), [
-      'the clock of node 3 is 30d 0h ahead: set it right',
-      'the clock of node 2 is 700 ms behind: set it right',
+      'the clock of node 3 is 30d 0h ahead; correct it',
+      'the clock of node 2 is 700 ms behind; correct it',
     ])
     assert.deepEqual(problemsOf({ ...well, shardAhead: 5, shardAheadMs: 30 * 86_400_000 }), [
-      'shard 5 is stamped 30d 0h ahead of time, so no time to live ends there: see "kvctl clock adopt"',
+      'shard 5 has timestamps 30d 0h ahead of cluster time, so its values do not expire; see "kvctl clock adopt"',
     ])
     assert.deepEqual(problemsOf({ ...well, timeAgreed: false }), [
       'no majority of nodes agrees on the time',

@@ -1,4 +1,4 @@
-/** What systemd is told, with a `systemd-notify` that writes it to a file. */
+/** Tests systemd notifications with a fake `systemd-notify` that writes them to a file. */
 import assert from 'node:assert/strict'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -7,7 +7,7 @@ import { tellServiceManager } from '../../src/cli/kvd/service-manager.ts'
 import { FakeTime } from '../client/fake-time.ts'
 import { eventually } from '../e2e/harness/eventually.ts'
 
-describe('what systemd is told of a node', () => {
+describe('systemd notifications', () => {
   const folder = mkdtempSync(join(tmpdir(), 'ringkv-notify-'))
   const file = join(folder, 'told')
   const told = (): readonly string[] => readFileSync(file, 'utf8').split('\n').slice(0, -1)
@@ -28,7 +28,7 @@ describe('what systemd is told of a node', () => {
 
   after(() => rmSync(folder, { recursive: true }))
 
-  it('has more time for its start while it waits, is ready at once, and beats', async () => {
+  it('extend the start timeout, report readiness promptly, and ping the watchdog', async () => {
     const time = new FakeTime()
     let reason: string | undefined = '3 shards here have\nno leader yet'
     const manager = tellServiceManager(environment, time, () => reason, unexpected)
@@ -39,7 +39,7 @@ describe('what systemd is told of a node', () => {
     await time.pass(20_000)
     manager.stopping()
     await time.pass(60_000)
-    await eventually('all was told', () => told().length >= 5)
+    await eventually('all notifications were sent', () => told().length >= 5)
     assert.deepEqual(told(), [
       'EXTEND_TIMEOUT_USEC=90000000;STATUS=3 shards here have no leader yet;',
       'EXTEND_TIMEOUT_USEC=90000000;STATUS=3 shards here have no leader yet;',
@@ -49,7 +49,7 @@ describe('what systemd is told of a node', () => {
     ])
   })
 
-  it('is missed once in the log where it cannot be told', async () => {
+  it('log one warning if they cannot be sent', async () => {
     const time = new FakeTime()
     const failures: string[] = []
     const broken = { ...environment, NOTIFY_SOCKET: '/run/nobody', PATH: '/nowhere' }
@@ -61,11 +61,11 @@ describe('what systemd is told of a node', () => {
     )
     await time.pass(60_000)
     manager.stopping()
-    await eventually('it is told', () => failures.length > 0)
+    await eventually('the failure is reported', () => failures.length > 0)
     assert.equal(failures.length, 1)
   })
 
-  it('is told nothing where it has not started the node', async () => {
+  it('are not sent if systemd did not start the node', async () => {
     const time = new FakeTime()
     tellServiceManager({ PATH: environment.PATH }, time, () => undefined, unexpected).stopping()
     await time.pass(60_000)

@@ -7,8 +7,8 @@ import { checkArguments, textOfBytes } from '../../src/cli/kvctl/strict-text.ts'
 const usage = (pattern: RegExp) => (error: unknown) =>
   error instanceof CliError && error.exitCode === 2 && pattern.test(error.message)
 
-describe('kvctl: text from outside', () => {
-  it('is taken exactly, or refused with the first wrong byte', () => {
+describe('kvctl: input text', () => {
+  it('is decoded exactly, or rejected with the first invalid byte', () => {
     const text = fc.string({ unit: 'binary' }).map((part) => Buffer.from(part))
     fc.assert(
       fc.property(text, fc.uint8Array({ maxLength: 4 }), (before, after) => {
@@ -28,7 +28,7 @@ describe('kvctl: text from outside', () => {
     )
   })
 
-  it('keeps a byte order mark, and tells a replacement character from a wrong byte', () => {
+  it('keeps a byte order mark, and distinguishes a genuine U+FFFD from an invalid byte', () => {
     assert.equal(textOfBytes(Buffer.from('\ufeffa\ufffd'), 'it', ''), '\ufeffa\ufffd')
     assert.throws(
       () => textOfBytes(Buffer.from('a\ufffd\xff', 'latin1'), 'me.jpg', 'add --bytes'),
@@ -36,7 +36,7 @@ describe('kvctl: text from outside', () => {
     )
   })
 
-  it('as an argument is refused where Node has replaced its bytes', () => {
+  it('is rejected in an argument whose bytes Node.js has replaced', () => {
     const given = Buffer.from('node\0kvctl\0get\0a\xff\0', 'latin1')
     const args = given.toString('utf8').split('\0').slice(0, -1)
     assert.throws(() => checkArguments(args, () => given), usage(/0xff at position 1.*\\xHH/))

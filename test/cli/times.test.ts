@@ -5,7 +5,7 @@ import { formatTimestamp, parseMoment, parseTime } from '../../src/cli/kvctl/tim
 const NOW = 1_795_396_875_064_000
 
 describe('kvctl: times', () => {
-  it('name the same version when they are given back', () => {
+  it('identify the same version when printed and parsed again', () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER }), (micros) => {
         assert.equal(parseMoment(formatTimestamp(micros)), micros)
@@ -15,7 +15,7 @@ describe('kvctl: times', () => {
     assert.equal(formatTimestamp(NOW + 123), '2026-11-23T01:21:15.064123Z')
   })
 
-  it('are dates with an offset, version timestamps, or spans before now', () => {
+  it('are dates with an offset, version timestamps, or durations before now', () => {
     assert.equal(parseTime('1970-01-01T00:00:01Z', NOW), 1_000_000)
     assert.equal(parseTime('1970-01-01 01:00:01.000002+01:00', NOW), 1_000_002)
     assert.equal(parseTime('1970-01-01T00:00:01.0000029Z', NOW), 1_000_002)
@@ -23,7 +23,7 @@ describe('kvctl: times', () => {
     assert.equal(parseTime('-5m', NOW), NOW - 300_000_000)
   })
 
-  it('that the calendar does not have are refused', () => {
+  it('are rejected if the date does not exist', () => {
     for (const text of [
       '2026-02-30T00:00:00Z',
       '2026-02-29T00:00:00Z',
@@ -36,21 +36,21 @@ describe('kvctl: times', () => {
       '2026-01-01T00:00:00+24:00',
       '2026-01-01T00:00:00+01:60',
     ]) {
-      assert.throws(() => parseMoment(text), /there is no such day/, text)
+      assert.throws(() => parseMoment(text), /the day, .* is out of range/, text)
     }
     assert.equal(parseMoment('2028-02-29T00:00:00Z') % 1000, 0)
   })
 
-  it('that no timestamp can hold are refused', () => {
+  it('are rejected outside the range of timestamps', () => {
     for (const text of ['0', '9007199254740993', '1969-12-31T23:59:59Z', '9999-12-31T23:59:59Z']) {
       assert.throws(() => parseMoment(text), /after 1970 and before 2255/, text)
     }
     assert.throws(() => parseTime('-99999999d', NOW), /after 1970/)
   })
 
-  it('that are written otherwise are refused with what is possible', () => {
+  it('in other formats are rejected with the accepted forms', () => {
     for (const text of ['yesterday', '2026-01-31', '2026-01-31T12:00:00', '-5y', '5m', '', ' 5']) {
-      assert.throws(() => parseTime(text, NOW), /is no time|not a duration/, text)
+      assert.throws(() => parseTime(text, NOW), /is not a time|not a duration/, text)
     }
   })
 })

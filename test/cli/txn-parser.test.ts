@@ -39,14 +39,14 @@ describe('kvctl: words', () => {
     )
   })
 
-  it('are separated by blanks, and hold all other spaces', () => {
+  it('are separated by ASCII whitespace and keep all other spaces', () => {
     assert.deepEqual(
       splitWords('a\u00a0b\tc\u2028 \ufeffd\r').map(({ text }) => text),
       ['a\u00a0b', 'c\u2028', '\ufeffd'],
     )
   })
 
-  it('with an open quote or a last backslash are refused', () => {
+  it('are rejected with an unclosed quote or a trailing backslash', () => {
     assert.throws(() => splitWords(`put 'a`), usage(/quote ' is not closed/))
     assert.throws(() => splitWords('put "a\\"'), usage(/not closed/))
     assert.throws(() => splitWords('put a\\'), usage(/backslash/))
@@ -97,23 +97,23 @@ describe('kvctl txn: operations', () => {
     assert.deepEqual(parseCondition('"\\xff" exists').key, Buffer.from([0xff]))
   })
 
-  it('take quoted words and words behind -- as values, never as flags', () => {
+  it('treat quoted words and words after -- as values, never as flags', () => {
     assert.deepEqual(parseOperation(`put a '--int'`), { op: 'put', key: 'a', value: '--int' })
     assert.deepEqual(parseOperation('put a -- --int'), { op: 'put', key: 'a', value: '--int' })
     assert.deepEqual(parseOperation('put a -x'), { op: 'put', key: 'a', value: '-x' })
   })
 
-  it('are refused with the reason and the line', () => {
+  it('are rejected with the reason and the line', () => {
     assert.throws(() => parseOperation(''), usage(/empty/))
     assert.throws(() => parseOperation('put a'), usage(/one value.*put a/))
-    assert.throws(() => parseOperation('put a b c'), usage(/quote blanks/))
+    assert.throws(() => parseOperation('put a b c'), usage(/quote values with spaces/))
     assert.throws(() => parseOperation('put a x --int'), usage(/"x" is not an integer/))
     assert.throws(() => parseOperation('put a 1 --int --json'), usage(/only one of/))
-    assert.throws(() => parseOperation('frob a'), usage(/"frob" is no operation/))
+    assert.throws(() => parseOperation('frob a'), usage(/unknown operation "frob"/))
     assert.throws(() => parseOperation('get'), usage(/needs a key/))
     assert.throws(() => parseOperation('get a b'), usage(/one key/))
-    assert.throws(() => parseOperation('get a --int'), usage(/does not know --int/))
-    assert.throws(() => parseOperation('put a b --frob'), usage(/--frob is not known/))
+    assert.throws(() => parseOperation('get a --int'), usage(/does not accept --int/))
+    assert.throws(() => parseOperation('put a b --frob'), usage(/unknown flag --frob/))
     assert.throws(() => parseOperation('put a b --ttl'), usage(/--ttl needs/))
     assert.throws(() => parseOperation('put a b --ttl soon'), usage(/duration/))
     assert.throws(() => parseOperation('append l'), usage(/element/))
@@ -138,17 +138,17 @@ describe('kvctl txn: conditions', () => {
     assert.deepEqual(parseCondition('a version < 17'), { key: 'a', is: '<', timestamp: 17 })
   })
 
-  it('are refused with what is possible', () => {
+  it('are rejected with the accepted forms', () => {
     for (const line of ['a', 'a ~ b', 'a =', 'a = b c', 'a exists b']) {
       assert.throws(() => parseCondition(line), usage(/KEY exists/), line)
     }
     assert.throws(() => parseCondition('a version = x'), usage(/version timestamp/))
-    assert.throws(() => parseCondition("a version = ''"), usage(/is no time/))
+    assert.throws(() => parseCondition("a version = ''"), usage(/is not a time/))
   })
 })
 
 describe('kvctl txn: scripts', () => {
-  it('have conditions, operations, else parts, comments and blank lines', () => {
+  it('have conditions, operations, else branches, comments and blank lines', () => {
     const script = parseScript(`
       # move money
       if acct:1 > 9 --int
@@ -162,7 +162,7 @@ describe('kvctl txn: scripts', () => {
     assert.deepEqual(script.else, [{ op: 'get', key: 'acct:1' }])
   })
 
-  it('name the line of a mistake', () => {
+  it('report the line number of an error', () => {
     assert.throws(() => parseScript('get a\nput b'), usage(/^line 2: put needs/))
   })
 })

@@ -39,7 +39,7 @@ describe('kvctl: values', () => {
     assert.equal(parseValue('"9223372036854775807"', { json: true }), '9223372036854775807')
   })
 
-  it('that are not what the flag says are usage errors', () => {
+  it('that do not match their flag are usage errors', () => {
     const usage = (error: unknown): boolean => error instanceof CliError && error.exitCode === 2
     assert.throws(() => parseValue('x', { int: true }), usage)
     assert.throws(() => parseValue('9223372036854775808', { int: true }), usage)
@@ -54,14 +54,14 @@ describe('kvctl: values', () => {
     assert.throws(() => parseElement('[1]', { json: true }), usage)
   })
 
-  it('are base64 in full, or refused', () => {
+  it('are rejected unless they are strictly valid base64', () => {
     for (const text of ['-_8=', '-_8', '+/8=', '']) {
       assert.deepEqual(
         parseValue(text, { bytes: true }),
         Uint8Array.from(Buffer.from(text, 'base64')),
       )
     }
-    // A rest of one character, spare bits, wrong padding, blanks, and what is none.
+    // A single leftover character, spare bits, wrong padding, spaces, and invalid characters.
     for (const text of ['A', 'AAEC=', 'AB==', 'AAE==', 'AA=', 'AAEC\n', 'AA EC', 'héllo', '====']) {
       assert.throws(() => parseValue(text, { bytes: true }), /is not base64/, text)
       const json = JSON.stringify({ bytes: text })
@@ -69,7 +69,7 @@ describe('kvctl: values', () => {
     }
   })
 
-  it('are exact integers, or refused by what was written', () => {
+  it('are exact integers, or are rejected with the original text', () => {
     for (const text of ['', ' 5', '5\n', '1e3', '0x10', '1_000', '٣', '5.0', '--5']) {
       assert.throws(() => parseValue(text, { int: true }), /is not an integer/, text)
     }
@@ -86,7 +86,7 @@ describe('kvctl: values', () => {
     assert.throws(() => parseValue('{"bytes":"AAE=","int":"5"}', { json: true }), /is not a value/)
   })
 
-  it('have raw bytes, but for lists', () => {
+  it('have raw bytes, except for lists', () => {
     const bytes = Uint8Array.of(0, 255, 10)
     assert.equal(rawValue(bytes), bytes)
     assert.deepEqual(rawValue('é\n'), Buffer.from('é\n'))
@@ -103,7 +103,7 @@ describe('kvctl: values', () => {
     )
   })
 
-  it('are shown plainly for scripts and with types for people', () => {
+  it('are printed plainly for scripts and with their types for display', () => {
     assert.equal(plainValue('hello'), 'hello')
     assert.equal(plainValue(5n), '5')
     assert.equal(plainValue(['a', 1n]), 'a\n1')
@@ -152,11 +152,11 @@ describe('kvctl load: lines', () => {
     )
   })
 
-  it('that are blank are passed over', () => {
+  it('that are blank are skipped', () => {
     assert.equal(parseLoadLine('  '), undefined)
   })
 
-  it('that are wrong say why', () => {
+  it('that are invalid are rejected with the reason', () => {
     assert.throws(() => parseLoadLine('{'), /not JSON/)
     assert.throws(() => parseLoadLine('[1]'), /not a JSON object/)
     assert.throws(() => parseLoadLine('{"value":1}'), /"key" is missing/)

@@ -1,6 +1,7 @@
 /**
- * What the commands that show something print, in every format, is in golden/, a file for each. To
- * write these files anew: `WRITE_GOLDEN=1 npx mocha test/cli/views.test.ts`; then read the diff.
+ * Golden tests of the read-only commands in every output format, with one file per command in
+ * golden/. To regenerate them, run `WRITE_GOLDEN=1 npx mocha test/cli/views.test.ts` and review the
+ * diff.
  */
 import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -24,7 +25,7 @@ const COMMANDS = [
   ...['cert revoked', 'node invite --list'],
 ]
 
-describe('kvctl: what is shown', () => {
+describe('kvctl: golden output', () => {
   let address = ''
   let close = (): void => undefined
 
@@ -46,7 +47,7 @@ describe('kvctl: what is shown', () => {
   }
 
   for (const command of COMMANDS) {
-    it(`by kvctl ${command}`, async () => {
+    it(`matches for kvctl ${command}`, async () => {
       const words = command.split(' ')
       const sections: string[] = []
       for (const format of FORMATS) {
@@ -71,21 +72,21 @@ describe('kvctl: what is shown', () => {
     await assert.rejects(kvctl(words), { message: /made as user bob, and you are ada/ })
   })
 
-  it('says what is not there, with exit code 3', async () => {
+  it('reports a missing object with exit code 3', async () => {
     await assert.rejects(kvctl(['node', 'show', '9']), (error) => exitCodeOf(error) === 3)
-    await assert.rejects(kvctl(['shard', 'show', '9']), /there is no shard 9/)
+    await assert.rejects(kvctl(['shard', 'show', '9']), /shard 9 not found/)
     await assert.rejects(kvctl(['node', 'show', 'two']), (error) => exitCodeOf(error) === 2)
   })
 })
 
 describe('kvctl: --watch', () => {
-  /** What is written in three looks, of which the second finds no node that answers. */
+  /** The output of three polls, of which the second reaches no node. */
   async function watched(format: Format, isTerminal: boolean, rows = 10): Promise<string> {
     let written = ''
     const output = new Output(format, isTerminal, (text) => (written += String(text)), false)
     let looks = 0
     const look = () => {
-      if (++looks === 2) return Promise.reject(new RingKvError('NO_QUORUM', 'no node answered'))
+      if (++looks === 2) return Promise.reject(new RingKvError('NO_QUORUM', 'no node responded'))
       const data = { look: looks }
       const print = (to: Output): void => {
         if (to.structured) to.data(data)
@@ -101,27 +102,27 @@ describe('kvctl: --watch', () => {
     return written
   }
 
-  it('appends in a pipe, data as one line a look, and nothing but data', async () => {
+  it('appends in a pipe, with one line per poll and only data in structured formats', async () => {
     assert.equal(await watched('json', false), '{"look":1}\n{"look":3}\n')
     assert.equal(await watched('yaml', false), '- look: 1\n- look: 3\n')
     assert.equal(
       await watched('table', false),
-      'one 1\ntwo 1\nthree 1\nerror: no node answered (NO_QUORUM)\none 3\ntwo 3\nthree 3\n',
+      'one 1\ntwo 1\nthree 1\nerror: no node responded (NO_QUORUM)\none 3\ntwo 3\nthree 3\n',
     )
   })
 
-  it('writes in place on a terminal, and no more than fits', async () => {
+  it('redraws in place on a terminal, truncated to the screen height', async () => {
     const frames = (await watched('table', true, 3)).split('\x1b[H')
     assert.deepEqual(frames.slice(1), [
       'one 1\x1b[K\n… 2 more lines\x1b[K\n\x1b[J',
-      'error: no node answered (NO_QUORUM)\x1b[K\n\x1b[J',
+      'error: no node responded (NO_QUORUM)\x1b[K\n\x1b[J',
       'one 3\x1b[K\n… 2 more lines\x1b[K\n\x1b[J',
     ])
   })
 
-  it('ends when the question itself is wrong', async () => {
+  it('stops when the request itself is invalid', async () => {
     const output = new Output('table', false, () => undefined)
-    const look = () => Promise.reject(new CliError(3, 'there is no node 9'))
-    await assert.rejects(watchView(output, look), /there is no node 9/)
+    const look = () => Promise.reject(new CliError(3, 'node 9 not found'))
+    await assert.rejects(watchView(output, look), /node 9 not found/)
   })
 })

@@ -12,7 +12,7 @@ import { ENCODINGS } from '../text-variants.ts'
 const BASE = 'nodeId: 1\nmembers: [1=127.0.0.1:7401]\ninsecure: true\n'
 const TOPOLOGY = readFileSync(new URL('../../deploy/cluster.example.yaml', import.meta.url), 'utf8')
 
-describe('configuration files as people save them', () => {
+describe('configuration file encodings and spellings', () => {
   let directory: string
   before(() => (directory = mkdtempSync(join(tmpdir(), 'ringkv-config-'))))
   after(() => rmSync(directory, { recursive: true }))
@@ -100,7 +100,7 @@ describe('configuration files as people save them', () => {
     assert.throws(() => topologyWith([host], ', replicas: true'), /expected a whole number/)
   })
 
-  it('do not count one host twice for its letter case', () => {
+  it('treat host names as case-insensitive', () => {
     const hosts = ['db1', 'DB1', 'db2'].map((name) => `address: ${name}, nodes: [{data: /d}]`)
     assert.throws(() => topologyWith(hosts), /DB1 appears twice/)
   })

@@ -22,14 +22,14 @@ const LEAST = {
 }
 
 describe('configuration', () => {
-  it('is complete and frozen from the least that must be said', () => {
+  it('is complete and frozen when only the required settings are given', () => {
     const config = resolve(LEAST)
     assert.equal(config.advertise, config.listen)
     assert.equal(config.members.length, 3)
     assert(Object.isFrozen(config))
   })
 
-  it('prefers the stronger source, key by key', () => {
+  it('prefers the higher-precedence source for each key', () => {
     const config = resolveConfig(
       settingsOfFlags({ ...LEAST, raftElection: '2s' }),
       settingsOfEnvironment({ RINGKV_RAFT_ELECTION: '3s', RINGKV_LOG_MAX: '64MiB' }),
@@ -38,33 +38,33 @@ describe('configuration', () => {
     assert.deepEqual([config.raftElection, config.logMax, config.capacity], [2000, 2 ** 26, 2])
   })
 
-  it('wants all three files of TLS, or insecure', () => {
+  it('requires all three TLS files, or insecure', () => {
     const secure = { ...LEAST, insecure: undefined, listen: '10.0.0.1:7400' }
     const files = { tlsCa: 'ca.crt', tlsCert: 'node.crt', tlsKey: 'node.key' }
     assert.equal(resolve({ ...secure, ...files }).tlsKey, 'node.key')
     refuses({ ...secure, ...files, tlsKey: undefined }, {}, /tlsKey: must be given/)
-    refuses({ ...LEAST, ...files }, {}, /insecure: cannot be together with TLS/)
-    refuses({ ...LEAST, tlsCa: 'ca.crt' }, {}, /insecure: cannot be together with TLS/)
+    refuses({ ...LEAST, ...files }, {}, /insecure: cannot be combined with TLS/)
+    refuses({ ...LEAST, tlsCa: 'ca.crt' }, {}, /insecure: cannot be combined with TLS/)
   })
 
-  it('takes a join token in place of the three files, for a node that joins', () => {
+  it('accepts a join token instead of the TLS files for a joining node', () => {
     const flags = { data: '/data', joinToken: 'secret' }
     assert.equal(resolveConfig(settingsOfFlags({ ...flags, join: 'a:1' })).tlsCert, undefined)
     const refuses = (settings: object, reason: RegExp) =>
       assert.throws(() => resolveConfig(settingsOfFlags({ ...flags, ...settings })), reason)
     refuses({}, /join: must be given with a join token/)
     refuses({ join: 'a:1', insecure: true }, /--join-token: is for secure clusters/)
-    refuses({ join: 'a:1', joinTokenFile: 'file' }, /--join-token-file: cannot be together/)
+    refuses({ join: 'a:1', joinTokenFile: 'file' }, /--join-token-file: cannot be combined/)
     refuses({ join: 'a:1', tlsCa: 'ca.crt' }, /tlsCert: must be given/)
   })
 
-  it('does not take insecure=false for a yes', () => {
+  it('does not treat insecure=false as true', () => {
     refuses({ ...LEAST, insecure: undefined }, { insecure: 'false' }, /insecure: TLS/)
     assert.equal(resolve({ ...LEAST, insecure: 'true' }).insecure, true)
     refuses({ ...LEAST, insecure: 'maybe' }, {}, /insecure: expected true or false/)
   })
 
-  it('takes labels as a mapping and as text', () => {
+  it('accepts labels as a mapping and as text', () => {
     assert.deepEqual(resolve({ ...LEAST, labels: 'zone=a,rack=7' }).labels, {
       zone: 'a',
       rack: '7',
@@ -82,7 +82,7 @@ describe('configuration', () => {
     [{ listen: '192.168.1.1:7400' }, /loopback/],
     [{ raftElection: '300ms' }, /raft-election: must be at least 5/],
     [{ logMax: '12 parsecs' }, /log-max: expected a size/],
-    [{ colour: 'red' }, /--colour: there is no such setting/],
+    [{ colour: 'red' }, /--colour: unknown setting/],
     [{ raftTick: 0 }, /raft-tick: expected 1ms to 1s, got 0ms/],
     [{ snapshotRate: '1KiB' }, /snapshot-rate: must be at least 64KiB/],
     [{ logMax: '1KiB' }, /log-max: expected 128KiB to 1TiB, got 1KiB/],
@@ -93,10 +93,10 @@ describe('configuration', () => {
     [{ data: undefined }, /data: must be given/],
   ]
   for (const [settings, reason] of wrong) {
-    it(`refuses ${JSON.stringify(settings)}`, () => refuses({ ...LEAST, ...settings }, {}, reason))
+    it(`rejects ${JSON.stringify(settings)}`, () => refuses({ ...LEAST, ...settings }, {}, reason))
   }
 
-  it('refuses a variable that looks like a setting, and leaves those of other programs alone', () => {
+  it('rejects a variable that resembles a setting, and ignores those of other programs', () => {
     const others = {
       RINGKV_ENDPOINTS: 'a',
       RINGKV_PORT: 'tcp://10.0.0.1',
@@ -107,12 +107,12 @@ describe('configuration', () => {
       const environment = settingsOfEnvironment({ ...others, [variable]: '1GiB' })
       assert.equal(
         messageOf(() => resolveConfig(settingsOfFlags(LEAST), environment)),
-        `${variable}: there is no such setting; did you mean RINGKV_LOG_MAX?`,
+        `${variable}: unknown setting; did you mean RINGKV_LOG_MAX?`,
       )
     }
   })
 
-  it('writes flags as people do', () =>
+  it('names flags in kebab case', () =>
     assert.equal(flagOfKey('raftLeaseDrift'), 'raft-lease-drift'))
 
   describe('file', () => {
@@ -126,14 +126,14 @@ describe('configuration', () => {
       return path
     }
 
-    it('holds settings by their names', () => {
+    it('provides settings by their keys', () => {
       assert.deepEqual(settingsOfFile(file('logMax: 1GiB\nlabels: {zone: a}\n')).settings, {
         logMax: '1GiB',
         labels: { zone: 'a' },
       })
     })
 
-    it('is refused in one line that names the place', () => {
+    it('is rejected with one line that gives the location', () => {
       for (const [text, place] of [
         ['a: 1\nb: [\n', '3:1'],
         ['a: 1\na: 2\n', '2:1'],
@@ -148,7 +148,7 @@ describe('configuration', () => {
       }
     })
 
-    it('is named with line and column of each wrong setting', () => {
+    it('is reported with the line and column of each invalid setting', () => {
       const text = `# one node
 clusterId: test
 nodeId: 1
@@ -176,15 +176,15 @@ insecure: true
       )
     })
 
-    it('gets the nearest name for one that does not exist, however it is spelled', () => {
+    it('suggests the nearest name for an unknown setting in any spelling', () => {
       const text = 'log-max: 1GiB\nraftTik: 10ms\ncolour: red\n'
       const message = messageOf(() => resolveConfig(settingsOfFile(file(text))))
-      assert.match(message, /:1:1: log-max: there is no such setting; did you mean logMax\?/)
-      assert.match(message, /:2:1: raftTik: there is no such setting; did you mean raftTick\?/)
-      assert.match(message, /:3:1: colour: there is no such setting(;|$)(?! did)/)
+      assert.match(message, /:1:1: log-max: unknown setting; did you mean logMax\?/)
+      assert.match(message, /:2:1: raftTik: unknown setting; did you mean raftTick\?/)
+      assert.match(message, /:3:1: colour: unknown setting(;|$)(?! did)/)
     })
 
-    it('is not blamed for what a flag or the environment says', () => {
+    it('is not blamed for an invalid flag or environment variable', () => {
       const weak = settingsOfFile(file('raftTick: 10s\nreplicas: 0\n'))
       const environment = settingsOfEnvironment({ RINGKV_REPLICAS: '9' })
       const flags = settingsOfFlags({ ...LEAST, raftTick: '20s' })
@@ -193,7 +193,7 @@ insecure: true
       assert.doesNotMatch(message, /yaml/)
     })
 
-    it('is refused when it is no mapping', () => {
+    it('is rejected if it is not a mapping', () => {
       assert.throws(() => settingsOfFile(file('- a\n')), /expected a mapping/)
     })
   })
@@ -202,7 +202,7 @@ insecure: true
 describe('memory', () => {
   const MIB = 2 ** 20
 
-  it('is shared out: the parts and the base stay below it', () => {
+  it('is divided so that the shares and the base stay within the budget', () => {
     for (const memory of [256 * MIB, 512 * MIB, 8192 * MIB]) {
       const config = resolve({ ...LEAST, memory })
       const { cacheHeads, logCache, outcomesMax, requestsMax, writeBuffer } = config
@@ -213,34 +213,34 @@ describe('memory', () => {
     }
   })
 
-  it('leaves a part alone that is set by itself', () => {
+  it('keeps a share that is set explicitly', () => {
     const config = resolve({ ...LEAST, memory: '1GiB', cacheHeads: '1MiB' })
     assert.equal(config.cacheHeads, MIB)
     assert.equal(config.logCache, resolve({ ...LEAST, memory: '1GiB' }).logCache)
   })
 
-  it('comes from the machine, within bounds, unless it is set', () => {
+  it("defaults to a bounded fraction of the machine's memory", () => {
     const { memory } = resolve(LEAST)
     assert(memory >= 256 * MIB && memory <= 512 * MIB, String(memory))
   })
 
-  it('is refused where a node could not live', () =>
+  it('is rejected below the minimum that a node needs', () =>
     refuses({ ...LEAST, memory: '100MiB' }, {}, /memory: expected 256MiB to 1TiB, got 100MiB/))
 })
 
 describe('help', () => {
   it('explains every setting with its bounds and default', () => {
     for (const { key, description, bounds, initial, value } of SETTINGS) {
-      assert.match(description, /^[A-Z].*\.( 0ms = never\.)?$/, key)
+      assert.match(description, /^[A-Z].*\.$/, key)
       if (value === 'TIME' || value === 'SIZE' || value === 'NUMBER')
         assert.notEqual(bounds, '', key)
-      const isDerived = / unless said, |Unless said, /.test(description)
+      const isDerived = / Defaults to /.test(description)
       if ((value === 'TIME' || value === 'SIZE') && !isDerived)
         assert.match(initial, /^\d+[a-zA-Z]+$/, key)
     }
   })
 
-  it('tells the default that holds', () => {
+  it('states the actual default', () => {
     const config: Settings = resolve(LEAST)
     for (const { key, initial, flag } of SETTINGS) {
       if (initial === '') continue
@@ -261,7 +261,7 @@ function messageOf(run: () => unknown): string {
     assert(error instanceof FatalError && error.kind === 'bad-configuration')
     return error.message
   }
-  return assert.fail('nothing was refused')
+  return assert.fail('nothing was rejected')
 }
 
 function refuses(

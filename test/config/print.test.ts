@@ -41,13 +41,13 @@ describe('printed configuration', () => {
     assert.equal(text.trimEnd().split('\n').length, SETTINGS.length)
   })
 
-  it('is a file that gives the same configuration again', () => {
+  it('is a file that reproduces the same configuration', () => {
     const sources = given()
     const config = resolveConfig(...sources)
     assert.deepEqual(resolveConfig(file(printedConfig(config, sources))), config)
   })
 
-  it('has values in base units for programs', () => {
+  it('has values in base units in JSON', () => {
     const sources = given()
     const text = printedConfigJson(resolveConfig(...sources), sources)
     const settings = JSON.parse(text) as Record<string, unknown>

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { bytes, duration } from '../../src/config/units.ts'
 
-describe('sizes and times', () => {
+describe('sizes and durations', () => {
   it('are written with a unit, or as a number of bytes or milliseconds', () => {
     const sizes = { '64MiB': 2 ** 26, '1.5KiB': 1536, ' 7 B ': 7, '12': 12, '2TiB': 2 ** 41 }
     for (const [text, value] of Object.entries(sizes)) assert.equal(bytes.parse(text), value)
@@ -11,7 +11,7 @@ describe('sizes and times', () => {
     assert.equal(bytes.parse(4096), 4096)
   })
 
-  it('are refused with an example when they are anything else', () => {
+  it('are rejected with an example if they are invalid', () => {
     for (const input of [
       true,
       '',
@@ -33,7 +33,7 @@ describe('sizes and times', () => {
     assert(!duration.safeParse(undefined).success)
   })
 
-  it('are whole numbers, the nearest to what was written', () => {
+  it('are rounded to the nearest integer', () => {
     fc.assert(
       fc.property(fc.double({ min: 0, max: 1e6, noNaN: true }), (number) => {
         const text = number.toFixed(3)

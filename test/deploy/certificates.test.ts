@@ -15,9 +15,9 @@ describe('the certificates of a cluster on hosts', () => {
   let directory: string
   let folder: CertificateFolder
   let hosts: Hosts
-  /** What nodes use, which may be older than what their hosts have. */
+  /** The certificates that nodes have loaded, which may be older than the files on their hosts. */
   let used: Map<string, HostCertificate>
-  /** Hosts whose nodes do not look at their files. */
+  /** Hosts whose nodes do not reload their files. */
   let stuck: Set<string>
 
   beforeEach(async () => {
@@ -32,7 +32,7 @@ describe('the certificates of a cluster on hosts', () => {
 
   afterEach(() => rmSync(directory, { recursive: true, force: true }))
 
-  /** Brings certificates to hosts; nobody may be left who refuses another one at any moment. */
+  /** Distributes certificates, asserting that all nodes trust each other at every moment. */
   async function distribute(certificateOf: CertificateOf): Promise<void> {
     for (const step of planCertificates(TOPOLOGY, hosts.states(TOPOLOGY), certificateOf)) {
       await hosts.carryOut([[step]])
@@ -64,7 +64,7 @@ describe('the certificates of a cluster on hosts', () => {
       ({ fingerprint }) => fingerprint,
     )
 
-  it('are made once, with keys that only their owner can read', async () => {
+  it('are created once, with keys that only their owner can read', async () => {
     const before = folder.of(TOPOLOGY.hosts[0]!)
     await folder.complete(TOPOLOGY)
     assert.deepEqual(folder.of(TOPOLOGY.hosts[0]!), before)
@@ -73,7 +73,7 @@ describe('the certificates of a cluster on hosts', () => {
     }
   })
 
-  it('are made anew for a host with another name', async () => {
+  it('are reissued when the names of a host change', async () => {
     const [first, ...others] = TOPOLOGY.hosts
     const renamed = { ...TOPOLOGY, hosts: [{ ...first!, names: ['db.example'] }, ...others] }
     const untouched = folder.of(others[0]!)
@@ -83,7 +83,7 @@ describe('the certificates of a cluster on hosts', () => {
     assert.deepEqual(folder.of(others[0]!), untouched)
   })
 
-  it('come from another CA after three steps, and everybody trusts everybody meanwhile', async () => {
+  it('rotate to a new CA in three steps, with mutual trust throughout', async () => {
     const before = authorities()
     assert.deepEqual([await rotate(), await rotate(), await rotate()], [1, 2, 3])
     const after = authorities()
@@ -93,7 +93,7 @@ describe('the certificates of a cluster on hosts', () => {
   })
 
   for (const step of [1, 2, 3]) {
-    it(`go on with step ${step} of another CA when that was interrupted on a host`, async () => {
+    it(`resume rotation step ${step} after it was interrupted on a host`, async () => {
       for (let done = 1; done < step; done++) await rotate()
       hosts.failing.add('b certify')
       await assert.rejects(rotate())
@@ -112,7 +112,7 @@ describe('the certificates of a cluster on hosts', () => {
     assert.equal(authorities().length, 1)
   })
 
-  it('survive a crash between the key of the second CA and its certificate', async () => {
+  it('survive a crash between writing the key and the certificate of the second CA', async () => {
     // A key that belongs to no CA, as such a crash leaves it.
     copyFileSync(folder.userFiles.key, join(folder.path, 'ca', 'next.key'))
     assert.equal(await rotate(), 1)

@@ -1,4 +1,4 @@
-/** Plans for a cluster that serves: other settings, nodes that go, hosts that are mended. */
+/** Plans for a running cluster: changed settings, removed nodes and host fixes. */
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -25,7 +25,7 @@ function withSetting(topology: Topology, settings: Readonly<Record<string, unkno
   return { ...topology, hosts }
 }
 
-describe('a cluster on hosts that changes', () => {
+describe('changes to a deployed cluster', () => {
   let hosts: Hosts
 
   beforeEach(async () => {
@@ -39,7 +39,7 @@ describe('a cluster on hosts that changes', () => {
     return differences(topology, node, hosts.states(topology).get(node.host)!.nodes.get(7400)!)
   }
 
-  it('has a new node join, though its host has never heard of the others', async () => {
+  it('configure a new node to join, although its host has no record of the cluster', async () => {
     const added = FOUR.hosts.slice(3)
     const plan = () =>
       planDeploy({
@@ -55,18 +55,18 @@ describe('a cluster on hosts that changes', () => {
     assert.equal(hosts.config('d')['members'], undefined)
   })
 
-  it('takes a further host for no other setting of the nodes that run', () => {
+  it('do not treat an added host as a setting change of the running nodes', () => {
     assert.deepEqual(settingsOff(FOUR, 0), [])
   })
 
-  it('names each setting that differs, and none that is the same', () => {
+  it('list exactly the settings that differ', () => {
     const changed = withSetting(THREE, { logLevel: 'warn' })
     assert.deepEqual(settingsOff(changed, 1), [
       { setting: 'logLevel', now: undefined, wanted: 'warn' },
     ])
   })
 
-  it('remembers that a running node has not taken its settings yet', async () => {
+  it('remember that a running node has not applied its settings yet', async () => {
     const changed = withSetting(THREE, { logLevel: 'warn' })
     await hosts.carryOut(hosts.planDeploy(changed))
     const waits = () => hosts.states(changed).get('a')!.nodes.get(7400)!.needsRestart
@@ -77,19 +77,19 @@ describe('a cluster on hosts that changes', () => {
     assert(!waits())
   })
 
-  it('deletes nothing while a node of the plan could not be stopped', async () => {
+  it('delete nothing if a node of the plan could not be stopped', async () => {
     const plan = () => planErasure(THREE, THREE.hosts, hosts.states(THREE))
     hosts.failing.add('c service')
     await assert.rejects(hosts.carryOut(plan()))
     assert.equal(hosts.config('a')['clusterId'], 'test')
     hosts.failing.add('b erase')
     await assert.rejects(hosts.carryOut(plan()))
-    assert.deepEqual(titles(plan()), [['b: delete b:7400 with /data']])
+    assert.deepEqual(titles(plan()), [['b: delete b:7400 and its data in /data']])
     await hosts.carryOut(plan())
     assert.deepEqual(plan(), [])
   })
 
-  it('mends what can be mended, and nothing that is well', () => {
+  it('fix only the failed checks that can be fixed automatically', () => {
     const found = (host: string, check: string, verdict: 'pass' | 'warn' | 'fail') => {
       return { host, check, verdict, text: '' }
     }
@@ -99,12 +99,12 @@ describe('a cluster on hosts that changes', () => {
       found('b', 'libatomic', 'pass'),
       found('c', 'memory', 'warn'),
     ])
-    assert.deepEqual(titles(plan), [['a: mend libatomic, huge pages']])
+    assert.deepEqual(titles(plan), [['a: fix libatomic, huge pages']])
     assert.equal(plan[0]![0]!.script.variables['WANTED'], 'libatomic hugepages')
   })
 })
 
-describe('a machine that is replaced', () => {
+describe('a failed machine', () => {
   const members = [1, 2, 3].map((id) => {
     const host = ['a', 'b', 'c'][id - 1]!
     return { id, host, address: `${host}:7400` }
@@ -115,7 +115,7 @@ describe('a machine that is replaced', () => {
     return { dead: dead.map(({ id }) => id), joining: joining.map(({ address }) => address) }
   }
 
-  it('gives its place to the host that the topology has instead', () => {
+  it('is replaced by the new host in the topology', () => {
     const changed = topologyOf(['a', 'c', 'd'])
     assert.deepEqual(summary(changed, members), { dead: [2], joining: ['d'] })
     // The command was interrupted after the new one had joined.
@@ -123,7 +123,7 @@ describe('a machine that is replaced', () => {
     assert.deepEqual(summary(changed, joined), { dead: [2], joining: [] })
   })
 
-  it('gives its place to a new machine with the same address', () => {
+  it('is replaced by a new machine with the same address', () => {
     const hosts = new Hosts()
     assert.deepEqual(summary(THREE, members, hosts), { dead: [2], joining: ['b'] })
     hosts.of('b').set('identity 7400', encoded('{"nodeId":4,"clusterId":"test"}'))
@@ -135,11 +135,14 @@ describe('a machine that is replaced', () => {
   it('is not lost while its disk has the data', () => {
     const hosts = new Hosts()
     hosts.of('b').set('identity 7400', encoded('{"nodeId":2,"clusterId":"test"}'))
-    assert.throws(() => summary(THREE, members, hosts), /it is not lost: "ringkv-deploy start b"/)
+    assert.throws(
+      () => summary(THREE, members, hosts),
+      /need not be replaced; run "ringkv-deploy start b"/,
+    )
   })
 })
 
-describe('the scripts for hosts', () => {
+describe('the host scripts', () => {
   let folder: string
 
   beforeEach(() => {
@@ -148,7 +151,7 @@ describe('the scripts for hosts', () => {
 
   afterEach(() => rmSync(folder, { recursive: true, force: true }))
 
-  /** A program that only notes how it was called. */
+  /** Installs a stub program that records its arguments. */
   function stand(name: string, more = ''): void {
     const file = join(folder, name)
     writeFileSync(file, `#!/bin/sh\necho "${name} $*" >>"${folder}/calls"\n${more}\n`)
@@ -161,7 +164,7 @@ describe('the scripts for hosts', () => {
     return execFileSync('sh', ['-s'], { input, env: environment, encoding: 'utf8', stdio: 'pipe' })
   }
 
-  it('look for packages again where a machine knows of none', () => {
+  it('refresh the package index if a package is not found', () => {
     stand(
       'apt-get',
       `[ "$1" = update ] || [ -e "${folder}/knows" ] || { : >"${folder}/knows"; exit 1; }`,
@@ -174,7 +177,7 @@ describe('the scripts for hosts', () => {
     ])
   })
 
-  it('delete no data of another cluster, nor of a node that runs', () => {
+  it('do not delete the data of another cluster or of a running node', () => {
     stand('systemctl', '[ "$1" != is-active ]')
     const identity = join(folder, 'node.json')
     writeFileSync(identity, '{"clusterId": "other", "nodeId": 1}')

@@ -35,8 +35,8 @@ function verdicts(text: string, offsetMs: number | undefined = 3): readonly stri
   )
 }
 
-describe('the check of a host', () => {
-  it('finds nothing where all is well', () => assert.deepEqual(verdicts(WELL), []))
+describe('the preflight check of a host', () => {
+  it('finds nothing on a healthy host', () => assert.deepEqual(verdicts(WELL), []))
 
   const changes: readonly (readonly [from: string, to: string, finding: string])[] = [
     ['x86_64', 'aarch64', 'machine: fail'],
@@ -56,7 +56,7 @@ describe('the check of a host', () => {
     ['310 1200', 'refused', 'writes /data: fail'],
   ]
   for (const [from, to, finding] of changes) {
-    it(`says "${finding}" for "${to}" in place of "${from}"`, () =>
+    it(`reports "${finding}" for "${to}" instead of "${from}"`, () =>
       assert.deepEqual(verdicts(WELL.replace(from, to)), [finding]))
   }
 

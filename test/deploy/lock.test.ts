@@ -1,4 +1,6 @@
-/** The lock of administrators, by the script that hosts run, with a folder in place of /run. */
+/**
+ * Tests the deployment lock with the real host script, using a temporary directory instead of /run.
+ */
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -21,7 +23,7 @@ hosts: [${NAMES.map((name) => `{address: ${name}, nodes: [{data: /data}]}`).join
 const ADA = { owner: 'ada@desk', since: '2026-01-02T03:04:05Z', command: "exec 'df -h'" }
 const BOB = { owner: 'bob@sofa', since: '2026-01-02T03:05:00Z', command: 'restart' }
 
-describe('the lock of administrators', () => {
+describe('the deployment lock', () => {
   let folder: string
   let time: FakeTime
   const dead = new Set<string>()
@@ -51,36 +53,36 @@ describe('the lock of administrators', () => {
     return { remote, hosts, parallel: 4, time, takeOver }
   }
 
-  it('refuses a second administrator, and says who is at work since when', async () => {
+  it('rejects a second administrator, naming the holder and the start time', async () => {
     const lock = await HostLock.take(options(), ADA)
     await assert.rejects(
       HostLock.take(options(), BOB),
-      /^LockError: ada@desk is at work on a since 2026-01-02T03:04:05Z: exec 'df -h'; .*--take-over/,
+      /^LockError: ada@desk has held the lock on a since 2026-01-02T03:04:05Z: exec 'df -h'; .*--take-over/,
     )
     lock.assertHeld()
     await lock.release()
     await (await HostLock.take(options(), BOB)).release()
   })
 
-  it('stays as long as it is renewed, and ends when its administrator has died', async () => {
+  it('is held while it is renewed, and expires after its holder dies', async () => {
     const lock = await HostLock.take(options(), ADA)
     await time.pass(75_000)
     lock.assertHeld()
     await assert.rejects(HostLock.take(options(), BOB), /ada/)
-    // It asks nobody any more.
+    // The holder no longer reaches any host.
     NAMES.forEach((name) => dead.add(name))
     await time.pass(61_000)
-    assert.throws(() => lock.assertHeld(), /too few hosts answer to renew the lock/)
+    assert.throws(() => lock.assertHeld(), /too few hosts responded to renew the lock/)
     dead.clear()
     await (await HostLock.take(options(), BOB)).release()
     await lock.release()
   })
 
-  it('can be taken over; whoever had it notices and does no more', async () => {
+  it('can be taken over, after which the previous holder aborts', async () => {
     const ada = await HostLock.take(options(), ADA)
     const bob = await HostLock.take(options(true), BOB)
     await time.pass(15_000)
-    assert.throws(() => ada.assertHeld(), /bob@sofa is at work/)
+    assert.throws(() => ada.assertHeld(), /bob@sofa has held the lock/)
     await ada.release()
     bob.assertHeld()
     await assert.rejects(HostLock.take(options(), ADA), /bob/)
@@ -91,30 +93,30 @@ describe('the lock of administrators', () => {
     dead.add('a')
     await (await HostLock.take(options(), ADA)).release()
     dead.add('b')
-    await assert.rejects(HostLock.take(options(), ADA), /too few hosts answer[^]*b: no route/)
+    await assert.rejects(HostLock.take(options(), ADA), /too few hosts responded[^]*b: no route/)
     const lock = await HostLock.take(options(true), ADA)
     await time.pass(120_000)
     lock.assertHeld()
     await lock.release()
   })
 
-  it('is gone on with where a host was away when its command ended', async () => {
+  it('is reused if a host was unreachable when the previous command ended', async () => {
     const ada = await HostLock.take(options(), ADA)
     dead.add('b')
     assert.equal(await ada.release(), false)
     dead.clear()
-    await assert.rejects(HostLock.take(options(), BOB), /ada@desk is at work on b/)
+    await assert.rejects(HostLock.take(options(), BOB), /ada@desk has held the lock on b/)
     const topology = join(folder, 'cluster.yaml')
     new LeftLock(topology).leave(ada.token)
     const token = new LeftLock(topology).take()
     assert.equal(new LeftLock(topology).take(), undefined, 'for one command only')
     const next = await HostLock.take({ ...options(), token }, ADA)
-    await assert.rejects(HostLock.take(options(), BOB), /ada@desk is at work on a/)
+    await assert.rejects(HostLock.take(options(), BOB), /ada@desk has held the lock on a/)
     assert.equal(await next.release(), true)
     await (await HostLock.take(options(), BOB)).release()
   })
 
-  it('comes back on a host that has restarted', async () => {
+  it('is restored on a host that has rebooted', async () => {
     const lock = await HostLock.take(options(), ADA)
     rmSync(folder, { recursive: true })
     folder = mkdtempSync(join(tmpdir(), 'ringkv-lock-'))

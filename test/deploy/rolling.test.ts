@@ -1,4 +1,4 @@
-/** Rolling restarts on a cluster in memory, which notices what must never happen. */
+/** Rolling restarts against an in-memory cluster that checks the safety invariants. */
 import assert from 'node:assert/strict'
 import type { Cluster, ClusterView, Member } from '../../src/deploy/rolling/cluster.ts'
 import { beginning, type Progress } from '../../src/deploy/rolling/progress.ts'
@@ -13,33 +13,33 @@ const CATCH_UP_MS = 3_000
 
 interface Unit {
   state: UnitState
-  /** It has all entries from then on. */
+  /** The time from which the node has all entries. */
   caughtUpMs: number
   version: string
   rests: boolean
 }
 
-/** The administrator's machine has died: nothing that he does happens any more. */
+/** Simulates a crash of the administrator's machine: no further action takes effect. */
 class Death extends Error {}
 
 class World {
   readonly time = new FakeTime()
   readonly units = new Map<string, Unit>()
   readonly leaders = new Map(SHARDS.map((shard) => [shard, (shard % 3) + 1]))
-  /** In order. */
+  /** The restarted nodes, in order. */
   readonly restarted: string[] = []
   placementLeader = 1
   voters = NODES
   tasks: string[] = []
-  /** Nodes that end right after their start. */
+  /** Nodes that crash right after they start. */
   readonly broken = new Set<string>()
-  /** Hosts that do not answer. */
+  /** Hosts that do not respond. */
   readonly gone = new Set<string>()
   saved: Progress | undefined
   told: string[] = []
-  /** Whether the administrator has pressed ctrl-C. */
+  /** Whether the administrator has pressed Ctrl-C. */
   isInterrupted = (): boolean => false
-  /** How many more things the administrator does before he dies. */
+  /** The number of actions until the administrator's machine crashes. */
   steps = Infinity
 
   constructor() {
@@ -48,7 +48,7 @@ class World {
     }
   }
 
-  /** Until it ends, however it ends. */
+  /** Runs the rolling restart until it succeeds or fails. */
   async run(progress: Progress): Promise<unknown> {
     const stopped = ALL.filter((address) => this.units.get(address)!.state === 'stopped')
     let ended: unknown
@@ -101,7 +101,7 @@ class World {
     applied: ({ address }) =>
       this.acting(() => {
         const { state, caughtUpMs } = this.units.get(address)!
-        if (state !== 'ready') throw new Error('it does not answer')
+        if (state !== 'ready') throw new Error('no response')
         const index = this.time.monotonicMs() >= caughtUpMs ? 100 : 7
         return new Map(SHARDS.map((shard) => [shard, index]))
       }),
@@ -170,14 +170,14 @@ class World {
   assertWell(): void {
     for (const [address, { state, rests }] of this.units) {
       assert.equal(state, 'ready', address)
-      assert(!rests, `${address} still rests`)
+      assert(!rests, `${address} still evicts leaders`)
     }
     assert.deepEqual(new Set(this.leaders.values()), new Set(NODES), 'all lead again')
   }
 }
 
 describe('a rolling restart', () => {
-  it('takes one node after the other, the leader of placement last; all lead again', async () => {
+  it('restarts nodes one at a time, the placement leader last, and restores their leaders', async () => {
     const world = new World()
     const before = new Map(world.leaders)
     assert.equal(await world.begin(), true)
@@ -187,25 +187,28 @@ describe('a rolling restart', () => {
     world.assertWell()
   })
 
-  it('does not begin while another node is down, or people have work under way', async () => {
+  it('does not start while another node is down or a task is running', async () => {
     const world = new World()
     world.units.get('n3')!.state = 'running'
     world.tasks = ['4: drain node 2']
     const ended = await world.begin({ left: ['n1'] })
-    assert.match(String(ended), /n1: it must not stop now: node 3 \(n3\) is suspect/)
-    assert.match(String(ended), /shards without all 3 replicas: 1, 2, 3, 4, 5 and 1 more; task 4/)
+    assert.match(String(ended), /n1: not safe to stop: node 3 \(n3\) is suspect/)
+    assert.match(
+      String(ended),
+      /shards with fewer than 3 live replicas: 1, 2, 3, 4, 5 and 1 more; running task 4/,
+    )
     assert.deepEqual(world.restarted, [])
     assert(!world.units.get('n1')!.rests)
   })
 
-  it('does not begin where a shard needs all of its replicas', async () => {
+  it('does not start if a shard needs all of its replicas for a quorum', async () => {
     const world = new World()
     world.voters = [1, 2]
-    assert.match(String(await world.begin()), /n2 .*shards that would not be served: 1, 2, 3/)
+    assert.match(String(await world.begin()), /n2 .*shards that would lose their quorum: 1, 2, 3/)
     assert.deepEqual(world.restarted, [])
   })
 
-  it('starts a node first that is stopped', async () => {
+  it('starts an already stopped node first', async () => {
     const world = new World()
     world.units.get('n3')!.state = 'stopped'
     assert.equal(await world.begin(), true)
@@ -213,13 +216,13 @@ describe('a rolling restart', () => {
     world.assertWell()
   })
 
-  it('ends at a node that does not come back, and goes on there when it is mended', async () => {
+  it('aborts at a node that does not recover, and resumes there once it is fixed', async () => {
     const world = new World()
     world.broken.add('n3')
     const ended = await world.begin({ version: '2' })
     assert.match(
       String(ended),
-      /n3 \(1 more are left as they were\): it does not start; .*:\n.*full/,
+      /n3 \(1 more not restarted\): the node failed to start; .*:\n.*full/,
     )
     assert.deepEqual(world.restarted, ['n2', 'n3'])
     assert.equal(world.units.get('n1')!.version, '1')
@@ -234,7 +237,7 @@ describe('a rolling restart', () => {
     world.assertWell()
   })
 
-  it('goes back to the version before from a node that the new one has broken', async () => {
+  it('rolls back to the previous version after the new one breaks a node', async () => {
     const world = new World()
     world.broken.add('n2')
     await world.begin({ version: '2' })
@@ -245,18 +248,18 @@ describe('a rolling restart', () => {
     world.assertWell()
   })
 
-  it('lets a node lead again whose host has vanished before it stopped', async () => {
+  it('ends the leader eviction if the host becomes unreachable before the node stops', async () => {
     const world = new World()
     world.gone.add('n2')
     const ended = await world.begin()
-    assert.match(String(ended), /n2 \(2 more are left as they were\): no route to host/)
+    assert.match(String(ended), /n2 \(2 more not restarted\): no route to host/)
     world.assertWell()
     world.gone.clear()
     assert.equal(await world.resume(), true)
     world.assertWell()
   })
 
-  it('lets a node lead again when its administrator interrupts it', async () => {
+  it('ends the leader eviction when the command is interrupted', async () => {
     const world = new World()
     world.isInterrupted = () => world.units.get('n2')!.rests
     assert.match(String(await world.begin()), /n2 .*: interrupted/)
@@ -266,7 +269,7 @@ describe('a rolling restart', () => {
     assert.equal(await world.resume(), true)
   })
 
-  it('goes on after the machine of the administrator has died at any step', async () => {
+  it("resumes after the administrator's machine crashes at any step", async () => {
     let interruptions = 0
     for (let steps = 0; ; steps++) {
       const world = new World()

@@ -1,4 +1,4 @@
-/** Every shell file, looked at by shellcheck where it is installed. */
+/** Runs shellcheck, if it is installed, on every shell script. */
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
@@ -9,7 +9,7 @@ const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 const FOLDERS = ['deploy', 'scripts', 'test']
 
 describe('shell files', () => {
-  it('have no mistakes that shellcheck knows', function () {
+  it('pass shellcheck', function () {
     const files = FOLDERS.flatMap((folder) =>
       readdirSync(join(ROOT, folder), { recursive: true, withFileTypes: true }),
     )

@@ -1,4 +1,4 @@
-/** Hosts in memory, as the scripts of `deploy/host/` would leave them. */
+/** In-memory hosts that simulate the effects of the scripts in `deploy/host/`. */
 import { parse } from 'yaml'
 import type { HostCertificate } from '../../src/deploy/certificates/folder.ts'
 import { isFounded, planDeploy } from '../../src/deploy/plan/deploy-plan.ts'
@@ -22,7 +22,7 @@ export class Hosts {
   readonly files = new Map<string, Map<string, string>>()
   /** Hosts on which the next script of this name fails, as `a install`. */
   readonly failing = new Set<string>()
-  /** By this its certificates differ from those of another one. */
+  /** Distinguishes its certificates from those of another CA. */
   authority = 'first'
   private nodes = 0
 
@@ -35,7 +35,7 @@ export class Hosts {
       const ports = (variables['PORTS'] ?? variables['PORT'] ?? '').split(' ')
       if (name === 'install') files.set(`version ${variables['VERSION']!}`, '')
       if (name === 'use') files.set(`current ${variables['VERSION']!}`, '')
-      // With its only node a host loses the program.
+      // Erasing a host's only node also uninstalls the software.
       if (name === 'erase') files.clear()
       for (const port of ports) {
         if (name === 'certify') {

@@ -1,4 +1,4 @@
-/** The systemd unit, looked at by systemd's own tools where they exist. */
+/** Checks the systemd unit with systemd's own tools, if they are installed. */
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -16,11 +16,11 @@ hosts: [{address: a, nodes: [{data: /data, cores: 0-3}]}]
 `,
   'cluster.yaml',
 )
-/** Of 10, which is no protection at all. */
+/** On a scale up to 10, which means no protection. */
 const EXPOSURE_MOST = 2
 
 describe('the systemd unit', () => {
-  it('does not restart what a restart cannot mend', () => {
+  it('does not restart after failures that a restart cannot fix', () => {
     const codes = /^RestartPreventExitStatus=(.*)$/m.exec(UNIT)![1]!.split(' ').map(Number)
     const mended = ['data-directory-unusable', 'data-directory-locked', 'log-write-failed']
     mended.push('engine-failed', 'address-in-use')
@@ -41,7 +41,7 @@ describe('the systemd unit', () => {
     const folder = mkdtempSync(join(tmpdir(), 'ringkv-unit-'))
     try {
       const file = join(folder, 'ringkv@.service')
-      // The program is not installed here, and systemd looks for it.
+      // systemd checks that the program exists, and it is not installed here.
       writeFileSync(file, UNIT.replace(/^ExecStart=\S+/m, 'ExecStart=/bin/true'))
       mkdirSync(join(folder, 'ringkv@7400.service.d'))
       const own = unitOf(TOPOLOGY, TOPOLOGY.hosts[0]!.nodes[0]!)

@@ -13,7 +13,7 @@ hosts:
 )
 const [A, B] = TOPOLOGY.hosts
 
-/** As look.sh prints it: an upgrade was interrupted after the first node of host a. */
+/** The host states after an upgrade was interrupted following the first node of host a. */
 const STATES = new Map([
   [
     'a',
@@ -26,12 +26,12 @@ const STATES = new Map([
 ])
 
 describe('the plan of an upgrade', () => {
-  it('leaves out nodes that run the version, not those that will after a restart', () => {
+  it('skips nodes that run the version, but not those that need a restart to run it', () => {
     const names = nodesWithout('2.0.0', TOPOLOGY.hosts, STATES).map(({ address }) => address)
     assert.deepEqual(names, ['a:7401', 'b:7400'])
   })
 
-  it('goes back from the middle by all nodes that a restart would change', () => {
+  it('rolls back a partial upgrade on all nodes whose version a restart would change', () => {
     const names = nodesWithout('1.0.0', TOPOLOGY.hosts, STATES).map(({ address }) => address)
     assert.deepEqual(names, ['a:7400', 'a:7401'])
   })

@@ -29,7 +29,7 @@ describe('metrics', () => {
 
   afterEach(() => metrics.close())
 
-  it('tell every measure under a name with a unit and a help text', async () => {
+  it('export every measurement with a unit in its name and a help text', async () => {
     const text = await metrics.text()
     const gauges = [...text.matchAll(/^# TYPE (ringkv_[a-z_]+) gauge\n\1 (\d+)$/gm)]
     assert.deepEqual(
@@ -41,7 +41,7 @@ describe('metrics', () => {
     }
   })
 
-  it('are measured when somebody asks, not before', async () => {
+  it('are measured at scrape time', async () => {
     sinon.assert.notCalled(measure)
     await metrics.text()
     sinon.assert.calledOnce(measure)
@@ -49,7 +49,7 @@ describe('metrics', () => {
     assert.match(await metrics.text(), /^ringkv_shard_leaders 77$/m)
   })
 
-  it('tell of each keyspace, and of a dropped one no more', async () => {
+  it('cover each keyspace, and omit dropped ones', async () => {
     const text = await metrics.text()
     assert.match(text, /^ringkv_keyspace_keys\{keyspace="users"\} 1$/m)
     assert.match(text, /^ringkv_keyspace_live_bytes\{keyspace="users"\} 2$/m)
@@ -58,7 +58,7 @@ describe('metrics', () => {
     assert.doesNotMatch(await metrics.text(), /keyspace="users"/)
   })
 
-  it('tell how late the event loop was, without a monitor that wakes the process', async () => {
+  it('report event-loop delay without a monitor that wakes the process', async () => {
     for (const lateMs of [0, 3, 30]) metrics.noteLateness(lateMs)
     const text = await metrics.text()
     assert.match(text, /^ringkv_event_loop_late_seconds_bucket\{le="0.005"\} 2$/m)
@@ -69,11 +69,11 @@ describe('metrics', () => {
     assert.match(text, /^nodejs_heap_size_used_bytes \d+$/m)
   })
 
-  it('say in which format they are', () => {
+  it('declare their content type', () => {
     assert.match(metrics.contentType, /^text\/plain; version=0\.0\.4/)
   })
 
-  it('of two nodes in one process do not get mixed up', async () => {
+  it('of two nodes in one process are independent', async () => {
     const other = new Metrics(
       () => ({ ...MEASURES, shards: 99 }),
       () => [],

@@ -7,19 +7,22 @@ describe('a token', () => {
   const claims: TokenClaims = { cluster: 'one', user: 'ada', since: 3, untilMs: 1_000 }
   const token = signToken(claims, key)
 
-  it('says what was signed, until it expires', () => {
+  it('yields the signed claims until it expires', () => {
     assert.deepEqual(readToken(token, [key], 'one', 999), { ...claims, key: key.id })
     assert.throws(() => readToken(token, [key], 'one', 1_000), /has expired/)
   })
 
-  it('of another cluster, or signed with another key, is none', () => {
-    assert.throws(() => readToken(token, [key], 'two', 0), /of another cluster/)
+  it('is rejected if it is from another cluster or signed with another key', () => {
+    assert.throws(() => readToken(token, [key], 'two', 0), /belongs to another cluster/)
     const other = { ...key, secret: systemSecrets.random(32) }
-    assert.throws(() => readToken(token, [other], 'one', 0), /forged/)
-    assert.throws(() => readToken(token, [{ ...key, id: 'bb' }], 'one', 0), /not given out here/)
+    assert.throws(() => readToken(token, [other], 'one', 0), /invalid signature/)
+    assert.throws(
+      () => readToken(token, [{ ...key, id: 'bb' }], 'one', 0),
+      /not issued by this cluster/,
+    )
   })
 
-  it('is void when any character of it is changed', () => {
+  it('is rejected if any character is changed', () => {
     for (let at = 0; at < token.length - 1; at++) {
       const next = token[at] === 'A' ? 'B' : 'A'
       const changed = token.slice(0, at) + next + token.slice(at + 1)
@@ -32,7 +35,7 @@ describe('a token', () => {
 })
 
 describe('the hash of a password', () => {
-  it('is the same for the same text, however it was typed, and another for another salt', async () => {
+  it('is the same for any Unicode normalization of the text, and differs by salt', async () => {
     const hash = (text: string, salt: string) => systemSecrets.hash(text, salt)
     assert.equal(await hash('caf\u00e9', 'aa'), await hash('cafe\u0301', 'aa'))
     assert.notEqual(await hash('secret', 'aa'), await hash('secret', 'bb'))

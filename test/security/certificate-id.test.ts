@@ -28,7 +28,7 @@ describe('a serial number', () => {
     assert.deepEqual(['0', '00:00', '1', 'abc'].map(parseSerial), ['00', '00', '01', '0ABC'])
   })
 
-  it('is rejected if it is no hexadecimal integer, ambiguous, or too long', () => {
+  it('is rejected if it is not a hexadecimal integer, is ambiguous, or is too long', () => {
     for (const text of ['', ':', '0x', 'xyz', '4097 (0x1001)', '8f:122', '1'.repeat(65)]) {
       assert.equal(parseSerial(text), undefined, text)
     }

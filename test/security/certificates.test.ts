@@ -41,7 +41,7 @@ describe('certificates', () => {
     }
   })
 
-  it('are kept without the key for a node that has it elsewhere, and replace nothing in use', async () => {
+  it('are stored without a key for a node that keeps its own, and replace nothing in use', async () => {
     const store = room.store('ca', NOW_MS)
     const files = () => store.list().map(({ file }) => file)
     const before = readFileSync(room.files(NODE).certificate, 'utf8')
@@ -59,14 +59,14 @@ describe('certificates', () => {
     assert.equal(readNodeCredentials(room.files(`${NODE}-2`), NOW_MS).name, 'node')
   })
 
-  it('are not made for what is no host', async () => {
+  it('are not issued for an invalid host name', async () => {
     for (const host of ['127.0.0.1:7401', 'a b', '', '-a.example']) {
       const made = room.store().create({ hosts: [host] }, DAY_MS)
       await assert.rejects(made, { code: 'INVALID_ARGUMENT' })
     }
   })
 
-  it('have keys that only their owner can read, and no others are taken', () => {
+  it('have keys that only their owner can read, and other keys are rejected', () => {
     const { key } = room.files(NODE)
     for (const path of [key, join(room.directory, 'ca', 'ca.key')]) {
       assert.equal(statSync(path).mode & 0o777, 0o600)
@@ -75,16 +75,16 @@ describe('certificates', () => {
     assertRefuses(() => read(NODE), /chmod 600/, 'PERMISSION_DENIED')
   })
 
-  it('are refused by name when one is missing, damaged, expired or of another pair', async () => {
+  it('are rejected with the file name if missing, corrupt, expired or mismatched', async () => {
     const { ca, certificate, key } = room.files(NODE)
     assertRefuses(() => read('client-bob'), /client-bob\.crt/, 'NOT_FOUND')
     assertRefuses(() => read(NODE, NOW_MS + 366 * DAY_MS), /node-127\.0\.0\.1\.crt expired/)
-    assertRefuses(() => read(NODE, NOW_MS - DAY_MS), /valid from/)
+    assertRefuses(() => read(NODE, NOW_MS - DAY_MS), /not valid before/)
     const good = readFileSync(key)
     copyFileSync(room.files('client-ada').key, key)
     assertRefuses(() => read(NODE), /is not the key of the certificate/)
     writeFileSync(key, 'no key')
-    assertRefuses(() => read(NODE), /no private key/)
+    assertRefuses(() => read(NODE), /no readable private key/)
     writeFileSync(key, good)
     await room.store('foreign', NOW_MS, 'elsewhere').createAuthority('test', DAY_MS)
     copyFileSync(join(room.directory, 'elsewhere', 'ca.crt'), ca)
@@ -93,25 +93,25 @@ describe('certificates', () => {
     assertRefuses(() => read(NODE), /no certificate/)
   })
 
-  it('end with their CA at the latest', async () => {
+  it('expire no later than their CA', async () => {
     const made = await room.store('ca', NOW_MS).create({ user: 'bob' }, 36500 * DAY_MS)
     assert.equal(made.expiresMs, NOW_MS + 3650 * DAY_MS)
   })
 
-  it('work on while the CA is replaced, in three steps', async () => {
+  it('stay valid throughout a three-step CA rotation', async () => {
     // 1: both are trusted.
     await room.store('ca-2', NOW_MS).createAuthority('second', 3650 * DAY_MS)
     assert.equal(read(NODE).name, 'node')
     const next = room.store('ca-2', NOW_MS)
     assert.throws(() => next.retireOtherAuthorities(), { code: 'CONFLICT' })
-    // 2: the second one signs everything anew.
+    // 2: the second CA re-signs everything.
     const renewed = await next.renew([], 365 * DAY_MS)
     assert.deepEqual(
       renewed.map(({ name }) => name),
       ['ada', '127.0.0.1, db1.example'],
     )
     assert.equal(read(NODE).name, 'node')
-    // 3: the first one is trusted no longer.
+    // 3: the first CA is no longer trusted.
     next.retireOtherAuthorities()
     assert.equal(read('client-ada').name, 'ada')
     assert.deepEqual(
@@ -120,15 +120,15 @@ describe('certificates', () => {
     )
   })
 
-  it('are not overwritten, and the CA key never lies among them', async () => {
+  it('are not overwritten, and the CA key is never stored among them', async () => {
     const exists = { code: 'ALREADY_EXISTS' }
     await assert.rejects(room.store().createAuthority('again', DAY_MS), exists)
     await assert.rejects(room.store().create({ user: 'ada' }, DAY_MS), exists)
-    assert.throws(() => room.store('certs'), /place of its own/)
+    assert.throws(() => room.store('certs'), /use a separate directory/)
     await assert.rejects(room.store('none').create({ user: 'eve' }, DAY_MS), { code: 'NOT_FOUND' })
   })
 
-  it('are renewed in a running program only when all three files fit together', async () => {
+  it('are reloaded in a running program only when all three files are consistent', async () => {
     const said: string[] = []
     const credentials = new RenewedCredentials({
       files: room.files(NODE),

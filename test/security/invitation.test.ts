@@ -14,11 +14,11 @@ describe('a join token', () => {
   const secret = newSecret()
   const token = encodeToken(secret)
 
-  it('opens what was sealed with it, and nothing else does', () => {
+  it('decrypts its packet, and no other secret does', () => {
     const sealed = sealPacket(PACKET, secret)
     assert.deepEqual(decodePacket(sealed, decodeToken(`${token}\n`)), PACKET)
     assert.equal(sealed.includes(PACKET.key), false)
-    assert.throws(() => decodePacket(sealed, newSecret()), /not sealed with this join token/)
+    assert.throws(() => decodePacket(sealed, newSecret()), /not encrypted with this join token/)
     for (let at = 0; at < sealed.length; at += 7) {
       const changed = Buffer.from(sealed)
       changed[at]! ^= 1
@@ -27,12 +27,12 @@ describe('a join token', () => {
     assert.throws(() => decodePacket(sealed.subarray(0, 20), secret), { code: 'INVALID_ARGUMENT' })
   })
 
-  it('is not what the cluster knows it by', () => {
+  it('differs from the hash by which the cluster identifies it', () => {
     assert.equal(token.includes(hashOfSecret(secret)), false)
     assert.match(hashOfSecret(secret), /^[0-9a-f]{64}$/)
   })
 
-  it('with a typing mistake is named as such, and not repeated', () => {
+  it('with a typo is reported as mistyped, without being echoed', () => {
     const wrong = [
       token.slice(0, -1),
       `${token}A`,
@@ -41,10 +41,9 @@ describe('a join token', () => {
     for (const text of [...wrong, `${token.slice(0, 20)}x${token.slice(21)}x`]) {
       assert.throws(
         () => decodeToken(text),
-        ({ message }: Error) =>
-          /typing mistake/.test(message) && !message.includes(text.slice(8, 20)),
+        ({ message }: Error) => /mistyped/.test(message) && !message.includes(text.slice(8, 20)),
       )
     }
-    assert.throws(() => decodeToken('secret'), /no join token/)
+    assert.throws(() => decodeToken('secret'), /not a join token/)
   })
 })

@@ -1,4 +1,4 @@
-/** Secrets lie where people put them, by mistake too, and are looked for in all that is said. */
+/** Checks that no output leaks secrets, even ones that were put in the wrong place by mistake. */
 import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { redacted } from '../../src/base/redacted.ts'
@@ -40,13 +40,13 @@ describe('the private key of a node', () => {
     assert.equal(text.includes(secret), false, text)
   }
 
-  it('is in no printed configuration, log or audit file', () => {
+  it('appears in no printed configuration, log or audit file', () => {
     const sources = settings()
     const config = resolveConfig(...sources)
     said.push(printedConfig(config, sources), printedConfigJson(config, sources))
     const audit = openAuditLog(config, log)!
     const links = openLinks(config, log, audit.audit)
-    // The key of another certificate: the files do not fit together any more.
+    // Write the key of another certificate, so that the files no longer match.
     writeFileSync(files.certificate, readFileSync(room.files('node-b.example').certificate))
     process.emit('SIGHUP')
     assert.match(links.alarms()[0]!.text, /changed certificate files are not used/)
@@ -55,7 +55,7 @@ describe('the private key of a node', () => {
     assertUnsaid()
   })
 
-  it('is no better kept than the join token, which nobody prints', () => {
+  it('and the join token are equally never printed', () => {
     const token = encodeToken(newSecret())
     const sources = [
       settingsOfFlags({ data: '/data', join: 'a:1', auditFile: `${room.directory}/joining` }),
@@ -71,7 +71,7 @@ describe('the private key of a node', () => {
     assert.deepEqual(redacted(request), { secretHash: '(redacted)', sealed: '(redacted)' })
   })
 
-  it('is in no error, also when it is given in place of the name of its file', () => {
+  it('appears in no error, even if it is given instead of its file name', () => {
     const content = readFileSync(files.key, 'utf8')
     assert.throws(
       () => resolveConfig(...settings({ tlsKey: content })),
