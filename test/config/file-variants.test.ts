@@ -50,7 +50,7 @@ describe('configuration file encodings and spellings', () => {
   it('expand ~ in paths, unless a directory of that name is in use', () => {
     const { data, logFile } = read('data: ~/ringkv\nlogFile: ~/kvd.log')
     assert.deepEqual([data, logFile], [join(homedir(), 'ringkv'), join(homedir(), 'kvd.log')])
-    assert.throws(() => read('data: ~ada/ringkv'), /give an absolute path/)
+    assert.throws(() => read('data: ~ada/ringkv'), /use an absolute path/)
     const before = process.cwd()
     mkdirSync(join(directory, '~', 'ringkv'), { recursive: true })
     process.chdir(directory)
