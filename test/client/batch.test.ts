@@ -1,4 +1,4 @@
-/** Many keys in one call. */
+/** Multi-key reads and writes. */
 import assert from 'node:assert/strict'
 import type { RingKvError } from '../../src/base/errors.ts'
 import type { WriteResult } from '../../src/client/index.ts'
@@ -10,8 +10,8 @@ const { CONSISTENCY_SNAPSHOT, CONSISTENCY_STALE } = wire.Consistency
 
 const entries = ['a1', 'b1', 'a2', 'a3'].map((value) => ({ key: value[0]!, value }))
 
-describe('client: a batch of puts with several of one key', () => {
-  it('sends each behind the one before, also when that is refused and sent again', async () => {
+describe('client: a batch with several puts of one key', () => {
+  it('sends each put after the previous one, even if that is rejected and retried', async () => {
     const cluster = new FakeCluster(['a:1', 'b:2'])
     const arrived: string[] = []
     cluster.behaviour = ({ request, reply, refuse }) => {
@@ -32,7 +32,7 @@ describe('client: a batch of puts with several of one key', () => {
     )
   })
 
-  it('goes on behind one that is refused for good', async () => {
+  it('continues after a put that fails permanently', async () => {
     const cluster = new FakeCluster(['a:1'])
     cluster.behaviour = ({ request, reply, refuse }) => {
       if (request.put!.value!.string === 'a1') refuse('QUOTA_EXCEEDED')
@@ -47,7 +47,7 @@ describe('client: a batch of puts with several of one key', () => {
     assert.equal((result![3] as WriteResult).outcome, 'APPLIED')
   })
 
-  it('sends none behind one that may still happen', async () => {
+  it('sends no further put after one with an unknown outcome', async () => {
     const cluster = new FakeCluster(['a:1'])
     cluster.behaviour = ({ request, reply }) => {
       if (request.put!.value!.string !== 'a1') reply(APPLIED)
@@ -64,9 +64,9 @@ describe('client: a batch of puts with several of one key', () => {
   })
 })
 
-describe('client: many keys read at once, not strictly', () => {
+describe('client: a non-strict getMany', () => {
   for (const consistency of ['snapshot', 'stale'] as const) {
-    it(`are one cut in many requests: the first chooses the time (${consistency})`, async () => {
+    it(`reads one snapshot, at the timestamp of the first response (${consistency})`, async () => {
       const cluster = new FakeCluster(['a:1'])
       cluster.behaviour = ({ request, reply }) => {
         const { keys, at } = request.batchGet!

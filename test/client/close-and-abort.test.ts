@@ -12,7 +12,7 @@ import { useGrpcNodes } from './grpc-node.ts'
 const WRITTEN = { written: { outcome: 1, timestamp: 77 } }
 const ONE_SHOT = { then: [{ op: 'put', key: 'k', value: 'v' }] } as const
 
-/** How a call has ended so far: `open`, `done`, or the code or message of its error. */
+/** Tracks a call's state: `open`, `done`, or the code or message of its error. */
 function track(call: Promise<unknown>): { state: string } {
   const tracked = { state: 'open' }
   call.then(
@@ -72,7 +72,7 @@ describe('client: close over gRPC', () => {
     await until(() => node.sockets.size === 0)
   })
 
-  it('sends no admin call that was started just before', async () => {
+  it('does not send an admin call that was started just before the close', async () => {
     const node = await start('own')
     const admin = new AdminClient([node.address], { timeoutMs: 60_000 })
     const drop = admin.dropKeyspace('a')
@@ -159,7 +159,7 @@ describe('client: abort', () => {
     await kv.close()
   })
 
-  it('returns the result of each put of a batch that was written in part', async () => {
+  it('returns the result of each put of a partly written batch', async () => {
     const cluster = new FakeCluster(['a:1'])
     cluster.behaviour = ({ reply, refuse }) =>
       cluster.arrivals.length === 1 ? reply(WRITTEN) : refuse('OVERLOADED')

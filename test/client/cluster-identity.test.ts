@@ -39,7 +39,7 @@ describe('client: cluster identity', () => {
     })
   }
 
-  it('skips a seed of another cluster when clusterId is given', async () => {
+  it('skips a seed of another cluster when clusterId is set', async () => {
     const [stranger, own] = [await start('other'), await start('own')]
     const seeds = [stranger.address, own.address]
     const options = { ...LOGIN, clusterId: 'own', timeoutMs }
@@ -50,7 +50,7 @@ describe('client: cluster identity', () => {
     assert.equal(own.executed.at(-1), 'DropKeyspace')
   })
 
-  it('fails to connect and to log in when no seed is of the given cluster', async () => {
+  it('fails to connect and to log in when no seed belongs to the expected cluster', async () => {
     const stranger = await start('other')
     const mismatch = { ...WRONG_CLUSTER, message: /belongs to cluster other, not to own/ }
     await assert.rejects(connect([stranger.address], { clusterId: 'own' }), mismatch)
@@ -135,7 +135,7 @@ describe('client: the vote on the cluster id at first contact', () => {
     assert.match(pin.tie!.message, /a: own; b: other/)
   })
 
-  it('does not wait for ever for seeds that hang', async () => {
+  it('does not wait indefinitely for seeds that hang', async () => {
     const result = admit('a', 'own')
     await time.pass(500)
     assert.deepEqual([await result, pin.id], ['admitted', 'own'])

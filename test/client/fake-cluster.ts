@@ -1,7 +1,6 @@
 /**
- * Nodes that do what a test says, behind the interface of a session. Every request that arrives is
- * recorded as it was at that moment. Requests for the time (probes, begin) are answered by
- * themselves unless a node is silent.
+ * Scripted nodes behind the session interface. Every request is recorded as it was on arrival.
+ * Timestamp requests (probes, begin) get an automatic response unless the node is silent.
  */
 import { SeededRandom } from '../../src/base/random.ts'
 import { ERROR_TABLE, type ErrorCode } from '../../src/base/errors.ts'
@@ -19,7 +18,7 @@ import type {
 } from '../../src/client/dispatch/session.ts'
 import { FakeTime } from './fake-time.ts'
 
-/** One request as a node got it. */
+/** One request as a node received it. */
 export interface Arrival {
   readonly address: string
   readonly request: WireRequest
@@ -27,7 +26,7 @@ export interface Arrival {
   readonly refuse: (code: ErrorCode, message?: string) => void
 }
 
-/** What a node does with a request; without an answer the request stays open. */
+/** How a node handles a request. Without a response the request stays open. */
 export type Behaviour = (arrival: Arrival) => void
 
 export class FakeNode {
@@ -40,7 +39,7 @@ export class FakeNode {
     this.address = address
   }
 
-  /** All its connections end, now; new ones are refused until `up` is set again. */
+  /** Closes all connections immediately; new ones are refused until `up` is set again. */
   crash(): void {
     this.up = false
     for (const session of this.sessions.splice(0)) session.fail('connection reset')
@@ -107,17 +106,17 @@ class FakeSession implements Session {
 export class FakeCluster {
   readonly time = new FakeTime()
   readonly nodes = new Map<string, FakeNode>()
-  /** Everything that arrived but requests for the time, oldest first. */
+  /** All requests except timestamp requests, oldest first. */
   readonly arrivals: Arrival[] = []
-  /** How often a timestamp to read at was asked for. */
+  /** The requests for a snapshot timestamp. */
   begins: WireRequest[] = []
   behaviour: Behaviour = () => undefined
-  /** Decides when a request for the time is answered. */
+  /** Decides when a timestamp request gets its response. */
   delayProbe: (answer: () => void, begin: NonNullable<WireRequest['begin']>) => void = (answer) =>
     answer()
   /** Pushed to every new session. */
   routes: WireRoutes | undefined
-  /** The addresses that a client is given. Default: all. */
+  /** The seed addresses of a client. Default: all. */
   seeds: readonly string[] | undefined
 
   constructor(addresses: readonly string[]) {
@@ -179,7 +178,7 @@ export class FakeCluster {
   }
 }
 
-/** Runs a call while time passes, and gives back how it ended. */
+/** Runs a call while simulated time passes, and returns its outcome. */
 export async function outcomeOf<Result>(
   time: FakeTime,
   call: Promise<Result>,
@@ -193,7 +192,7 @@ export async function outcomeOf<Result>(
   return ended
 }
 
-/** The body of the write in a request, whatever it is. */
+/** The write header of a request of any kind. */
 export function headerOf(request: WireRequest) {
   const write =
     request.put ??

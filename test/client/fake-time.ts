@@ -1,4 +1,4 @@
-/** Time that only tests move: a clock and a scheduler with the contract of base/clock.ts. */
+/** Simulated time that only tests advance: a clock and a scheduler that implement base/clock.ts. */
 import { TurnEnd, type Clock, type Scheduler, type Timer } from '../../src/base/clock.ts'
 
 interface Task {
@@ -38,17 +38,17 @@ export class FakeTime implements Clock, Scheduler {
     this.turnEnd.addFlush(run)
   }
 
-  /** Tasks that are to run. */
+  /** The number of scheduled tasks. */
   get planned(): number {
     return this.tasks.filter(({ cancelled }) => !cancelled).length
   }
 
-  /** Time passes while the process stands still: nothing runs. */
+  /** Advances time as if the process were paused: nothing runs. */
   stall(ms: number): void {
     this.nowMs += ms
   }
 
-  /** Lets `ms` pass: everything that is due runs in order, promises settle in between. */
+  /** Advances time by `ms`. Due tasks run in order, and promises settle in between. */
   async pass(ms: number): Promise<void> {
     const end = this.nowMs + ms
     await this.settle()
@@ -68,7 +68,7 @@ export class FakeTime implements Clock, Scheduler {
     this.nowMs = end
   }
 
-  /** Runs the ends of turns and lets promises settle until nothing moves. */
+  /** Runs end-of-turn tasks and lets promises settle until nothing is left to run. */
   async settle(): Promise<void> {
     do {
       for (const run of this.turn.splice(0)) run()

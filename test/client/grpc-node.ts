@@ -30,7 +30,7 @@ export class GrpcNode {
   /** Names of the executed requests, without probes, `Status` and `ListNodes`. */
   readonly executed: string[] = []
   readonly sockets = new Set<Socket>()
-  /** Requests with these names are executed and never answered. */
+  /** Requests with these names are executed but get no response. */
   readonly hangs = new Set<string>()
   accepts: (shown: Shown) => boolean = () => true
   /** The token that `Login` returns; undefined = the password is wrong. */

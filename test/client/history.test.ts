@@ -2,7 +2,9 @@ import assert from 'node:assert/strict'
 import type { ErrorCode } from '../../src/base/errors.ts'
 import { FakeCluster } from './fake-cluster.ts'
 
-/** Of a key with versions at 50, 40 … 10, two in an answer. Reads below 30 get `refusal`. */
+/**
+ * Reads a key with versions at 50, 40 … 10, two per response. Reads below 30 fail with `rejection`.
+ */
 async function historyOf(limit: number, refusal?: ErrorCode): Promise<[number[], boolean]> {
   const fake = new FakeCluster(['a:1'])
   fake.behaviour = ({ request, reply, refuse }) => {
@@ -17,17 +19,17 @@ async function historyOf(limit: number, refusal?: ErrorCode): Promise<[number[],
   return [history.versions.map(({ timestamp }) => timestamp), history.complete]
 }
 
-describe('client: a history that takes several answers', () => {
-  it('goes up to its limit, or to its end', async () => {
+describe('client: a history that spans several responses', () => {
+  it('reads up to the limit, or to the end', async () => {
     assert.deepEqual(await historyOf(3), [[50, 40, 30], false])
     assert.deepEqual(await historyOf(20), [[50, 40, 30, 20, 10], true])
   })
 
-  it('ends where versions were collected', async () => {
+  it('ends where versions were garbage-collected', async () => {
     assert.deepEqual(await historyOf(20, 'SNAPSHOT_TOO_OLD'), [[50, 40, 30, 20], true])
   })
 
-  it('is not cut short by another error', async () => {
+  it('throws any other error instead of truncating the history', async () => {
     await assert.rejects(historyOf(20, 'PERMISSION_DENIED'), { code: 'PERMISSION_DENIED' })
   })
 })

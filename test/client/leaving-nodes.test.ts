@@ -1,14 +1,14 @@
 /**
- * A node that says that it stops soon: it answers what it was asked, and is asked nothing more. One
- * that says that it is cut off from the others may not even answer.
+ * A node that announces a graceful shutdown finishes its requests and gets no new ones. A node that
+ * announces that it is partitioned may not even respond.
  */
 import assert from 'node:assert/strict'
 import { FakeCluster, outcomeOf, type Arrival } from './fake-cluster.ts'
 
 const WRITTEN = { written: { outcome: 1, timestamp: 77 } }
 
-describe('client: a node that leaves', () => {
-  it('answers what it was asked, is asked nothing more, and its session ends then', async () => {
+describe('client: a node that is shutting down', () => {
+  it('finishes its requests, gets no new ones, and then has its session closed', async () => {
     const cluster = new FakeCluster(['a:1', 'b:1'])
     const open: Arrival[] = []
     cluster.behaviour = (arrival) => open.push(arrival)
@@ -27,7 +27,7 @@ describe('client: a node that leaves', () => {
       cluster.arrivals.slice(2).map(({ address }) => address),
       ['b:1', 'b:1', 'b:1', 'b:1'],
     )
-    assert.equal(session!.isOpen, true, 'it owes an answer')
+    assert.equal(session!.isOpen, true, 'a request is outstanding')
     for (const { reply } of open) reply(WRITTEN)
     const { error } = await outcomeOf(cluster.time, first)
     assert.equal(error, undefined)
@@ -35,14 +35,14 @@ describe('client: a node that leaves', () => {
     await kv.close()
   })
 
-  it('is asked on while no other node can be reached', async () => {
+  it('is still used while no other node is reachable', async () => {
     const cluster = new FakeCluster(['a:1', 'b:1'])
     cluster.node('b:1').up = false
     cluster.behaviour = ({ reply }) => reply(WRITTEN)
     const kv = await cluster.client()
     cluster.node('a:1').sessions[0]!.events.leaving()
     assert.equal((await outcomeOf(cluster.time, kv.put('k', 'v'))).error, undefined)
-    // The node stops listening; what is open stays.
+    // The node stops listening; open sessions stay.
     cluster.node('a:1').up = false
     cluster.node('b:1').up = true
     await cluster.time.pass(2_000)
@@ -56,7 +56,7 @@ describe('client: a node that leaves', () => {
 })
 
 describe('client: many addresses', () => {
-  it('finds the one node that is still there', async () => {
+  it('finds the only node that is still up', async () => {
     const addresses = Array.from({ length: 9 }, (_, number) => `node-${number}:1`)
     for (const left of addresses) {
       const cluster = new FakeCluster(addresses)
@@ -69,8 +69,8 @@ describe('client: many addresses', () => {
   })
 })
 
-describe('client: a node that is cut off from most others', () => {
-  it('is left at once, with what it was asked, and asked again when it is back', async () => {
+describe('client: a node that is partitioned from most others', () => {
+  it('has its requests moved immediately, and is used again after the partition', async () => {
     const cluster = new FakeCluster(['a:1', 'b:1'])
     const open: Arrival[] = []
     cluster.behaviour = (arrival) => open.push(arrival)
@@ -98,7 +98,7 @@ describe('client: a node that is cut off from most others', () => {
     await kv.close()
   })
 
-  it('is asked on where all are', async () => {
+  it('is still used when all nodes are partitioned', async () => {
     const cluster = new FakeCluster(['a:1', 'b:1'])
     cluster.behaviour = ({ reply }) => reply(WRITTEN)
     const kv = await cluster.client()

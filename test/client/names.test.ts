@@ -1,4 +1,7 @@
-/** What programs call things: text that has no UTF-8, and keyspaces with two spellings. */
+/**
+ * Validation of names: strings that have no UTF-8 encoding, and the two names of the default
+ * keyspace.
+ */
 import assert from 'node:assert/strict'
 import type { RingKvError } from '../../src/base/errors.ts'
 import type { Client } from '../../src/client/api/client.ts'
@@ -13,7 +16,7 @@ async function first(rows: AsyncGenerator): Promise<void> {
   for await (const row of rows) assert.fail(JSON.stringify(row))
 }
 
-describe('client: text with half of a surrogate pair', () => {
+describe('client: text with a lone surrogate', () => {
   const cases: [string, string, RegExp, (kv: Client) => Promise<unknown>][] = [
     ['a key', 'KEY_INVALID', /the key.*U\+D800.*position 1/, (kv) => kv.put('a\ud800', 'v')],
     ['the other half', 'KEY_INVALID', /U\+DFFF.*position 0/, (kv) => kv.get('\udfff')],
@@ -85,7 +88,7 @@ describe('client: text with half of a surrogate pair', () => {
   ]
 
   for (const [what, code, message, call] of cases) {
-    it(`is refused as ${what}, by name and position, before anything is sent`, async () => {
+    it(`is rejected as ${what}, with name and position, before anything is sent`, async () => {
       const cluster = new FakeCluster(['a:1'])
       const kv = await cluster.client()
       const { error } = await outcomeOf(cluster.time, call(kv))
@@ -95,7 +98,7 @@ describe('client: text with half of a surrogate pair', () => {
     })
   }
 
-  it('is refused in connection options and offline edits', () => {
+  it('is rejected in connection options and offline edits', () => {
     assert.throws(() => resolveConnectOptions({ actor: 'a\ud800' }), /well-formed/)
     assert.throws(() => resolveConnectOptions({ keyspace: 'a\ud800' }), /keyspace's name/)
     const session = new OfflineSession({ actor: 'tablet' })
@@ -105,15 +108,15 @@ describe('client: text with half of a surrogate pair', () => {
     assert.throws(() => session.listAppend('l', ['\ud800']), /element 0/)
   })
 
-  it('is shown without itself in the message', async () => {
+  it('is escaped in the error message', async () => {
     const cluster = new FakeCluster(['a:1'])
     const { error } = await outcomeOf(cluster.time, (await cluster.client()).get('a\ud800'))
     assert.match(error!.message, /"a\\ud800"/)
   })
 })
 
-describe('client: a keyspace under two spellings', () => {
-  it('is one on the wire', async () => {
+describe('client: the two names of the default keyspace', () => {
+  it('are the same on the wire', async () => {
     const cluster = new FakeCluster(['a:1'])
     cluster.behaviour = ({ reply }) => reply(APPLIED)
     const kv = await cluster.client({ keyspace: 'default' })
@@ -125,7 +128,7 @@ describe('client: a keyspace under two spellings', () => {
     assert.deepEqual(names, ['', '', ''])
   })
 
-  it('is one in a transaction: own writes are read back', async () => {
+  it('are the same in a transaction, which reads its own writes', async () => {
     const cluster = new FakeCluster(['a:1'])
     cluster.behaviour = ({ request, reply }) => {
       if (request.commit) reply({ transact: { succeeded: true, timestamp: 9 } })
@@ -141,7 +144,7 @@ describe('client: a keyspace under two spellings', () => {
     assert.equal(cluster.arrivals.filter(({ request }) => request.get).length, 1)
   })
 
-  it('is one in an offline session, also in exports of older ones', () => {
+  it('are the same in an offline session, including older exports', () => {
     const session = new OfflineSession({ actor: 'tablet', keyspace: '' })
     session.put('k', 'v', { keyspace: 'default' })
     assert.equal(session.get('k', { keyspace: '' }), 'v')

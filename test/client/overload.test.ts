@@ -9,10 +9,10 @@ import { FakeCluster, headerOf, outcomeOf } from './fake-cluster.ts'
 
 const WRITTEN = { written: { outcome: 1, timestamp: 77 } }
 const TIMEOUT_MS = 2_000
-/** Nodes answer, and load is offered, in steps of this length. */
+/** Nodes respond, and load is offered, in steps of this many milliseconds. */
 const ANSWER_MS = 10
 
-/** Lets the node answer one request after the other, so many a second as `rate` says then. */
+/** Makes the node serve requests in FIFO order, at `rate()` requests per second. */
 function serveInLine(cluster: FakeCluster, rate: () => number): void {
   const line: (() => void)[] = []
   cluster.behaviour = ({ reply }) => line.push(() => reply(WRITTEN))
@@ -22,7 +22,7 @@ function serveInLine(cluster: FakeCluster, rate: () => number): void {
   })
 }
 
-/** How puts have ended. */
+/** Counts the outcomes of puts. */
 class Ends {
   applied = 0
   readonly errors: RingKvError[] = []
@@ -48,7 +48,7 @@ class Ends {
   }
 }
 
-/** Puts a number of values each second, whatever becomes of them. */
+/** Offers open-loop load: a fixed number of puts per second, regardless of their outcomes. */
 async function offer({ time }: FakeCluster, kv: Client, perSecond: number, seconds: number) {
   const ends = new Ends(kv)
   for (let ms = 0; ms < seconds * 1_000; ms += ANSWER_MS) {
@@ -59,13 +59,13 @@ async function offer({ time }: FakeCluster, kv: Client, perSecond: number, secon
   return ends
 }
 
-describe('client: a node that gets more than it can do', () => {
+describe('client: an overloaded node', () => {
   for (const [serves, offered] of [
     [100, 400],
     [1_000, 4_000],
     [1_000, 1_200],
   ] as const) {
-    it(`serves its ${serves} a second of ${offered}, and the others have not happened`, async () => {
+    it(`serves ${serves} of ${offered} puts a second, and the rest have no effect`, async () => {
       const cluster = new FakeCluster(['a:1'])
       const kv = await cluster.client()
       serveInLine(cluster, () => serves)
@@ -95,7 +95,7 @@ describe('client: a node that gets more than it can do', () => {
     await kv.close()
   })
 
-  it('works for nobody in vain when its pace jumps', async () => {
+  it('wastes no work on expired requests when its throughput fluctuates', async () => {
     const cluster = new FakeCluster(['a:1'])
     const kv = await cluster.client()
     serveInLine(cluster, () => (cluster.time.monotonicMs() % 800 < 200 ? 4_000 : 200))
@@ -105,7 +105,7 @@ describe('client: a node that gets more than it can do', () => {
     await kv.close()
   })
 
-  it('gets no more while it keeps a probe waiting', async () => {
+  it('gets no more requests while it delays a probe', async () => {
     const cluster = new FakeCluster(['a:1'])
     const kv = await cluster.client()
     serveInLine(cluster, () => 0)
@@ -119,8 +119,8 @@ describe('client: a node that gets more than it can do', () => {
   })
 
   for (const [what, luckyMs, least, most] of [
-    ['gets all at once when a probe meets no line, as after a pause', 0, 600, 600],
-    ['gets half as much again, and no more, for a probe that meets a short line', 30, 140, 165],
+    ['gets all queued requests when a probe meets no queue, as after a pause', 0, 600, 600],
+    ['gets at most 50% more requests when a probe meets a short queue', 30, 140, 165],
   ] as const) {
     it(what, async () => {
       const cluster = new FakeCluster(['a:1'])
@@ -147,7 +147,7 @@ describe('client: a node that gets more than it can do', () => {
     })
   }
 
-  it('is refused at once, and not after a wait, once the overload lasts', async () => {
+  it('has new calls rejected immediately during sustained overload', async () => {
     const cluster = new FakeCluster(['a:1'])
     const kv = await cluster.client()
     serveInLine(cluster, () => 1_000)
@@ -155,11 +155,11 @@ describe('client: a node that gets more than it can do', () => {
     ends.put(4_000)
     await cluster.time.pass(TIMEOUT_MS / 4)
     const late = await outcomeOf(cluster.time, kv.put('late', 'v', { timeoutMs: TIMEOUT_MS }))
-    assert.match(late.error!.message, /^node a:1 has more requests than it can answer in time$/)
+    assert.match(late.error!.message, /^node a:1 has more requests than it can serve in time$/)
     await kv.close()
   })
 
-  it('gets no new flood while the overload lasts, but a burst when it is over', async () => {
+  it('gets no new flood during the overload, but a burst after it', async () => {
     const cluster = new FakeCluster(['a:1'])
     const kv = await cluster.client()
     let rate = 1_000
@@ -181,7 +181,7 @@ describe('client: a node that gets more than it can do', () => {
     await kv.close()
   })
 
-  it('gets all of a burst that it can do in time, in order', async () => {
+  it('gets all of a burst that it can serve in time, in order', async () => {
     const cluster = new FakeCluster(['a:1'])
     const kv = await cluster.client()
     serveInLine(cluster, () => 1_000)
@@ -194,7 +194,7 @@ describe('client: a node that gets more than it can do', () => {
     await kv.close()
   })
 
-  it('gets all of a burst that takes the client long to make', async () => {
+  it('gets all of a burst that the client is slow to generate', async () => {
     const cluster = new FakeCluster(['a:1'])
     const kv = await cluster.client()
     cluster.behaviour = ({ reply }) => reply(WRITTEN)
@@ -208,7 +208,7 @@ describe('client: a node that gets more than it can do', () => {
     await kv.close()
   })
 
-  it('gets the bytes that a held put was called with', async () => {
+  it('gets the bytes that a queued put was called with', async () => {
     const cluster = new FakeCluster(['a:1'])
     const kv = await cluster.client()
     cluster.behaviour = ({ reply }) => reply(WRITTEN)
@@ -220,7 +220,7 @@ describe('client: a node that gets more than it can do', () => {
     await kv.close()
   })
 
-  it('is no node that is far away', async () => {
+  it('is not confused with a node that has high network latency', async () => {
     const cluster = new FakeCluster(['a:1'])
     const { time } = cluster
     const roundTripMs = 600
@@ -232,7 +232,7 @@ describe('client: a node that gets more than it can do', () => {
     await kv.close()
   })
 
-  it('is probed again when its session did not take a probe', async () => {
+  it('is probed again if its session did not accept a probe', async () => {
     const cluster = new FakeCluster(['a:1'])
     const kv = await cluster.client()
     new Ends(kv).put(3_000)
@@ -245,7 +245,7 @@ describe('client: a node that gets more than it can do', () => {
     await kv.close()
   })
 
-  it('gets the later steps of a transaction that it has begun, and questions for outcomes', async () => {
+  it('still gets the later steps of a started transaction, and resolve requests', async () => {
     const cluster = new FakeCluster(['a:1'])
     const kv = await cluster.client()
     cluster.behaviour = ({ request, reply }) => {
@@ -272,7 +272,7 @@ describe('client: a node that gets more than it can do', () => {
     await kv.close()
   })
 
-  it('refuses nothing for a pause of the node', async () => {
+  it('has no calls rejected because of a pause of the node', async () => {
     const cluster = new FakeCluster(['a:1'])
     const kv = await cluster.client()
     serveInLine(cluster, () => (cluster.time.monotonicMs() % 2_000 < 500 ? 0 : 15_000))
@@ -280,7 +280,7 @@ describe('client: a node that gets more than it can do', () => {
     await kv.close()
   })
 
-  it('is not blamed for the time in which the client stands still', async () => {
+  it('is not blamed for a pause of the client', async () => {
     const cluster = new FakeCluster(['a:1'])
     const kv = await cluster.client()
     let open: (() => void)[] = []
@@ -300,7 +300,7 @@ describe('client: a node that gets more than it can do', () => {
     await kv.close()
   })
 
-  it('never gets a call that was given up while it was held', async () => {
+  it('never gets a call that was aborted while queued', async () => {
     const cluster = new FakeCluster(['a:1'])
     const kv = await cluster.client()
     serveInLine(cluster, () => 1_000)
@@ -322,7 +322,7 @@ describe('client: a node that gets more than it can do', () => {
     ['leaves', (cluster) => cluster.node('a:1').sessions[0]!.events.leaving()],
     ['is cut off', (cluster) => cluster.node('a:1').sessions[0]!.events.cutOff(true)],
   ] satisfies [string, (cluster: FakeCluster) => unknown][]) {
-    it(`${what}: what was held for it goes to another node, as sent for the first time`, async () => {
+    it(`${what}: its queued calls move to another node as first sends`, async () => {
       const cluster = new FakeCluster(['a:1', 'b:1'])
       const kv = await cluster.client()
       cluster.behaviour = ({ address, reply }) => address === 'b:1' && reply(WRITTEN)
@@ -340,7 +340,7 @@ describe('client: a node that gets more than it can do', () => {
     })
   }
 
-  it('is no node that owes thousands of answers for other reasons', async () => {
+  it('is not confused with a node that has thousands of outstanding requests for other reasons', async () => {
     const cluster = new FakeCluster(['a:1'])
     const kv = await cluster.client()
     const ends = new Ends(kv)
@@ -350,7 +350,7 @@ describe('client: a node that gets more than it can do', () => {
     await kv.close()
   })
 
-  it('is no node where some wait for long, as for changes', async () => {
+  it('is not confused with a node where some requests wait long, such as watches', async () => {
     const cluster = new FakeCluster(['a:1'])
     cluster.behaviour = ({ reply }) => {
       const waits = cluster.arrivals.length <= 30
@@ -367,7 +367,7 @@ describe('client: a node that gets more than it can do', () => {
     await kv.close()
   })
 
-  it('is no node of which a part is stuck', async () => {
+  it('is not confused with a node that is partly stuck', async () => {
     const cluster = new FakeCluster(['a:1'])
     cluster.behaviour = ({ reply }) => {
       if (cluster.arrivals.length % 2 === 0) cluster.time.after(ANSWER_MS, () => reply(WRITTEN))

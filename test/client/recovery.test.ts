@@ -51,7 +51,7 @@ describe('client: the only seed dies', () => {
 describe('client: recovery over gRPC', () => {
   const { start, closing } = useGrpcNodes()
 
-  it('logs in again at a node that is no seed, without failing a call or a watch', async () => {
+  it('logs in again at a node that is not a seed, without failing a call or a watch', async () => {
     const other = await start('own')
     const seed = await start('own', { members: [other.address] })
     const kv = closing(await connect([seed.address], { ...LOGIN, timeoutMs }))
@@ -70,7 +70,7 @@ describe('client: recovery over gRPC', () => {
     await assert.rejects(kv.put('k', 'v'), { code: 'UNAUTHENTICATED' })
   })
 
-  it('repeats an admin call with a new token when the old one is void', async () => {
+  it('retries an admin call with a new token when the old one is invalid', async () => {
     const node = await start('own')
     const admin = closing(new AdminClient([node.address], { ...LOGIN, timeoutMs }))
     await admin.status()

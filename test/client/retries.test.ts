@@ -6,8 +6,8 @@ import { FakeCluster, headerOf, outcomeOf } from './fake-cluster.ts'
 
 const WRITTEN = { written: { outcome: 1, timestamp: 77 } }
 
-describe('client: one identity for every write', () => {
-  it('answers a write with what the server says', async () => {
+describe('client: one operation id per write', () => {
+  it('returns the server response to a write', async () => {
     const cluster = new FakeCluster(['a:1'])
     cluster.behaviour = ({ reply }) => reply(WRITTEN)
     const kv = await cluster.client()
@@ -16,7 +16,7 @@ describe('client: one identity for every write', () => {
     await kv.close()
   })
 
-  it('repeats a write under the same id, marked as sent before, on another node', async () => {
+  it('retries a write on another node under the same id, marked as resent', async () => {
     const cluster = new FakeCluster(['a:1', 'b:1'])
     let first = ''
     cluster.behaviour = ({ address, reply }) => {
@@ -37,7 +37,7 @@ describe('client: one identity for every write', () => {
     await kv.close()
   })
 
-  it('gives every write an id of its own, rising by one', async () => {
+  it('gives every write its own id, with consecutive sequence numbers', async () => {
     const cluster = new FakeCluster(['a:1'])
     cluster.behaviour = ({ reply }) => reply(WRITTEN)
     const kv = await cluster.client()
@@ -47,7 +47,7 @@ describe('client: one identity for every write', () => {
     await kv.close()
   })
 
-  it('lets ids expire 60 s after the cluster clock, carried on over idle times', async () => {
+  it('sets ids to expire 60 s after cluster time, which advances while the client is idle', async () => {
     const cluster = new FakeCluster(['a:1'])
     cluster.behaviour = ({ reply }) => reply(WRITTEN)
     const kv = await cluster.client()
@@ -58,7 +58,7 @@ describe('client: one identity for every write', () => {
     await kv.close()
   })
 
-  it('tries again after a refusal that says nothing happened', async () => {
+  it('retries after a rejection that had no effect', async () => {
     for (const code of ['NOT_LEADER', 'LOCKED', 'OVERLOADED', 'NO_QUORUM', 'DEADLINE'] as const) {
       const cluster = new FakeCluster(['a:1'])
       cluster.behaviour = ({ reply, refuse }) =>
@@ -71,7 +71,7 @@ describe('client: one identity for every write', () => {
     }
   })
 
-  it('takes a refusal of the only send as final', async () => {
+  it('treats a rejection of the only send as final', async () => {
     const cluster = new FakeCluster(['a:1'])
     cluster.behaviour = ({ refuse }) => refuse('PERMISSION_DENIED', 'no')
     const kv = await cluster.client()
@@ -81,7 +81,7 @@ describe('client: one identity for every write', () => {
     await kv.close()
   })
 
-  it('does not take an unrecorded refusal as the outcome of an earlier send', async () => {
+  it('does not treat an unrecorded rejection as the outcome of an earlier send', async () => {
     const cluster = new FakeCluster(['a:1', 'b:1'])
     cluster.behaviour = ({ address, refuse }) => {
       if (cluster.arrivals.length === 1) cluster.node(address).crash()
@@ -93,7 +93,7 @@ describe('client: one identity for every write', () => {
     await kv.close()
   })
 
-  it('takes a recorded refusal as final also after a second send', async () => {
+  it('treats a recorded rejection as final even after a second send', async () => {
     const cluster = new FakeCluster(['a:1', 'b:1'])
     cluster.behaviour = ({ address, refuse }) => {
       if (cluster.arrivals.length === 1) cluster.node(address).crash()
@@ -118,7 +118,7 @@ describe('client: one identity for every write', () => {
     await kv.close()
   })
 
-  it('reports a deadline of a read, and of a write that was never sent, as harmless', async () => {
+  it('reports a deadline of a read, or of an unsent write, as having no effect', async () => {
     const cluster = new FakeCluster(['a:1'])
     const kv = await cluster.client()
     const read = await outcomeOf(cluster.time, kv.get('k', { timeoutMs: 500 }), 600)
@@ -130,7 +130,7 @@ describe('client: one identity for every write', () => {
     await kv.close()
   })
 
-  it('reports what stood in the way when every try was refused without effect', async () => {
+  it('reports the last error when every attempt was rejected without effect', async () => {
     const cluster = new FakeCluster(['a:1'])
     cluster.behaviour = ({ refuse }) => refuse('OVERLOADED', 'the node is full')
     const kv = await cluster.client()
@@ -140,7 +140,7 @@ describe('client: one identity for every write', () => {
     await kv.close()
   })
 
-  it('waits as long as the server asks', async () => {
+  it('waits for the retry delay that the server suggests', async () => {
     const cluster = new FakeCluster(['a:1'])
     cluster.behaviour = ({ reply }) => {
       if (cluster.arrivals.length > 1) reply(WRITTEN)
@@ -156,7 +156,7 @@ describe('client: one identity for every write', () => {
     await kv.close()
   })
 
-  it('explains conflicts with types', async () => {
+  it('decodes conflicts into typed details', async () => {
     const cluster = new FakeCluster(['a:1'])
     const side = (value: string, author: string) => ({
       timestamp: 5,
@@ -214,7 +214,7 @@ describe('client: one identity for every write', () => {
     await kv.close()
   })
 
-  it('ends everything under way when it is closed', async () => {
+  it('ends all calls in flight when it is closed', async () => {
     const cluster = new FakeCluster(['a:1'])
     const kv = await cluster.client()
     const read = kv.get('k')
@@ -229,7 +229,7 @@ describe('client: one identity for every write', () => {
 })
 
 describe('client: low-water mark', () => {
-  it('is the least sequence whose outcome is still out', async () => {
+  it('is the lowest sequence whose outcome is still outstanding', async () => {
     const cluster = new FakeCluster(['a:1'])
     const kv = await cluster.client()
     const calls = [kv.put('a', '1'), kv.put('b', '2'), kv.put('c', '3')]
@@ -275,7 +275,7 @@ describe('client: low-water mark', () => {
     await kv.close()
   })
 
-  it('passes an unknown outcome once its id has expired', async () => {
+  it('advances past an unknown outcome once its id has expired', async () => {
     const cluster = new FakeCluster(['a:1'])
     const kv = await cluster.client()
     await outcomeOf(cluster.time, kv.put('a', '1', { timeoutMs: 100 }), 200)

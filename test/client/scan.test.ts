@@ -34,7 +34,7 @@ async function collect(fake: FakeCluster, options: ScanOptions): Promise<KeyedEn
 }
 
 describe('client: scans', () => {
-  it('go through all pages as of the time of the first', async () => {
+  it('read all pages at the timestamp of the first', async () => {
     const fake = cluster(25)
     const rows = await collect(fake, { prefix: 'k' })
     assert.deepEqual(
@@ -47,13 +47,13 @@ describe('client: scans', () => {
     )
   })
 
-  it('read parts at the same time, and give their rows in order', async () => {
+  it('fetch parts in parallel, and return their rows in order', async () => {
     const fake = new FakeCluster(['a:1'])
     let underWay = 0
     let most = 0
     const answers: (() => void)[] = []
-    // A cursor "4-9" stands for rows 4 to 8, of which a page brings two; the first page divides the
-    // rest.
+    // A cursor "4-9" stands for rows 4 to 8. A page has two rows; the first page divides the rest
+    // into parts.
     fake.behaviour = ({ request, reply }) => {
       const text = Buffer.from(request.scan!.cursor ?? []).toString() || '0-2'
       const [from, end] = text.split('-').map(Number) as [number, number]
@@ -76,7 +76,7 @@ describe('client: scans', () => {
           },
         })
       })
-      // The last one asked is answered first.
+      // Respond in reverse order.
       void Promise.resolve().then(() => answers.pop()?.())
     }
     const rows = await collect(fake, {})
@@ -87,18 +87,18 @@ describe('client: scans', () => {
     assert.equal(most, 4)
   })
 
-  it('stop at the limit without asking for more', async () => {
+  it('stop at the limit without requesting more pages', async () => {
     const fake = cluster(100)
     const rows = await collect(fake, { limit: 15 })
     assert.equal(rows.length, 15)
     assert.equal(fake.arrivals.length, 2)
   })
 
-  it('find nothing where nothing is', async () => {
+  it('return no rows for an empty range', async () => {
     assert.deepEqual(await collect(cluster(0), {}), [])
   })
 
-  it('refuse contradictions', async () => {
+  it('reject contradictory options', async () => {
     await assert.rejects(collect(cluster(1), { prefix: 'a', start: 'b' }), /not both/)
     await assert.rejects(collect(cluster(1), { limit: 0 }), /above 0/)
     await assert.rejects(collect(cluster(1), { pageRows: 0 }), /pageRows/)

@@ -3,7 +3,7 @@ import { createServer, type AddressInfo, type Server, type Socket } from 'node:n
 import { AdminClient } from '../../src/client/api/admin.ts'
 import { serveFixture, STATUS } from '../cli/admin-fixture.ts'
 
-describe('AdminClient: the first node takes connections and is silent', () => {
+describe('AdminClient: the first node accepts connections but does not respond', () => {
   const sockets: Socket[] = []
   let silent: Server
   let node: { address: string; close: () => void }
@@ -19,12 +19,12 @@ describe('AdminClient: the first node takes connections and is silent', () => {
 
   after(() => {
     silent.close()
-    // Nobody reads from them, so they would not notice that the other side is gone.
+    // These sockets are never read, so they would not notice that the peer has closed.
     for (const socket of sockets) socket.destroy()
     node.close()
   })
 
-  it('asks another one while there is time', async () => {
+  it('fails over to another node before the deadline', async () => {
     const { port } = silent.address() as AddressInfo
     const admin = new AdminClient([`127.0.0.1:${port}`, node.address], { timeoutMs: 4000 })
     try {

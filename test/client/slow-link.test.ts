@@ -42,7 +42,7 @@ describe('client: a slow link', () => {
     await kv.close()
   })
 
-  it('turns to another node within a second when the bytes stop', async () => {
+  it('fails over within a second when the bytes stop', async () => {
     const { cluster, kv, trickle } = await putInTransit(['a:1', 'b:1'])
     await trickle(5, 200)
     await cluster.time.pass(800)

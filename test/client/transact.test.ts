@@ -32,7 +32,7 @@ function serving(
 }
 
 describe('client: interactive transactions', () => {
-  it('reads as of one timestamp and commits what was read and written in one message', async () => {
+  it('reads at one timestamp, and commits the read set and the writes in one request', async () => {
     const cluster = new FakeCluster(['a:1'])
     const commits = serving(cluster, { a: 10n }, ({ reply }) => reply(COMMITTED))
     const kv = await cluster.client()
@@ -64,7 +64,7 @@ describe('client: interactive transactions', () => {
     await kv.close()
   })
 
-  it('runs again under a new id, with the age of the first attempt, when it lost', async () => {
+  it('retries under a new id, with the age of the first attempt, after losing', async () => {
     const cluster = new FakeCluster(['a:1'])
     const commits = serving(cluster, { a: 1n }, ({ reply, refuse }, count) =>
       count < 3 ? refuse('RETRY', 'lost') : reply(COMMITTED),
@@ -81,7 +81,7 @@ describe('client: interactive transactions', () => {
     const sequences = commits.map(({ request }) => headerOf(request).id!.sequence)
     assert.equal(new Set(sequences).size, 3)
     assert.equal(new Set(commits.map(({ request }) => request.commit!.age)).size, 1)
-    // A lost attempt's outcome is known: the mark moves past it.
+    // A lost attempt's outcome is known, so the low-water mark advances past it.
     assert.deepEqual(
       commits.map(({ request }) => headerOf(request).lowWater),
       sequences,
@@ -89,7 +89,7 @@ describe('client: interactive transactions', () => {
     await kv.close()
   })
 
-  it('runs again at a later time when history at its own is gone', async () => {
+  it('retries at a later timestamp when its snapshot is too old', async () => {
     const cluster = new FakeCluster(['a:1'])
     serving(cluster, { a: 1n }, ({ reply }) => reply(COMMITTED))
     const serve = cluster.behaviour
@@ -113,7 +113,7 @@ describe('client: interactive transactions', () => {
     await kv.close()
   })
 
-  it('begins at or above the newest timestamp that the client has seen', async () => {
+  it('starts at or above the newest timestamp that the client has seen', async () => {
     const cluster = new FakeCluster(['a:1'])
     serving(cluster, { a: 1n }, ({ reply }) => reply(COMMITTED))
     const serve = cluster.behaviour
@@ -133,20 +133,20 @@ describe('client: interactive transactions', () => {
     await kv.close()
   })
 
-  it('gives up with RETRY when it keeps losing until the deadline', async () => {
+  it('fails with RETRY when it keeps losing until the deadline', async () => {
     const cluster = new FakeCluster(['a:1'])
-    serving(cluster, { a: 1n }, ({ refuse }) => refuse('RETRY', 'an older one is in line'))
+    serving(cluster, { a: 1n }, ({ refuse }) => refuse('RETRY', 'an older transaction is waiting'))
     const kv = await cluster.client()
     const run = kv.transact((tx) => tx.getInt('a'), { timeoutMs: 2000 })
     const { error } = await outcomeOf(cluster.time, run, 3000)
     assert.equal((error as RingKvError).code, 'RETRY')
-    assert.match(error!.message, /an older one is in line.*attempts/)
+    assert.match(error!.message, /an older transaction is waiting.*attempts/)
     await kv.close()
   })
 
-  it('gives up with RETRY, too, when the deadline cuts a read short after it had lost', async () => {
+  it('also fails with RETRY when the deadline interrupts a read after a lost attempt', async () => {
     const cluster = new FakeCluster(['a:1'])
-    serving(cluster, { a: 1n }, ({ refuse }) => refuse('RETRY', 'an older one is in line'))
+    serving(cluster, { a: 1n }, ({ refuse }) => refuse('RETRY', 'an older transaction is waiting'))
     const serve = cluster.behaviour
     let reads = 0
     cluster.behaviour = (arrival) => {
@@ -158,12 +158,12 @@ describe('client: interactive transactions', () => {
     const run = kv.transact((tx) => tx.getInt('a'), { timeoutMs: 2000 })
     const { error } = await outcomeOf(cluster.time, run, 3000)
     assert.equal((error as RingKvError).code, 'RETRY')
-    assert.match(error!.message, /an older one is in line.*3 attempts.*may be tried again/)
+    assert.match(error!.message, /an older transaction is waiting.*3 attempts.*is safe to retry/)
     assert.equal((error!.cause as RingKvError).code, 'DEADLINE')
     await kv.close()
   })
 
-  it('gives up with what happened when the deadline cuts its only attempt short', async () => {
+  it('fails with the original error when the deadline interrupts its only attempt', async () => {
     const cluster = new FakeCluster(['a:1'])
     cluster.behaviour = () => undefined
     const kv = await cluster.client()
@@ -173,7 +173,7 @@ describe('client: interactive transactions', () => {
     await kv.close()
   })
 
-  it('resolves an attempt in doubt and runs again only when it did not happen', async () => {
+  it('resolves an in-doubt attempt, and retries only if it did not commit', async () => {
     const cluster = new FakeCluster(['a:1', 'b:1'])
     const table = { a: 1n }
     const commits = serving(cluster, table, ({ address, reply }, count) => {
@@ -198,7 +198,7 @@ describe('client: interactive transactions', () => {
     await kv.close()
   })
 
-  it('does not run again when the attempt in doubt turns out to have happened', async () => {
+  it('does not retry when the in-doubt attempt turns out to have committed', async () => {
     const cluster = new FakeCluster(['a:1', 'b:1'])
     const commits = serving(cluster, { a: 1n }, ({ refuse }) => refuse('OUTCOME_UNKNOWN', 'lost'))
     const serve = cluster.behaviour
@@ -221,7 +221,7 @@ describe('client: interactive transactions', () => {
     await kv.close()
   })
 
-  it('reports the doubt when resolving does not help', async () => {
+  it('reports an unknown outcome when resolving fails', async () => {
     for (const outcome of [OUTCOME_EXPIRED, undefined]) {
       const cluster = new FakeCluster(['a:1'])
       cluster.behaviour = ({ request, reply, refuse }) => {
@@ -236,7 +236,7 @@ describe('client: interactive transactions', () => {
     }
   })
 
-  it('throws the closure’s error without writing, after making sure that what it read was current', async () => {
+  it('rethrows the closure’s error without writing, after validating its reads', async () => {
     const cluster = new FakeCluster(['a:1'])
     const commits = serving(cluster, { a: 1n }, ({ reply, refuse }, count) =>
       count === 1 ? refuse('RETRY', 'stale') : reply(COMMITTED),
@@ -272,7 +272,7 @@ describe('client: interactive transactions', () => {
     await kv.close()
   })
 
-  it('confirms the reads of a closure without writes', async () => {
+  it('validates the reads of a closure without writes', async () => {
     const cluster = new FakeCluster(['a:1'])
     const commits = serving(cluster, { a: 1n }, ({ reply }) => reply(COMMITTED))
     const kv = await cluster.client()
@@ -285,7 +285,7 @@ describe('client: interactive transactions', () => {
     await kv.close()
   })
 
-  it('asks again elsewhere, and resolves nothing, when a closure without writes loses its node', async () => {
+  it('retries a read-only commit on another node, without resolving, when its node fails', async () => {
     const cluster = new FakeCluster(['a:1', 'b:1'])
     const commits = serving(cluster, { a: 1n }, ({ address, reply }, count) => {
       if (count === 1) cluster.node(address).crash()
@@ -301,7 +301,7 @@ describe('client: interactive transactions', () => {
     await kv.close()
   })
 
-  it('refuses use after its end', async () => {
+  it('rejects use after it has ended', async () => {
     const cluster = new FakeCluster(['a:1'])
     const kv = await cluster.client()
     let leaked: Transaction | undefined
@@ -356,7 +356,7 @@ describe('client: own writes inside a transaction', () => {
     assert.deepEqual(readKeys, ['a', 'l'])
   })
 
-  it('does not read or validate what is only operated on', async () => {
+  it('does not read or validate a key that is only modified', async () => {
     const { readKeys } = await inTransaction({ a: 40n }, async (tx) => {
       tx.increment('a', 2n)
       return tx.get('b')
@@ -373,7 +373,7 @@ describe('client: own writes inside a transaction', () => {
     assert.deepEqual(readKeys, ['a'])
   })
 
-  it('evaluates operations on its own put, and refuses what the server would refuse', async () => {
+  it('evaluates operations on its own put, and rejects what the server would reject', async () => {
     const { result } = await inTransaction({}, async (tx) => {
       tx.put('a', 1)
       tx.increment('a', 5)
@@ -395,7 +395,7 @@ describe('client: own writes inside a transaction', () => {
     assert.equal((overflow.error as RingKvError).code, 'OVERFLOW')
   })
 
-  it('reads a key once, however often it is asked for', async () => {
+  it('fetches a key only once for repeated reads', async () => {
     const { result, readKeys } = await inTransaction({ a: 7n }, async (tx) => {
       const [one, two] = await Promise.all([tx.getInt('a'), tx.getInt('a')])
       return [one, two, await tx.getInt('a')]
@@ -404,14 +404,14 @@ describe('client: own writes inside a transaction', () => {
     assert.deepEqual(readKeys, ['a'])
   })
 
-  it('refuses a scan of a prefix and bounds, which may lie outside of it', async () => {
+  it('rejects a scan with both a prefix and bounds', async () => {
     const { error } = await inTransaction({}, (tx) =>
       tx.scan({ partitionOf: 'a', prefix: 'b', start: 'a' }),
     )
     assert.equal((error as RingKvError).code, 'INVALID_ARGUMENT')
   })
 
-  it('puts its own writes into a scan of their partition, in key order', async () => {
+  it('overlays its own writes on a scan of their partition, in key order', async () => {
     const cluster = new FakeCluster(['a:1'])
     const row = (key: string, int: bigint) => ({
       key: Buffer.from(key),
@@ -502,7 +502,7 @@ describe('client: one-shot transactions', () => {
     await kv.close()
   })
 
-  it('asks under the same id for the branch of a transaction that turned out to have happened', async () => {
+  it('resends the same id to learn the branch of a transaction that turned out to have committed', async () => {
     const cluster = new FakeCluster(['a:1', 'b:1'])
     let sends = 0
     cluster.behaviour = ({ address, request, reply }) => {
@@ -522,7 +522,7 @@ describe('client: one-shot transactions', () => {
     await kv.close()
   })
 
-  it('runs again under a new id, with the age of the first attempt, when it lost', async () => {
+  it('retries under a new id, with the age of the first attempt, after losing', async () => {
     const cluster = new FakeCluster(['a:1'])
     const attempts: Arrival[] = []
     cluster.behaviour = (arrival) => {
@@ -540,7 +540,7 @@ describe('client: one-shot transactions', () => {
     await kv.close()
   })
 
-  it('runs again under a new id when the doubtful attempt did not happen', async () => {
+  it('retries under a new id when the in-doubt attempt did not commit', async () => {
     const cluster = new FakeCluster(['a:1', 'b:1'])
     let sends = 0
     cluster.behaviour = ({ address, request, reply }) => {

@@ -48,7 +48,7 @@ describe('client: arguments', () => {
     assert.equal(await cluster.settled(kv.getString('{u}:a')), 'v')
   })
 
-  it('warn once about an unknown option, and go on', async () => {
+  it('warn once about an unknown option, and continue', async () => {
     const warn = sinon.stub(process, 'emitWarning')
     for (const value of ['one', 'two']) {
       await cluster.settled(kv.put('w', value, { timeout: 5, unset: undefined } as never))

@@ -32,7 +32,8 @@ for (const name of ['watch', 'scan'] as const) {
       }
     }
 
-    // Simulated time stands still while these tests await, so only what needs no timer settles.
+    // Simulated time does not advance while these tests await, so only promises that need no timer
+    // settle.
 
     it('settles return() and a pending next() at once', async () => {
       const iterator = open()

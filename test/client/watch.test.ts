@@ -5,7 +5,7 @@ import { FakeCluster } from './fake-cluster.ts'
 
 const text = (bytes: Uint8Array | null | undefined): string => Buffer.from(bytes ?? []).toString()
 
-/** Answer number n has one event, of value n, and the token `tn`. */
+/** Response number n has one event, with value n, and the token `tn`. */
 function answer({ request, reply }: Arrival, number: number): void {
   const event = { key: Buffer.from('k'), timestamp: number, value: { int: BigInt(number) } }
   assert.ok(request.watch)
@@ -19,7 +19,7 @@ describe('client: watches', () => {
     fake = new FakeCluster(['a:1', 'b:2'])
   })
 
-  /** The first events, while time passes. */
+  /** Collects the first events while simulated time passes. */
   async function take(
     count: number,
     options: WatchOptions = {},
@@ -41,7 +41,7 @@ describe('client: watches', () => {
     return { events, error }
   }
 
-  it('ask one node again and again, with the token of its last answer', async () => {
+  it('poll one node repeatedly, with the token of its last response', async () => {
     fake.behaviour = (arrival) => answer(arrival, fake.arrivals.length)
     const { events } = await take(3, { prefix: 'k', from: Buffer.from('t0') })
     assert.deepEqual(
@@ -59,7 +59,7 @@ describe('client: watches', () => {
     assert.equal(new Set(fake.arrivals.map(({ request }) => request.watch!.watch)).size, 1)
   })
 
-  it('go on at another node with the same token', async () => {
+  it('resume on another node with the same token', async () => {
     fake.behaviour = (arrival) => {
       if (fake.arrivals.length === 2) fake.node(arrival.address).crash()
       else answer(arrival, fake.arrivals.length)
@@ -71,7 +71,7 @@ describe('client: watches', () => {
     assert.equal(text(again!.request.watch!.token), 't1')
   })
 
-  it('say what is resolved, if they are asked to', async () => {
+  it('report the resolved timestamp if progress is requested', async () => {
     fake.behaviour = (arrival) => answer(arrival, fake.arrivals.length)
     const { events } = await take(2, { progress: true })
     assert.deepEqual(events[1], {
@@ -81,7 +81,7 @@ describe('client: watches', () => {
     })
   })
 
-  it('try again what may pass, and throw what will not', async () => {
+  it('retry transient errors, and throw permanent ones', async () => {
     fake.behaviour = (arrival) => {
       if (fake.arrivals.length < 3) arrival.refuse('OVERLOADED')
       else arrival.refuse('SNAPSHOT_TOO_OLD', 'gone')
@@ -91,7 +91,7 @@ describe('client: watches', () => {
     assert.equal(fake.arrivals.length, 3)
   })
 
-  it('end when their signal says so, and when the client is closed', async () => {
+  it('end when their signal is aborted, and when the client is closed', async () => {
     const stop = new AbortController()
     const kv = await fake.client()
     const aborted = assert.rejects(async () => {
@@ -106,16 +106,19 @@ describe('client: watches', () => {
     assert.equal((error as { code?: string }).code, 'SHUTTING_DOWN')
   })
 
-  it('refuse an empty token, which would be taken for none: they would begin now', async () => {
+  it('reject an empty token, which would silently start the watch now', async () => {
     const { error } = await take(1, { from: new Uint8Array(0) }, 10)
     assert.match(String(error), /the token is empty/)
   })
 
-  it('refuse contradictions', async () => {
-    assert.match(String((await take(1, { key: 'a', prefix: 'b' }, 10)).error), /a key, a prefix/)
+  it('reject contradictory options', async () => {
+    assert.match(
+      String((await take(1, { key: 'a', prefix: 'b' }, 10)).error),
+      /only one of key, prefix/,
+    )
   })
 
-  it('refuse a beginning that is neither token nor timestamp: they would begin now', async () => {
+  it('reject a start that is neither a token nor a timestamp', async () => {
     for (const from of [-1, 1.5, 5n, 'AQL9', new Date(5), null, { type: 'Buffer', data: [1] }]) {
       const { error } = await take(1, { from: from as never }, 10)
       assert.match(String(error), /from must be a token/)

@@ -1,6 +1,6 @@
 /**
- * What the network tests share: servers on loopback, and waiting for conditions instead of for
- * time.
+ * Helpers for the network tests: loopback servers, and waiting for conditions instead of fixed
+ * delays.
  */
 import { Server, ServerCredentials } from '@grpc/grpc-js'
 import { SERVER_OPTIONS } from '../../src/net/grpc/channel.ts'
@@ -11,10 +11,7 @@ import type { Limits } from '../../src/shard/messages/command.ts'
 
 const PATIENCE_MS = 15_000
 
-/**
- * Lets the event loop run until `condition` holds; gives up long after anything that works would
- * have happened.
- */
+/** Runs the event loop until `condition` holds; fails after a generous timeout. */
 export async function until(condition: () => boolean): Promise<void> {
   const giveUpMs = performance.now() + PATIENCE_MS
   while (!condition()) {
@@ -27,7 +24,7 @@ export function newServer(): Server {
   return new Server(SERVER_OPTIONS)
 }
 
-/** Starts on a free port of loopback, or on the given one; returns the address. */
+/** Listens on a free loopback port, or on the given one. Returns the address. */
 export function listen(server: Server, port = 0): Promise<string> {
   return new Promise((resolve, reject) => {
     server.bindAsync(`127.0.0.1:${port}`, ServerCredentials.createInsecure(), (error, bound) => {

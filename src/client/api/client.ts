@@ -94,7 +94,7 @@ export class Client implements AsyncDisposable {
    * Reads a key. The read is linearizable unless `at` or `consistency` is set. Returns `undefined`
    * if the key has no value.
    * @throws `SNAPSHOT_TOO_OLD` if `at` is outside the keyspace's retention.
-   * @throws `CLOCK_AHEAD` if `at` is in the future.
+   * @throws `CLOCK_AHEAD` if `at` is further in the future than the tolerated clock offset.
    */
   get(key: KeyInput, options: ReadOptions = {}): Promise<Entry | undefined> {
     return guard(() => {
@@ -363,8 +363,7 @@ export class Client implements AsyncDisposable {
     return resolution
   }
 
-  // ---- lifecycle
-  // -----------------------------------------------------------------------------------
+  // ---- lifecycle --------------------------------------------------------------------------------
 
   /**
    * Closes all connections, after which the client no longer keeps the process alive. Calls in

@@ -18,7 +18,10 @@ export interface ConnectOptions extends LoginOptions {
    * client writes, and identifies its offline edits. Default: none.
    */
   readonly actor?: string
-  /** Default timeout of each call, in milliseconds, including retries. Default: 10,000. */
+  /**
+   * Default timeout of each call, in milliseconds, including retries; at most 570,000.
+   * Default: 10,000.
+   */
   readonly timeoutMs?: number
   /** Timeout of `connect` itself, in milliseconds. Default: `timeoutMs`. */
   readonly connectTimeoutMs?: number

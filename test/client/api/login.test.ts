@@ -1,4 +1,4 @@
-/** How the library logs in where some nodes cannot take a login now. */
+/** Login failover when some nodes are too busy to accept a login. */
 import assert from 'node:assert/strict'
 import { Server, ServerCredentials, type sendUnaryData } from '@grpc/grpc-js'
 import { RingKvError } from '../../../src/base/errors.ts'
@@ -19,7 +19,7 @@ describe('a login', () => {
     asked.length = 0
   })
 
-  /** A node that takes logins, or is too busy. Returns its address. */
+  /** Starts a node that accepts logins, or rejects them as overloaded. Returns its address. */
   async function node(name: string, isBusy: boolean): Promise<string> {
     const server = new Server()
     servers.push(server)
@@ -41,7 +41,7 @@ describe('a login', () => {
     return `127.0.0.1:${port}`
   }
 
-  it('goes to another node where one is too busy', async () => {
+  it('fails over to another node when one is overloaded', async () => {
     const addresses = [await node('a', true), await node('b', false)]
     const session = await SessionToken.begin(addresses, undefined, LOGIN, WITHIN_MS)
     assert.equal(session!.token, 'token of b')
@@ -52,7 +52,7 @@ describe('a login', () => {
     assert.deepEqual(asked, ['a', 'b', 'a', 'b'])
   })
 
-  it('says so, and when to try again, where all are', async () => {
+  it('fails with OVERLOADED and a retry delay when all nodes are overloaded', async () => {
     const addresses = [await node('a', true), await node('b', true)]
     const isTold = (error: unknown): boolean => {
       assert(error instanceof RingKvError)

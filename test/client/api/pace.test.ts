@@ -2,16 +2,16 @@ import assert from 'node:assert/strict'
 import { SeededRandom } from '../../../src/base/random.ts'
 import { pauseAfterLossMs } from '../../../src/client/api/pace.ts'
 
-describe('client: the pause after a transaction lost', () => {
+describe('client: backoff after a transaction loses', () => {
   const random = new SeededRandom(1)
 
-  /** Least and greatest of many. */
+  /** The minimum and maximum of many samples. */
   function bounds(attempt: number, tookMs: number): [number, number] {
     const pauses = Array.from({ length: 500 }, () => pauseAfterLossMs(attempt, tookMs, random))
     return [Math.min(...pauses), Math.max(...pauses)]
   }
 
-  it('is about as long as losing took, never the same for all, and doubles', () => {
+  it('starts near the duration of the lost attempt, is jittered, and doubles', () => {
     for (const attempt of [1, 2, 3]) {
       const full = 40 * 2 ** (attempt - 1)
       const [least, greatest] = bounds(attempt, 40)
@@ -20,7 +20,7 @@ describe('client: the pause after a transaction lost', () => {
     }
   })
 
-  it('is short after a quick loss, and bounded after a slow one and after many', () => {
+  it('is short after a fast attempt, and capped after a slow one or many attempts', () => {
     assert.ok(bounds(1, 0)[1] <= 2)
     assert.ok(bounds(1, 60_000)[1] <= 100)
     assert.ok(bounds(40, 60_000)[1] <= 500)

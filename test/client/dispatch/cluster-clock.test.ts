@@ -2,10 +2,10 @@ import assert from 'node:assert/strict'
 import { ClusterClock } from '../../../src/client/dispatch/cluster-clock.ts'
 import { FakeTime } from '../fake-time.ts'
 
-/** How far a node's clock is ahead for a while. */
+/** A temporary offset of a node's clock, in microseconds. */
 const AHEAD = 60_000_000
 
-describe("a client's idea of the cluster's time", () => {
+describe("a client's estimate of cluster time", () => {
   let time: FakeTime
   let clock: ClusterClock
 
@@ -25,7 +25,7 @@ describe("a client's idea of the cluster's time", () => {
     assert.equal(clock.known, false)
   })
 
-  it('is the reading that came least late, carried on', async () => {
+  it('extrapolates from the reading with the least delay', async () => {
     clock.merge(time.wallMicros() - 5_000)
     clock.merge(time.wallMicros() - 2_000)
     clock.merge(time.wallMicros() - 9_000)
@@ -33,7 +33,7 @@ describe("a client's idea of the cluster's time", () => {
     assert.equal(ahead(), -2_000)
   })
 
-  it('comes back within ten seconds when the node that was ahead is heard no more', async () => {
+  it('recovers within ten seconds after the last reading from a node that was ahead', async () => {
     clock.merge(time.wallMicros() + AHEAD)
     for (let second = 0; second < 4; second++) {
       await time.pass(1_000)
@@ -47,7 +47,7 @@ describe("a client's idea of the cluster's time", () => {
     assert.equal(ahead(), 0)
   })
 
-  it('comes back with the first reading after a long silence', async () => {
+  it('recovers with the first reading after a long silence', async () => {
     clock.merge(time.wallMicros() + AHEAD)
     await time.pass(60_000)
     assert.equal(ahead(), AHEAD)
@@ -64,7 +64,7 @@ function make(): { time: FakeTime; clock: ClusterClock } {
 }
 
 describe('the cluster clock', () => {
-  it('runs on by itself and never back', async () => {
+  it('advances without readings and does not go backwards', async () => {
     const { clock, time } = make()
     const before = clock.now()
     await time.pass(5000)
@@ -75,7 +75,7 @@ describe('the cluster clock', () => {
     assert.equal(clock.now(), before + 9_000_000)
   })
 
-  it('follows nodes that were ahead for a while back to the time', async () => {
+  it('follows nodes back to the correct time after they were temporarily ahead', async () => {
     const { clock, time } = make()
     clock.merge(time.wallMicros() + 36_000_000)
     assert.equal(clock.now(), time.wallMicros() + 36_000_000)
@@ -86,7 +86,7 @@ describe('the cluster clock', () => {
     assert.equal(clock.now(), time.wallMicros())
   })
 
-  it('counts the reading that was the least late, and goes on by itself when none come', async () => {
+  it('uses the least delayed reading, and advances when no readings arrive', async () => {
     const { clock, time } = make()
     for (const late of [3_000, 200, 9_000]) {
       await time.pass(100)
@@ -97,7 +97,7 @@ describe('the cluster clock', () => {
     assert.equal(clock.now(), time.wallMicros())
   })
 
-  it('is unknown before any node has told the time', () => {
+  it('is unknown before any node has reported the time', () => {
     assert.equal(new ClusterClock(new FakeTime()).known, false)
   })
 })

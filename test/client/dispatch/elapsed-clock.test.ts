@@ -7,7 +7,7 @@ import { useGrpcNodes } from '../grpc-node.ts'
 
 const HOUR_MS = 3_600_000
 
-describe("client: the cluster's time across a suspend", () => {
+describe('client: cluster time across a suspend', () => {
   const { start, closing } = useGrpcNodes()
   afterEach(() => sinon.restore())
 
@@ -31,7 +31,7 @@ describe("client: the cluster's time across a suspend", () => {
     assert.equal(gain(0, 600, 0) + gain(0, 600, 0), 1200)
   })
 
-  it('is right before any node has been heard again', async () => {
+  it('is correct before the next reading from a node', async () => {
     const node = await start('own')
     const monotonicMs = systemClock.monotonicMs.bind(systemClock)
     let suspendedMs = 0

@@ -42,7 +42,7 @@ describe('client: routes', () => {
     }
   })
 
-  it('sends keys of one partition to one place', () => {
+  it('routes all keys of one partition to the same node', () => {
     const routes = new Routes()
     routes.apply(ROUTES)
     const places = ['name', 'mail', 'x'].map((part) =>
@@ -64,7 +64,7 @@ describe('client: routes', () => {
       assert.equal(routes.addressOf('default', keyOfText(`k${i}`)), 'a:1')
   })
 
-  it('knows nothing about unknown keyspaces, shards without leader, and before the first push', () => {
+  it('has no route for an unknown keyspace, for a leaderless shard, or before the first push', () => {
     const routes = new Routes()
     assert.equal(routes.addressOf('', keyOfText('k')), undefined)
     routes.apply(ROUTES)
@@ -83,7 +83,7 @@ describe('client: routes', () => {
     await kv.close()
   })
 
-  it('asks any other node while the leader’s node is away, and comes back to it', async () => {
+  it('uses another node while the leader’s node is down, and returns to it afterwards', async () => {
     const cluster = new FakeCluster(['a:1', 'b:1'])
     cluster.routes = ROUTES
     cluster.behaviour = ({ reply }) => reply({ get: { row: {}, readAt: 1 } })
@@ -99,7 +99,7 @@ describe('client: routes', () => {
     await kv.close()
   })
 
-  it('learns nodes that it was not told of, and sends to them', async () => {
+  it('discovers nodes that are not seeds, and sends requests to them', async () => {
     const cluster = new FakeCluster(['a:1'])
     cluster.routes = ROUTES
     cluster.behaviour = ({ reply }) => reply({ get: { row: {}, readAt: 1 } })
@@ -115,7 +115,7 @@ describe('client: routes', () => {
     await kv.close()
   })
 
-  it('leaves a node that has fallen silent, giving its requests to others', async () => {
+  it('stops using an unresponsive node, and moves its requests to other nodes', async () => {
     const cluster = new FakeCluster(['a:1', 'b:1'])
     cluster.routes = ROUTES
     cluster.behaviour = ({ reply }) => reply({ get: { row: {}, readAt: 1 } })
@@ -128,7 +128,7 @@ describe('client: routes', () => {
     await kv.close()
   })
 
-  it('sends what a silent node owes to another one within a second', async () => {
+  it('hedges the outstanding requests of an unresponsive node within a second', async () => {
     const cluster = new FakeCluster(['a:1', 'b:1'])
     cluster.routes = ROUTES
     const kv = await cluster.client()
@@ -143,7 +143,7 @@ describe('client: routes', () => {
     await kv.close()
   })
 
-  it('takes no older leader from a node that trails', () => {
+  it('ignores a leader hint with an older term', () => {
     const routes = new Routes()
     const led = (leader: number, leaderTerm: number, full = true) => ({
       full,
@@ -180,7 +180,7 @@ describe('client: routes', () => {
     await kv.close()
   })
 
-  it('does not count the time in which nothing was asked as silence', async () => {
+  it('does not count time without outstanding requests as silence', async () => {
     const cluster = new FakeCluster(['a:1'])
     const kv = await cluster.client()
     await cluster.time.pass(60_000)
@@ -192,7 +192,7 @@ describe('client: routes', () => {
     await kv.close()
   })
 
-  it('finds out that a node is silent also when nobody waits for its answer any more', async () => {
+  it('detects an unresponsive node even after its callers have given up', async () => {
     const cluster = new FakeCluster(['a:1', 'b:1'])
     cluster.routes = ROUTES
     const kv = await cluster.client()
@@ -202,14 +202,14 @@ describe('client: routes', () => {
       kv.get(keyLedBy('a:1'), { timeoutMs: 100 }),
       500,
     )
-    assert.match(String(error), /no answer before the deadline/)
+    assert.match(String(error), /no response before the deadline/)
     const dials = cluster.node('a:1').sessions.length
     await cluster.time.pass(5_000)
     assert.equal(cluster.node('a:1').sessions.length, dials + 1)
     await kv.close()
   })
 
-  it('needs no timer while nothing is asked', async () => {
+  it('runs no timer while no request is open', async () => {
     const cluster = new FakeCluster(['a:1'])
     cluster.behaviour = ({ reply }) => reply({ get: { row: {}, readAt: 1 } })
     const kv = await cluster.client()
@@ -220,7 +220,7 @@ describe('client: routes', () => {
     await kv.close()
   })
 
-  it('keeps requests until a node can be reached', async () => {
+  it('parks requests until a node is reachable', async () => {
     const cluster = new FakeCluster(['a:1'])
     cluster.behaviour = ({ reply }) => reply({ get: { row: {}, readAt: 1 } })
     const kv = await cluster.client()
@@ -234,7 +234,7 @@ describe('client: routes', () => {
     await kv.close()
   })
 
-  it('groups many reads by leader and gives the answers in the order asked', async () => {
+  it('groups reads by leader and returns the results in request order', async () => {
     const cluster = new FakeCluster(['a:1', 'b:1'])
     cluster.routes = ROUTES
     cluster.behaviour = ({ request, reply }) => {
@@ -255,7 +255,7 @@ describe('client: routes', () => {
     await kv.close()
   })
 
-  it('puts a batch with an id each, and says of each what became of it', async () => {
+  it('gives each put of a batch its own id and its own result', async () => {
     const cluster = new FakeCluster(['a:1'])
     cluster.behaviour = ({ request, reply, refuse }) => {
       const key = Buffer.from(request.put!.key!).toString()

@@ -15,7 +15,7 @@ const KEY = keyOfText('k')
 const value: fc.Arbitrary<Value> = fc.oneof(scalar, fc.array(scalar))
 
 describe('client: values', () => {
-  it('come back as they were given', () => {
+  it('survive a round trip', () => {
     fc.assert(
       fc.property(value, (given) => {
         assert.deepEqual(decodeValue(encodeValue(given, KEY)), given)
@@ -23,20 +23,20 @@ describe('client: values', () => {
     )
   })
 
-  it('take safe integers as ints, and refuse what would lose something', () => {
+  it('accept safe integers as ints, and reject numbers that would lose precision', () => {
     assert.deepEqual(encodeValue(5, KEY), { int: 5n })
     assert.deepEqual(encodeValue([1, 'a'], KEY), {
       list: { elements: [{ int: 1n }, { string: 'a' }] },
     })
-    assert.throws(() => encodeValue(0.5, KEY), /number 0.5 is no value/)
-    assert.throws(() => encodeValue(2 ** 53, KEY), /no value/)
+    assert.throws(() => encodeValue(0.5, KEY), /number 0.5 is not a valid value/)
+    assert.throws(() => encodeValue(2 ** 53, KEY), /not a valid value/)
     assert.throws(() => encodeValue(2n ** 63n, KEY), /64-bit/)
     assert.throws(() => encodeValue({} as never, KEY), /object/)
     assert.throws(() => encodeValue([['nested']] as never, KEY), /nested/)
     assert.throws(() => encodeValue(undefined as never, KEY), /undefined/)
   })
 
-  it('do not share bytes with the frame they came in', () => {
+  it('do not share bytes with their frame', () => {
     const bytes = Buffer.from('abc')
     const decoded = decodeValue({ bytes }) as Uint8Array
     bytes.fill(0)
@@ -45,14 +45,14 @@ describe('client: values', () => {
 })
 
 describe('client: keys', () => {
-  it('have 1 byte or more, up to what any cluster allows', () => {
+  it('have at least 1 byte, and at most what any cluster allows', () => {
     assert.throws(() => toKey(''), /empty/)
     assert.throws(() => toKey('ü'.repeat(32_769)), /65538 bytes.*keyBytes/)
     assert.equal(toKey('ü').length, 2)
     assert.throws(() => toKey(undefined as never), /string or a Uint8Array/)
   })
 
-  it('with a prefix are exactly those from it to its end', () => {
+  it('with a prefix are exactly those between the prefix and its end bound', () => {
     const bytes = fc
       .uint8Array({ maxLength: 4 })
       .map((array) => array.map((b) => (b > 128 ? 255 : b)))
@@ -68,14 +68,14 @@ describe('client: keys', () => {
 })
 
 describe('client: options and texts', () => {
-  it('refuse actors and timeouts that cannot be', () => {
+  it('reject invalid actors and timeouts', () => {
     assert.throws(() => resolveConnectOptions({ actor: 'x'.repeat(65) }), /actor/)
     for (const timeoutMs of [0, -1, NaN, 600_000]) {
       assert.throws(() => resolveConnectOptions({ timeoutMs }), /timeoutMs/)
     }
   })
 
-  it('refuse times to read at that are none', () => {
+  it('reject invalid read times', () => {
     assert.equal(readTime(undefined), 0)
     assert.equal(readTime(new Date(5)), 5000)
     assert.equal(readTime(1_795_396_875_064_000), 1_795_396_875_064_000)
@@ -88,11 +88,11 @@ describe('client: options and texts', () => {
     assert.throws(() => readTime(5n as never), /not 5n/)
   })
 
-  it('say why a node cannot be reached in few words', () => {
+  it('shorten the reason why a node is unreachable', () => {
     const refused =
       '14 UNAVAILABLE: No connection established. Last error: Error: connect ECONNREFUSED 127.0.0.1:7401. Resolution note: '
     assert.equal(plainReason(refused), 'connection refused')
     assert.equal(plainReason('14 UNAVAILABLE: Connection dropped'), 'Connection dropped')
-    assert.equal(plainReason('no answer for 3000 ms'), 'no answer for 3000 ms')
+    assert.equal(plainReason('no response for 3000 ms'), 'no response for 3000 ms')
   })
 })

@@ -101,7 +101,7 @@ describe('the connection limiter with TLS', () => {
     assert.equal(served, 2)
   })
 
-  it('gives a peer slot to the certificate of a node, and not to that of a user', async () => {
+  it('grants a peer slot for a node certificate, but not for a user certificate', async () => {
     const port = await start()
     const statuses: status[] = []
     for (const name of ['client-ada', 'client-ada', 'node-127.0.0.1']) {

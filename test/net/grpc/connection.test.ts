@@ -11,7 +11,7 @@ import { useGrpcNodes } from '../../client/grpc-node.ts'
 import { CertificateRoom, DAY_MS } from '../../security/support.ts'
 import { until } from '../support.ts'
 
-describe('a dialled connection', () => {
+describe('a dialed connection', () => {
   const { start, closing } = useGrpcNodes()
 
   it('has byte counters that keep rising on both sides after a TLS handshake', async () => {

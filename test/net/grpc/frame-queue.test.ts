@@ -5,7 +5,7 @@ import { wire } from '../../../src/net/wire/protobuf.ts'
 
 const FIELD = 1
 
-describe('a queue of frames', () => {
+describe('a frame queue', () => {
   let turns: (() => void)[]
   let end: TurnEnd
   let frames: string[]
@@ -41,7 +41,7 @@ describe('a queue of frames', () => {
   const add = (index: number, bytes = 0): void =>
     queue.add(FIELD, wire.RaftMessage, { index, entries: [{ data: Buffer.alloc(bytes) }] })
 
-  it('sends what events and the work of a turn add in one frame, in that turn', () => {
+  it('sends the messages added by events and by the work of a turn in one frame, in that turn', () => {
     add(1)
     end.addWork(() => add(2))
     end.addWork(() => add(3))
@@ -51,22 +51,22 @@ describe('a queue of frames', () => {
     assert.deepEqual(turns, [])
   })
 
-  it('sends what work adds first in the turn of that work', () => {
+  it('sends a message first added by the work of a turn in that same turn', () => {
     end.addWork(() => add(1))
     turns.shift()!()
     assert.deepEqual(frames, ['1'])
   })
 
-  it('cuts frames at their size', () => {
+  it('closes a frame at the size limit', () => {
     for (const index of [1, 2, 3]) add(index, 600)
     turns.shift()!()
     assert.deepEqual(frames, ['1,2', '3'])
   })
 
-  it('gathers while the reader is slow, and goes on when it has taken a frame', () => {
+  it('batches while the reader is slow, and resumes when it accepts a frame', () => {
     for (let index = 1; index <= 6; index++) add(index, 1 << 10)
     turns.shift()!()
-    assert.deepEqual(frames, ['1', '2', '3', '4'], 'so many may be under way')
+    assert.deepEqual(frames, ['1', '2', '3', '4'], 'the limit of frames in flight')
     assert.ok(queue.unsentBytes > 2 << 10)
     taken.shift()!()
     assert.deepEqual(frames.slice(4), ['5'])

@@ -1,4 +1,4 @@
-/** Guests that behave badly, on real sockets. All the while a good one is served. */
+/** Misbehaving clients on real sockets. A well-behaved client must be served throughout. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import {
@@ -35,7 +35,7 @@ const GREETING_MS = 5_000
 const SILENT_MS = 10_000
 const VALUE = Buffer.alloc(MIB / 2)
 
-/** The message of a unary get, as it is on the wire. */
+/** The wire bytes of a unary get. */
 function requestOf(key: string): Buffer {
   const message = encodeMessage(wire.GetRequest, { key: Buffer.from(key) })
   return Buffer.concat([Buffer.from([0, 0, 0, 0, message.length]), message])
@@ -45,7 +45,7 @@ function wasCutOff({ rstCode }: ClientHttp2Stream): boolean {
   return rstCode === constants.NGHTTP2_ENHANCE_YOUR_CALM
 }
 
-/** Timeouts run only when the test says so. */
+/** Timeouts that fire only when the test triggers them. */
 class Timeouts {
   private readonly waiting = new Map<number, Set<() => void>>()
   readonly scheduler: Scheduler = {
@@ -64,7 +64,7 @@ class Timeouts {
   }
 }
 
-describe('a server with bad guests', () => {
+describe('a server with misbehaving clients', () => {
   let server: Server
   let address: string
   let good: Client
@@ -140,7 +140,7 @@ describe('a server with bad guests', () => {
     })
   }
 
-  /** A connection that says this, and how it ends. */
+  /** Opens a connection that sends these bytes, and reports how it ends. */
   function say(bytes: string | Buffer = ''): {
     readonly socket: Socket
     readonly end: Promise<unknown>
@@ -150,7 +150,7 @@ describe('a server with bad guests', () => {
     socket.on('error', () => undefined)
     socket.on('data', () => undefined)
     socket.write(bytes)
-    // It may be reset: to the guest that is an end like another.
+    // The connection may be reset, which counts as a normal end here.
     return { socket, end: new Promise((resolve) => socket.on('close', resolve)) }
   }
 
@@ -174,7 +174,7 @@ describe('a server with bad guests', () => {
     return stream
   }
 
-  it('closes connections that say nothing, half of a greeting, garbage or HTTP/1', async () => {
+  it('closes connections that send nothing, half a preface, garbage or HTTP/1', async () => {
     const greeting = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'
     const silent = [say(), say(greeting.slice(0, 9)), say(greeting)]
     await Promise.all([say(Buffer.alloc(99, 0xee)).end, say('GET / HTTP/1.1\r\n\r\n').end])
@@ -183,7 +183,7 @@ describe('a server with bad guests', () => {
     await get()
   })
 
-  it('lets one address have so many connections, and again when some have ended', async () => {
+  it('limits connections per address, and accepts new ones after some have closed', async () => {
     const more = Array.from({ length: PER_ADDRESS - 1 }, http2)
     await Promise.all(more.map((session) => once(session, 'remoteSettings')))
     const tooMany = http2()
@@ -197,7 +197,7 @@ describe('a server with bad guests', () => {
     assert.equal(next.closed, false)
   })
 
-  it('refuses a thousand calls on one connection', async () => {
+  it('rejects a thousand calls on one connection', async () => {
     const session = http2()
     await once(session, 'remoteSettings')
     assert.equal(session.remoteSettings.maxConcurrentStreams, STREAMS_MAX)
@@ -208,7 +208,7 @@ describe('a server with bad guests', () => {
     assert.equal(held.length, STREAMS_MAX)
   })
 
-  it('takes no headers of more than 64 KiB', async () => {
+  it('rejects headers larger than 64 KiB', async () => {
     const session = http2()
     await once(session, 'remoteSettings')
     const stream = session.request({ ':path': '/ringkv.v1.Kv/Get', much: 'x'.repeat(100_000) })
@@ -218,7 +218,7 @@ describe('a server with bad guests', () => {
     assert.equal(load.count, 0)
   })
 
-  it('ends the greediest of those who send messages without an end', async () => {
+  it('cuts off the client with the largest unfinished message', async () => {
     const session = http2()
     const prefix = Buffer.from([0, 3, 0, 0, 0])
     const streams = Array.from({ length: 8 }, () => open(session, 'Session'))
@@ -228,7 +228,7 @@ describe('a server with bad guests', () => {
     await get()
   })
 
-  it('ends calls that never say anything, or stop in their first message', async () => {
+  it('ends calls that send nothing, or stall in their first message', async () => {
     const session = http2()
     const streams = Array.from({ length: 4 }, () => open(session, 'Session'))
     const [, partial, whole, slow] = streams as [unknown, ...ClientHttp2Stream[]]
@@ -253,7 +253,7 @@ describe('a server with bad guests', () => {
     assert.match(decodeURIComponent(trailers['grpc-message']!), /must carry a hello/)
   })
 
-  it('cuts off a session that never reads, when it waits for too long', async () => {
+  it('cuts off a session that does not read its responses in time', async () => {
     const stream = open(http2(), 'Session')
     const requests = Array.from({ length: 6 }, (_, at) => ({
       id: at + 1,
@@ -273,7 +273,7 @@ describe('a server with bad guests', () => {
     await get()
   })
 
-  it('holds a bounded amount of answers for those who do not read them', async () => {
+  it('bounds the responses buffered for clients that do not read them', async () => {
     const streams = [http2(), http2()].flatMap((session) =>
       Array.from({ length: STREAMS_MAX }, () => open(session, 'Get').end(requestOf('k'))),
     )
@@ -284,7 +284,7 @@ describe('a server with bad guests', () => {
     await until(() => untaken.heldBytes === 0)
   })
 
-  it('counts unary calls like those of sessions, and says when to try again', async () => {
+  it('counts unary calls like session requests, and suggests a retry delay', async () => {
     const waiting = get('hold')
     await until(() => held.length === 1)
     assert.equal(load.count, 1)
@@ -302,7 +302,7 @@ describe('a server with bad guests', () => {
     await until(() => untaken.heldBytes === 0)
   })
 
-  it('lets nodes in though clients of the same address have all their connections', async () => {
+  it('accepts nodes even if clients at the same address have used all their connections', async () => {
     const room = new CertificateRoom()
     await room.store().createAuthority('test', DAY_MS)
     await room.store().create({ hosts: ['127.0.0.1'] }, DAY_MS)
@@ -324,12 +324,12 @@ describe('a server with bad guests', () => {
     const [tooMany] = as('client-ada', 1)
     await assert.rejects(get('k', tooMany))
     for (const client of [...clients, tooMany!]) client.close()
-    // What has ended makes room again.
+    // Closed connections free their slots.
     await until(() => guard.connectionCount === 0)
     const [again] = as('client-ada', 1)
     await get('k', again)
     again!.close()
-    // Anybody can write `node` into a certificate that no CA of this cluster has signed.
+    // A certificate that is not signed by the cluster's CA can claim to be a node's.
     await until(() => guard.connectionCount === 0)
     await room.store('other', Date.now(), 'forged').createAuthority('other', DAY_MS)
     await room.store('other', Date.now(), 'forged').create({ hosts: ['127.0.0.1'] }, DAY_MS)

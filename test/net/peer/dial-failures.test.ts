@@ -21,7 +21,7 @@ describe('the log of failed dials', () => {
     }
   }
 
-  it('names address and reason once a minute, and says when the peer is back', () => {
+  it('logs the address and reason once a minute, and logs when the peer is reachable again', () => {
     failFor(100)
     failures.succeeded('db2:7400')
     const peer = { node: 2, address: 'db2:7400' }
@@ -32,7 +32,7 @@ describe('the log of failed dials', () => {
     ])
   })
 
-  it('is silent about short outages and removed nodes', () => {
+  it('does not log short outages or removed nodes', () => {
     for (let outage = 0; outage < 3; outage++) {
       failFor(2)
       failures.succeeded('db2:7400')

@@ -82,7 +82,7 @@ describe('the queue of forwarded requests', () => {
     assert.equal(queue.size, 0)
   })
 
-  it('tells sent commands from unsent ones when the stream breaks', async () => {
+  it('distinguishes sent commands from unsent ones when the stream breaks', async () => {
     capacity = 1
     const [sent, unsent] = [add(100, MIB), add(100, MIB)]
     await time.pass(1)

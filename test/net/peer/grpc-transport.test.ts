@@ -196,7 +196,7 @@ const CHECK_REPORT: CheckReport = {
   ],
 }
 
-/** A node that does what a test scripts and remembers what it was told. */
+/** A scripted node that records what it receives. */
 class ScriptedNode implements NodeHandlers {
   readonly clocks: number[] = []
   readonly beats: { from: NodeId; beat: NodeBeat }[] = []
@@ -438,7 +438,7 @@ describe('grpc transport', () => {
       assert.ok(Buffer.alloc(1e6, 20).equals(entries[0]!.data))
     })
 
-    it('are dropped and counted when the peer does not listen, and when too much waits', async () => {
+    it('are dropped and counted when the peer is not listening, or its queue is full', async () => {
       const [one, two] = await pair()
       one.transport.sendRaft(nodeId(9), envelope(1))
       assert.equal(one.transport.counters.raftDropped, 1)
@@ -452,7 +452,7 @@ describe('grpc transport', () => {
     })
   })
 
-  it('carries beats whole, with and without shards, between the messages', async () => {
+  it('carries peer heartbeats intact, with and without shards, between the messages', async () => {
     const [one, two] = await pair()
     const ids = { shards: [], from: [], to: [] }
     const state = { terms: [], commits: [], rounds: [], asleep: [] }
@@ -509,11 +509,11 @@ describe('grpc transport', () => {
       [full, empty].map((beat) => ({ from: one.id, beat })),
     )
     assert.equal(two.handlers.envelopes.length, 1)
-    assert.equal(one.transport.counters.raftDropped, 1, 'nobody is node 9')
+    assert.equal(one.transport.counters.raftDropped, 1, 'there is no node 9')
   })
 
   describe('loss of a peer', () => {
-    it('is noticed when its process ends, once, and healed when it is back', async () => {
+    it('is reported once when its process ends, and the streams recover when it restarts', async () => {
       const [one, two] = await pair()
       const port = Number(two.address.split(':')[1])
       stop(two)
@@ -526,16 +526,16 @@ describe('grpc transport', () => {
       await until(() => one.handlers.envelopes.length === 1)
     })
 
-    it('is noticed by a new boot id alone', async () => {
+    it('is detected by a new boot id alone', async () => {
       const [one, two] = await pair()
       const third = await start(2, { bootId: 'restarted' })
-      // The same node calls from a new process, while the old connection still stands.
+      // The same node calls from a new process while the old connection is still open.
       third.transport.setPeer(one.id, one.address)
       await until(() => one.handlers.lost.length === 1)
       assert.deepEqual(one.handlers.lost, [two.id])
     })
 
-    it('is not cried for a peer that never came up', async () => {
+    it('is not reported for a peer that never connected', async () => {
       const one = await start(1)
       const two = await start(2)
       one.transport.setPeer(nodeId(3), '127.0.0.1:1')
@@ -546,7 +546,7 @@ describe('grpc transport', () => {
   })
 
   describe('strangers', () => {
-    it('of another cluster are refused on every stream, with a line in the log', async () => {
+    it('of another cluster are rejected on every stream, and logged', async () => {
       const one = await start(1)
       const foreign = await start(2, { clusterId: 'cluster-b' })
       foreign.transport.setPeer(one.id, one.address)
@@ -563,7 +563,7 @@ describe('grpc transport', () => {
       assert.equal(one.handlers.requests.length, 0)
     })
 
-    it('that took over an address refuse what was meant for its former owner', async () => {
+    it('that took over an address reject streams meant for its former owner', async () => {
       const one = await start(1)
       const two = await start(2)
       one.transport.setPeer(nodeId(3), two.address)
@@ -573,7 +573,7 @@ describe('grpc transport', () => {
       assert.ok(connected.every((event) => 'node' in event && event.node === 2))
     })
 
-    it('that took over an address answer no call that was meant for its former owner', async () => {
+    it('that took over an address reject calls meant for its former owner', async () => {
       const one = await start(1)
       const two = await start(2)
       const former = nodeId(3)
@@ -592,7 +592,7 @@ describe('grpc transport', () => {
   })
 
   describe('a peer at a new address', () => {
-    it('is found by what it says itself', async () => {
+    it('is found through the address that it announces', async () => {
       const [one, two] = await pair()
       const spare = await start(3)
       const port = Number(spare.address.split(':')[1])
@@ -606,10 +606,10 @@ describe('grpc transport', () => {
       assert.deepEqual(await one.transport.heartbeat(two.id, HEARTBEAT), ANSWER)
     })
 
-    it('is found where the last news of it is wrong', async () => {
+    it('is found even if the newest known address is wrong', async () => {
       const [one, two, three] = [await start(1), await start(2), await start(3)]
       one.transport.setPeer(two.id, two.address)
-      // As if nodes 2 and 3 had changed places.
+      // As if nodes 2 and 3 had swapped addresses.
       one.transport.setPeer(two.id, three.address)
       await until(() => streamsUp(one) === 2)
       one.transport.setPeer(two.id, '127.0.0.1:1')
@@ -619,7 +619,7 @@ describe('grpc transport', () => {
   })
 
   describe('forwarded requests', () => {
-    it('are answered each by its own answer, in any order', async () => {
+    it('each get their own response, in any order', async () => {
       const [one, two] = await pair()
       const held: (() => void)[] = []
       two.handlers.answer = (asked, respond) => {
@@ -647,7 +647,7 @@ describe('grpc transport', () => {
       assert.equal(timeoutMs, 10_000)
     })
 
-    it('bring refusals back whole', async () => {
+    it('return rejections intact', async () => {
       const [one, two] = await pair()
       const refusal: ForwardAnswer = {
         kind: 'error',
@@ -662,7 +662,7 @@ describe('grpc transport', () => {
       assert.deepEqual(await ask(one, two), refusal)
     })
 
-    it('end at their deadline, and a later answer changes nothing', async () => {
+    it('end at their deadline, and a late response is ignored', async () => {
       const [one, two] = await pair()
       let late: Respond | undefined
       two.handlers.answer = (_request, respond) => (late = respond)
@@ -695,7 +695,7 @@ describe('grpc transport', () => {
       )
     })
 
-    it('cannot have been logged when they never left', async () => {
+    it('cannot have been logged if they were never sent', async () => {
       const [one, two] = await pair()
       const answer = ask(one, two)
       one.transport.close()
@@ -734,7 +734,7 @@ describe('grpc transport', () => {
       }
     })
 
-    it('are refused at once, but not inside the call, when the peer is not connected', async () => {
+    it('are rejected immediately but asynchronously when the peer is not connected', async () => {
       const one = await start(1)
       let answered = false
       const refused = new Promise<ForwardAnswer>((resolve) => {
@@ -750,7 +750,7 @@ describe('grpc transport', () => {
     })
   })
 
-  describe('a peer that accepts connections and says nothing', () => {
+  describe('a peer that accepts connections but never responds', () => {
     let silent: TcpServer
     const sockets: Socket[] = []
 
@@ -763,7 +763,7 @@ describe('grpc transport', () => {
       silent.close(done)
     })
 
-    it('is dialled again and again, and requests to it are refused', async () => {
+    it('is redialed repeatedly, and requests to it are rejected', async () => {
       const impatient: Scheduler = {
         ...systemScheduler,
         after: (delayMs, run) => systemScheduler.after(delayMs / 50, run),
@@ -792,7 +792,7 @@ describe('grpc transport', () => {
       return Buffer.concat(parts)
     }
 
-    it('arrive whole, whatever the size of their chunks', async () => {
+    it('arrive intact, whatever the size of their chunks', async () => {
       const [one, two] = await pair()
       const sizes = [1, 300_000, 5, 2_000_000]
       two.handlers.source = () => Promise.resolve({ header: HEADER, chunks: chunksOf(...sizes) })
@@ -802,7 +802,7 @@ describe('grpc transport', () => {
       assert.ok((await collect(source)).equals(expected))
     })
 
-    it('arrive in the chunks that the sender made, however large', async () => {
+    it("arrive with the sender's chunk boundaries, however large the chunks", async () => {
       const [one, two] = await pair()
       const sizes = [1, 300_000, 5, 3_000_000, 1 << 18, (1 << 18) + 1]
       two.handlers.source = () => Promise.resolve({ header: HEADER, chunks: chunksOf(...sizes) })
@@ -812,7 +812,7 @@ describe('grpc transport', () => {
       assert.deepEqual(arrived, sizes)
     })
 
-    it('are asked for with where an earlier one broke off', async () => {
+    it('are requested with the position at which an earlier transfer was interrupted', async () => {
       const [one, two] = await pair()
       const asked: SnapshotRequest[] = []
       two.handlers.source = (request) => {
@@ -832,7 +832,7 @@ describe('grpc transport', () => {
       assert.equal((await collect(source)).length, 0)
     })
 
-    it('are read from the source only as fast as the receiver takes them', async () => {
+    it('are read from the source only as fast as the receiver consumes them', async () => {
       const [one, two] = await pair()
       let produced = 0
       async function* endless(): AsyncGenerator<Uint8Array> {
@@ -848,7 +848,7 @@ describe('grpc transport', () => {
       assert.ok(produced < 500, `${produced} chunks were read for 12 that were wanted`)
     })
 
-    it('fail when the node does not have them, or fails in their midst', async () => {
+    it('fail when the node does not have them, or fails during the transfer', async () => {
       const [one, two] = await pair()
       await assert.rejects(one.transport.fetchSnapshot(two.id, WANTED), /no such shard/)
       two.handlers.source = () =>
@@ -870,7 +870,7 @@ describe('grpc transport', () => {
 
     type ChunkCall = ServerWritableStream<wire.SnapshotRequest, wire.SnapshotChunk.$Properties>
 
-    /** Fetches from a server that sends exactly these chunks behind a header. */
+    /** Fetches from a server that sends a header and then exactly these chunks. */
     async function fetchFrom(chunks: readonly wire.SnapshotChunk.$Properties[]): Promise<Buffer> {
       const one = await start(1)
       const liar = newServer()
@@ -900,7 +900,7 @@ describe('grpc transport', () => {
       { checksum: sumAb, last: true },
     ]
 
-    it('are believed when every checksum is right', async () => {
+    it('are accepted when every checksum matches', async () => {
       assert.equal((await fetchFrom(good)).toString(), 'firstsecond')
     })
 
@@ -910,14 +910,14 @@ describe('grpc transport', () => {
       ['a doubled chunk', [good[0]!, good[0]!, good[1]!, good[2]!]],
       ['a missing end', [good[0]!, good[1]!]],
     ] as const) {
-      it(`are not believed with ${what}`, async () => {
+      it(`are rejected with ${what}`, async () => {
         await assert.rejects(fetchFrom(chunks), SnapshotDamaged)
       })
     }
   })
 
   describe('placement calls', () => {
-    it('carry who joins, and what becomes of it', async () => {
+    it('carry join requests and their responses', async () => {
       const [, two] = await pair()
       const dialling = { clock: systemClock, credentials: credentials.createInsecure() }
       assert.deepEqual(await askToJoin(two.address, JOIN, dialling), MEMBER)
@@ -927,7 +927,7 @@ describe('grpc transport', () => {
       assert.deepEqual(await askToJoin(two.address, JOIN, dialling), two.handlers.joined)
     })
 
-    it('exchange contacts with whoever is at an address', async () => {
+    it('exchange address books with any node at an address', async () => {
       const [one, two] = await pair()
       assert.deepEqual(await one.transport.meet(two.address, CONTACTS), CONTACTS)
       assert.deepEqual(two.handlers.met, [CONTACTS])
@@ -939,14 +939,14 @@ describe('grpc transport', () => {
       await assert.rejects(one.transport.probe(two.id, one.address), /this is node 1, not node 2/)
     })
 
-    it('carry heartbeats and their answers', async () => {
+    it('carry status reports and their responses', async () => {
       const [one, two] = await pair()
       const answer = await one.transport.heartbeat(two.id, HEARTBEAT)
       assert.deepEqual(answer, ANSWER)
       assert.deepEqual(two.handlers.heartbeats, [HEARTBEAT])
     })
 
-    it('carry what the placement leader knows of all nodes', async () => {
+    it("carry the placement leader's reports of all nodes", async () => {
       const [one, two] = await pair()
       assert.deepEqual(await one.transport.reports(two.id), REPORTS)
       const { reply, ...work } = await one.transport.work(two.id)
@@ -954,7 +954,7 @@ describe('grpc transport', () => {
       assert.deepEqual(work, { notLeader: false, leader: 9 })
     })
 
-    it('carry commands and their answers, and report failures', async () => {
+    it('carry commands and their replies, and report failures', async () => {
       const [one, two] = await pair()
       for (const step of MEMBER_STEPS) {
         const request = { shard: shardId(7), epoch: { config: 3, range: 4 }, step }
@@ -967,7 +967,7 @@ describe('grpc transport', () => {
       await assert.rejects(one.transport.proposePlacement(two.id, Buffer.alloc(0)), /empty command/)
     })
 
-    it('carry questions for digests of replicas, and what came of a check', async () => {
+    it('carry digest requests and the results of replica checks', async () => {
       const [one, two] = await pair()
       const start = { token: 2 ** 32 - 1, key: ODD_KEY }
       const request: DigestRequest = {
@@ -987,13 +987,13 @@ describe('grpc transport', () => {
       assert.deepEqual(report, CHECK_REPORT)
     })
 
-    it('ask what is left of a shard', async () => {
+    it('query the surviving replica of a shard', async () => {
       const [one, two] = await pair()
       assert.deepEqual(await one.transport.survivor(two.id, SURVIVING), SURVIVOR)
       assert.equal(await one.transport.survivor(two.id, shardId(8)), undefined)
     })
 
-    it('stream the map until the watcher has enough', async () => {
+    it('stream the map until the watcher cancels', async () => {
       const [one, two] = await pair()
       const cancelled = new AbortController()
       const seen: MapUpdate[] = []
@@ -1019,10 +1019,10 @@ describe('grpc transport', () => {
       await until(() => watcher.cancelled.aborted)
     })
 
-    it('end a watch, and not this process, when an update cannot be read', async () => {
+    it('end the watch, not the process, when an update is malformed', async () => {
       const [one, two] = await pair()
       const take = (): never => {
-        throw new MalformedBytes('an update that nobody wrote')
+        throw new MalformedBytes('a malformed update')
       }
       const { signal } = new AbortController()
       const watching = one.transport.watchMap(two.id, 0, take, signal)

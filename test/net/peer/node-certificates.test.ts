@@ -28,7 +28,7 @@ import { CertificateRoom, DAY_MS } from '../../security/support.ts'
 
 const METHODS = { ...RAFT_SERVICE, ...INTERNAL_SERVICE }
 
-describe('what nodes say among themselves, in a secure cluster', () => {
+describe('the node-to-node API of a secure cluster', () => {
   const room = new CertificateRoom()
   const revocations = new Revocations(systemScheduler)
   const server = new Server(SERVER_OPTIONS)
@@ -71,7 +71,7 @@ describe('what nodes say among themselves, in a secure cluster', () => {
     room.remove()
   })
 
-  /** How a call ends that sends one empty message. */
+  /** Sends one empty message, and returns how the call ends. */
   function endOf(
     client: Client,
     method: MethodDefinition<unknown, unknown>,
@@ -106,15 +106,15 @@ describe('what nodes say among themselves, in a secure cluster', () => {
     const client = dial(address, channelCredentials(materialOf('node-127.0.0.1')), 1 << 20)
     const end = await endOf(client, RAFT_SERVICE.Listen as MethodDefinition<unknown, unknown>)
     client.close()
-    // It goes on to the check of the cluster's id.
+    // The call proceeds to the cluster id check.
     assert.equal(end.code, status.FAILED_PRECONDITION)
     assert.match(end.details, /belongs to cluster a/)
   })
 
   const revoke = ({ serial }: Credentials) => revocations.add([{ serial, until: timestamp(1) }])
 
-  it('ends connections that are open with a certificate when it is revoked', async () => {
-    // The server shows the same one.
+  it('closes open connections when their certificate is revoked', async () => {
+    // The server presents the same certificate.
     const material = materialOf('node-127.0.0.1')
     const client = dial(address, peerCredentials(material, revocations), 1 << 20)
     const { Listen } = RAFT_SERVICE
@@ -149,7 +149,7 @@ describe('what nodes say among themselves, in a secure cluster', () => {
     assert.match(unasked.details, /revoked/)
   })
 
-  it('hears from a node again that has got a new certificate', async () => {
+  it('accepts a node again once it has a new certificate', async () => {
     await room.store().create({ hosts: ['localhost', '127.0.0.1'] }, DAY_MS)
     const revoked = materialOf('node-127.0.0.1')
     revoke(revoked)

@@ -32,7 +32,7 @@ const SENT_TYPES: readonly MessageType[] = [
   'MsgCommitted',
 ]
 
-/** Records as programs make them, with a prototype. */
+/** Generates ordinary objects, with a prototype. */
 const record = <T>(fields: { [Key in keyof T]: fc.Arbitrary<T[Key]> }): fc.Arbitrary<T> =>
   fc.record(fields, { noNullPrototype: true })
 
@@ -81,11 +81,11 @@ function sent(original: RaftEnvelope): RaftEnvelope {
 }
 
 describe('raft messages on the wire', () => {
-  it('come back as they were', () => {
+  it('survive a round trip', () => {
     fc.assert(fc.property(envelope, (original) => assert.deepEqual(sent(original), original)))
   })
 
-  it("do not copy entries' bytes on the way in", () => {
+  it('do not copy entry data when decoded', () => {
     const data = Buffer.from('command')
     const entries: Entry[] = [{ term: 1, index: 2, type: 'normal', data }]
     const original = { shard: shardId(1), message: message('MsgApp', { entries }) }
@@ -94,12 +94,12 @@ describe('raft messages on the wire', () => {
     assert.equal(received.buffer, frame.buffer)
   })
 
-  it('refuse to send what is local to a node', () => {
+  it('cannot be encoded if they are local to a node', () => {
     const local = { shard: shardId(1), message: message('MsgStorageAppend', {}) }
-    assert.throws(() => encodeRaft(local), /MsgStorageAppend does not leave/)
+    assert.throws(() => encodeRaft(local), /MsgStorageAppend is a local message/)
   })
 
-  it('refuse types that this version does not know', () => {
+  it('are rejected if this version does not know their type', () => {
     assert.throws(() => decodeRaft({ type: 99 }), MalformedMessage)
     assert.throws(() => decodeRaft({}), MalformedMessage)
     assert.throws(() => decodeRaft({ type: 2, entries: [{ type: 7 }] }), MalformedMessage)
@@ -119,8 +119,8 @@ const COLUMNS = {
   closedIndexes: [12, 13],
 }
 
-describe('beats on the wire', () => {
-  it('come back as they were, in few bytes', () => {
+describe('peer heartbeats on the wire', () => {
+  it('survive a round trip, in few bytes', () => {
     const beat = {
       bootId: 'b',
       standing: { stopping: false, diskFull: false, diskStalled: false, resting: false },
@@ -147,7 +147,7 @@ describe('beats on the wire', () => {
     assert.ok(length < 80, `${length} bytes for four heartbeats`)
   })
 
-  it('are refused when their columns differ in length', () => {
+  it('are rejected when their columns differ in length', () => {
     for (const name of Object.keys(COLUMNS)) {
       const heartbeats = { ...COLUMNS, [name]: [1] }
       assert.throws(() => decodeBeat({ heartbeats }), MalformedMessage, name)
@@ -156,7 +156,7 @@ describe('beats on the wire', () => {
 })
 
 describe('forwarded requests on the wire', () => {
-  it('come back as they were', () => {
+  it('survive a round trip', () => {
     const body = fc.uint8Array({ minLength: 1 }).map((raw) => Buffer.from(raw))
     const request = record({
       shard: fc.nat().map(shardId),
@@ -177,7 +177,7 @@ describe('forwarded requests on the wire', () => {
     )
   })
 
-  it('bring their answers back as they were, empty ones too', () => {
+  it('have responses that survive a round trip, including empty ones', () => {
     const answers: ForwardAnswer[] = [
       { kind: 'reply', reply: Buffer.from('r'), leaderTerm: 3 },
       { kind: 'reply', reply: Buffer.alloc(0), leaderTerm: 3 },
@@ -198,7 +198,7 @@ describe('forwarded requests on the wire', () => {
     }
   })
 
-  it('take an answer that they do not understand as one that says nothing', () => {
+  it('treat a response of an unknown kind as inconclusive', () => {
     const answer = decodeForwardAnswer({ id: 1 })
     assert.ok(answer.kind === 'error' && answer.maybeLogged)
   })

@@ -33,7 +33,7 @@ describe('a snapshot stream', () => {
     assert(call.destroyed)
   })
 
-  it('closes its source when the receiver has gone before the header', async () => {
+  it('closes its source when the receiver disconnects before the header', async () => {
     const { header } = (await stalled()).source
     const ends: boolean[] = []
     async function* rows(): AsyncGenerator<Uint8Array> {

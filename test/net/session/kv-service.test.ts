@@ -25,7 +25,7 @@ describe('unary calls', () => {
   let client: Client
   let answer: Answer
   let recorded: RecordingLog
-  /** Of the server's clock. */
+  /** Offset of the server's clock. */
   let aheadMs: number
   const handler: SessionHandler = {
     opened: () => undefined,
@@ -73,7 +73,7 @@ describe('unary calls', () => {
     })
   }
 
-  it('bring every kind of request to the handler under the name a session would use', async () => {
+  it('pass every kind of request to the handler under the name that a session would use', async () => {
     const key = Buffer.from('k')
     const bodies: (string | undefined)[] = []
     answer = (from, request) => {
@@ -121,7 +121,7 @@ describe('unary calls', () => {
     ])
   })
 
-  it('carry the message there and the answer back', async () => {
+  it('carry the request and the response', async () => {
     answer = (from, request) => {
       assert.equal(from.client, '')
       assert.equal(request.put?.value?.int, 5n)
@@ -163,7 +163,7 @@ describe('unary calls', () => {
     assert.ok(error.metadata.get(ERROR_TRAILER).length === 1)
   })
 
-  it('fail when the handler throws, without telling why', async () => {
+  it('fail without revealing the cause when the handler throws', async () => {
     answer = () => {
       throw new TypeError('secret')
     }
@@ -175,28 +175,28 @@ describe('unary calls', () => {
     assert.ok(recorded.has('handler-failed'))
   })
 
-  it('hand their deadline on as a timeout', async () => {
+  it('pass their deadline on as a timeout', async () => {
     let timeoutMs = -1
     answer = (from, request) => {
       timeoutMs = request.timeoutMs
       from.respond(request.id, { get: {} })
     }
     await call(KV_SERVICE.Get, {}, systemClock.wallMicros() / 1000 + 60_000)
-    // Less the margin in which the answer travels.
+    // Minus the margin for the response's transit.
     assert.ok(timeoutMs > 50_000 && timeoutMs <= 59_750, String(timeoutMs))
     await call(KV_SERVICE.Get, {})
     assert.equal(timeoutMs, 0)
   })
 
-  it('do nothing when their deadline had passed before they came', async () => {
+  it('do nothing if their deadline passed before they arrived', async () => {
     answer = () => assert.fail('it was handled')
     aheadMs = 60_001
     const late = call(KV_SERVICE.Put, {}, systemClock.wallMicros() / 1000 + 60_000)
-    await assert.rejects(late, { code: 4, details: /had passed when the request came/ })
+    await assert.rejects(late, { code: 4, details: /had passed when the request arrived/ })
   })
 
-  it('give a stream an end with a code, before its deadline cuts it off', async () => {
-    // The time that a call has passes while the first page is made.
+  it('end a stream with an error code before its deadline cuts it off', async () => {
+    // The deadline passes while the first page is being built.
     answer = (from, request) => {
       aheadMs = 59_990
       from.respond(request.id, { scan: { cursor: Buffer.from('more') } })
@@ -218,7 +218,7 @@ describe('unary calls', () => {
     assert.equal(wire.Error.decode(trailer as Buffer).name, 'DEADLINE')
   })
 
-  it('fail with a code, alone, where the answer is too large, streams too', async () => {
+  it('fail individually with a code if the response is too large, including streams', async () => {
     const value = { bytes: Buffer.alloc(17 << 20) }
     answer = (from, request) => {
       if (request.body === 'get') from.respond(request.id, { get: { row: { value } } })
@@ -227,7 +227,7 @@ describe('unary calls', () => {
         from.respond(request.id, { transact: { succeeded: true, timestamp: 9, results } })
       } else from.respond(request.id, { scan: { rows: [{ value }] } })
     }
-    await assert.rejects(call(KV_SERVICE.Get, {}), /ANSWER_TOO_LARGE: the answer has/)
+    await assert.rejects(call(KV_SERVICE.Get, {}), /ANSWER_TOO_LARGE: the response has/)
     const page = scan()
     await until(() => page.error() !== undefined)
     assert.match(page.error()!.message, /ANSWER_TOO_LARGE/)
@@ -237,7 +237,7 @@ describe('unary calls', () => {
     assert.equal(happened.timestamp, 9)
   })
 
-  it('tell the handler when the caller has gone', async () => {
+  it('notify the handler when the caller disconnects', async () => {
     let caller: Requester | undefined
     answer = (from) => (caller = from)
     const pending = client.makeUnaryRequest(
@@ -275,7 +275,7 @@ describe('unary calls', () => {
     return { pages, ended: () => ended, error: () => error }
   }
 
-  it('stream a scan page by page, each asked for by the cursor of the one before', async () => {
+  it('stream a scan page by page, each requested with the previous cursor', async () => {
     const cursors: string[] = []
     answer = (from, request) => {
       cursors.push(Buffer.from(request.scan!.cursor!).toString())
@@ -292,7 +292,7 @@ describe('unary calls', () => {
     )
   })
 
-  it('stream a watch answer by answer, each asked for by the token of the one before', async () => {
+  it('stream a watch response by response, each requested with the previous token', async () => {
     const tokens: string[] = []
     answer = (from, request) => {
       tokens.push(Buffer.from(request.watch!.token!).toString())
@@ -314,7 +314,7 @@ describe('unary calls', () => {
     stream.cancel()
   })
 
-  it('break a scan off with the error that a page met', async () => {
+  it('end a scan with the error of a failed page', async () => {
     let asked = 0
     answer = (from, request) => {
       asked++
@@ -346,7 +346,7 @@ describe('standard services', () => {
     server.forceShutdown()
   })
 
-  it('say whether the node serves, and describe the interface from its files', async () => {
+  it('report whether the node is serving, and describe the API by reflection', async () => {
     const health = addHealthAndReflection(server)
     const address = await listen(server)
     client = new Client(address, credentials.createInsecure())
@@ -374,8 +374,8 @@ describe('standard services', () => {
       assert.ok(services.includes(`ringkv.v1.${name}`), name)
     }
 
-    // Who asks without end and reads nothing must not fill the node's memory with answers. A client
-    // of gRPC would read them, and keep them itself.
+    // A client that keeps sending and never reads must not fill the node's memory with responses. A
+    // gRPC client would read and buffer them itself.
     const session = connect(`http://${address}`)
     const greedy = session.request({
       ...{ ':method': 'POST', ':path': path, te: 'trailers' },
@@ -394,7 +394,7 @@ describe('standard services', () => {
     }
     greedy.on('drain', ask)
     ask()
-    // What the connection holds by itself is taken, and nothing more, however long one waits.
+    // The server reads only as much as the connection buffers, however long the test waits.
     for (let before = -1; asked !== before;) {
       before = asked
       for (let i = 0; i < 200; i++) assert.equal(await check(), '0801')

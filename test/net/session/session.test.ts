@@ -153,7 +153,7 @@ describe('session', () => {
     return session
   }
 
-  /** A client that writes whatever frames a test wants. */
+  /** A client that writes arbitrary frames. */
   function rawCall(): ClientDuplexStream<Buffer, Buffer> & { frames: wire.ServerFrame[] } {
     const client = new Client(address, credentials.createInsecure())
     clients.push(client)
@@ -172,7 +172,7 @@ describe('session', () => {
   const get = (text: string) => ({ get: { key: Buffer.from(text) } })
   const helloFrame = encodeMessage(wire.ClientFrame, { hello: HELLO })
 
-  it('introduces the client before its requests', async () => {
+  it('sends the hello before any request', async () => {
     const session = await open()
     const answers = new Answers()
     session.send(get('a'), answers.receiver)
@@ -183,7 +183,7 @@ describe('session', () => {
     assert.equal(from.wantsRoutes, true)
   })
 
-  it('gives the handler less time than the client waits, so that the answer is there by then', async () => {
+  it('gives the handler less time than the client waits, so that the response arrives in time', async () => {
     const session = await open()
     const answers = new Answers()
     for (const timeoutMs of [1_000, 30, 0]) {
@@ -196,7 +196,7 @@ describe('session', () => {
     )
   })
 
-  it('takes a large frame over several turns, in order, and all of it before the end', async () => {
+  it('handles a large frame over several turns, in order, and completely before the end', async () => {
     const call = rawCall()
     const ids = Array.from({ length: 1000 }, (_, i) => i + 1)
     let inFirstTurn = 0
@@ -220,7 +220,7 @@ describe('session', () => {
     )
   })
 
-  it('does not take the next frame in the turn that has ended a large one', async () => {
+  it('does not handle the next frame in the turn that finished a large one', async () => {
     const call = rawCall()
     const ids = Array.from({ length: 1000 }, (_, i) => i + 1)
     let afterThatTurn = 0
@@ -238,7 +238,7 @@ describe('session', () => {
     assert.equal(afterThatTurn, 640)
   })
 
-  it('answers thousands of requests, each by its own answer, in few frames', async () => {
+  it('responds to thousands of requests individually, in few frames', async () => {
     const events = new RecordingEvents()
     const session = await open(events)
     const seen = new Map<string, string>()
@@ -252,11 +252,11 @@ describe('session', () => {
     }
     await until(() => seen.size === 5000)
     for (const [asked, answered] of seen) assert.equal(answered, asked)
-    assert.ok(events.clocks.length < 100, `${events.clocks.length} frames for 5000 answers`)
+    assert.ok(events.clocks.length < 100, `${events.clocks.length} frames for 5000 responses`)
     assert.ok(events.clocks.every((reading) => reading === CLOCK))
   })
 
-  it('matches answers that come in another order', async () => {
+  it('matches responses that arrive out of order', async () => {
     const held: wire.Request[] = []
     handler.answer = (from, request) => {
       held.push(request)
@@ -284,7 +284,7 @@ describe('session', () => {
     assert.equal(events.routesSeen[0]?.nodes?.[0]?.address, 'somewhere')
   })
 
-  it('brings the news that the node is cut off, and that this is over, once each', async () => {
+  it('reports the start and the end of a partition once each', async () => {
     const events = new RecordingEvents()
     const session = await open(events)
     await until(() => handler.sessions.length === 1)
@@ -299,7 +299,7 @@ describe('session', () => {
     assert.deepEqual(events.cutOffs, [true, false])
   })
 
-  it('tells every open request of a break that it may have been received, once', async () => {
+  it('reports a break once to every open request', async () => {
     handler.answer = () => undefined
     const events = new RecordingEvents()
     const session = await open(events)
@@ -312,7 +312,7 @@ describe('session', () => {
     assert.equal(answers.all.length, 0)
   })
 
-  it('lets the node know when a client is gone, and takes late answers quietly', async () => {
+  it('notifies the node when a client disconnects, and ignores late responses', async () => {
     handler.answer = () => undefined
     const session = await open()
     session.send(get('a'), new Answers().receiver)
@@ -336,7 +336,7 @@ describe('session', () => {
     assert.deepEqual(events.closings, [])
   })
 
-  it('reports an address where nobody listens', async () => {
+  it('reports an address with no listener', async () => {
     server.forceShutdown()
     const events = new RecordingEvents()
     dialOnly(events)
@@ -344,7 +344,7 @@ describe('session', () => {
     assert.equal(events.isOpen, false)
   })
 
-  it('refuses a request that cannot be encoded, and only that', async () => {
+  it('rejects only the request that cannot be encoded', async () => {
     const session = await open()
     const answers = new Answers()
     session.send(get('a'), answers.receiver)
@@ -369,7 +369,7 @@ describe('session', () => {
     assert.equal(answers.all[0]?.written?.timestamp, 12 << 20)
   })
 
-  it('answers a request that its handler throws on, and tells the log why', async () => {
+  it('responds with an error and logs the cause when the handler throws', async () => {
     handler.answer = () => {
       throw new TypeError('bug')
     }
@@ -381,7 +381,7 @@ describe('session', () => {
     assert.ok(recorded.has('handler-failed'))
   })
 
-  it('answers a request of a kind that it does not know', async () => {
+  it('responds to a request of an unknown kind', async () => {
     const call = rawCall()
     call.write(helloFrame)
     call.write(encodeMessage(wire.ClientFrame, { requests: [{ id: 3 }] }))
@@ -391,7 +391,7 @@ describe('session', () => {
     call.on('error', () => undefined)
   })
 
-  it('takes the hello anywhere in the first frame, and in parts', async () => {
+  it('accepts the hello anywhere in the first frame, and in parts', async () => {
     const actors = new Set<string>()
     handler.answer = (from, request) => {
       actors.add(from.actor)
@@ -413,7 +413,7 @@ describe('session', () => {
     call.cancel()
   })
 
-  it('answers a malformed request by its id and keeps the session', async () => {
+  it('responds to a malformed request under its id, and keeps the session', async () => {
     const call = rawCall()
     call.write(helloFrame)
     // id 7, then a get whose length reaches beyond the request
@@ -430,12 +430,12 @@ describe('session', () => {
     call.on('error', () => undefined)
   })
 
-  it('answers a request of which nothing can be read under id 0, and serves its neighbours', async () => {
+  it('responds to an unreadable request under id 0, and serves the others in its frame', async () => {
     const call = rawCall()
     call.write(helloFrame)
     const bad = [
       Buffer.from('ffffffffff', 'hex'),
-      // A text that is no UTF-8, before id 7.
+      // A string that is not UTF-8, before id 7.
       Buffer.from('320722051203eda0800807', 'hex'),
     ].map((bytes) => Buffer.concat([Buffer.from([0x12, bytes.length]), bytes]))
     const goods = [8, 9, 10].map((id) =>
@@ -477,7 +477,7 @@ describe('session', () => {
   const relation = 77 as never
   const alone: readonly (readonly [string, wire.Request.$Properties, number, RegExp])[] = [
     ['a request without an id', { ...get('a') }, 0, /needs an id/],
-    ['an id that is open already', own, 0, /id 1 is open already/],
+    ['an id that is already in use', own, 0, /id 1 is already in use/],
     ['a request that is too large', big, 5, /more than the limit of 16777216/],
     [
       'an unknown enum number',
@@ -487,7 +487,7 @@ describe('session', () => {
     ],
   ]
   for (const [what, bad, answeredAs, message] of alone) {
-    it(`refuses ${what} alone: requests before and after it in its frame are answered`, async () => {
+    it(`rejects only ${what}, and serves the requests before and after it in its frame`, async () => {
       const held: (() => void)[] = []
       handler.answer = (from, request) => void held.push(() => echo(from, request))
       const call = rawCall()
@@ -506,7 +506,7 @@ describe('session', () => {
     })
   }
 
-  it('names the field of an integer that is too large, and answers the others of its frame', async () => {
+  it('names the field of an integer that is too large, and serves the others in its frame', async () => {
     const call = rawCall()
     call.on('error', () => undefined)
     call.write(helloFrame)
@@ -522,7 +522,7 @@ describe('session', () => {
     call.cancel()
   })
 
-  it('is not the victim of one answer that is too large: its neighbours are answered', async () => {
+  it('survives an oversized response, and serves the other requests', async () => {
     const rows = Array.from({ length: 70 }, () => ({ value: { bytes: Buffer.alloc(1_000_000) } }))
     handler.answer = (from, request) => {
       if (request.body === 'batchGet') from.respond(request.id, { batchGet: { rows } })
@@ -540,7 +540,7 @@ describe('session', () => {
     assert.equal(answers.brokenCount, 0)
   })
 
-  it('refuses requests beyond the bound of open ones, and serves again when some are answered', async () => {
+  it('rejects requests beyond the limit of open ones, and resumes when some complete', async () => {
     limits = { ...DEFAULT_SESSION_LIMITS, openRequests: 4 }
     handler.answer = () => undefined
     const session = await open()
@@ -558,7 +558,7 @@ describe('session', () => {
     assert.ok(answers.all.at(-1)?.get)
   })
 
-  it('refuses requests beyond the bound of open bytes', async () => {
+  it('rejects requests beyond the limit of open bytes', async () => {
     limits = { ...DEFAULT_SESSION_LIMITS, openBytes: 1000 }
     handler.answer = () => undefined
     const session = await open()
@@ -569,7 +569,7 @@ describe('session', () => {
     assert.equal(handler.requests.length, 2)
   })
 
-  it('refuses requests beyond what all sessions together may have open, also for those who are gone', async () => {
+  it('rejects requests beyond the budget of all sessions, counting disconnected ones', async () => {
     budget = new ByteBudget(10_000)
     handler.answer = () => undefined
     const [first, second] = [await open(), await open()]
@@ -590,7 +590,7 @@ describe('session', () => {
     assert.equal(budget.usedBytes, 0)
   })
 
-  it('does not read from a client that does not read its answers, and loses none of them', async () => {
+  it('stops reading from a client that does not read its responses, and loses none of them', async () => {
     limits = { ...DEFAULT_SESSION_LIMITS, unsentBytes: 1 << 18 }
     const row = Buffer.alloc(1 << 16, 1)
     handler.answer = (from, request) => {
@@ -617,7 +617,7 @@ describe('session', () => {
     call.on('error', () => undefined)
   })
 
-  it('refuses a frame beyond the size limit of the server', async () => {
+  it('rejects a frame beyond the size limit of the server', async () => {
     const tiny = new Server({ 'grpc.max_receive_message_length': 1000 })
     tiny.addService(
       { Session: KV_SERVICE.Session },
@@ -645,7 +645,7 @@ describe('session', () => {
     }
   })
 
-  it('gives every answer to a client that has said its last word, then ends', async () => {
+  it('sends every response to a client that has half-closed, then ends', async () => {
     handler.answer = () => undefined
     const call = rawCall()
     let ended = false

@@ -8,8 +8,8 @@ const TOO_MUCH = ANSWER_BYTES_MAX + 1
 const row = { row: { key: Buffer.from('k'), timestamp: 3 } }
 const written = { written: { outcome: 1, timestamp: 9, value: { int: 5n } } } as const
 
-describe('an answer that is too large', () => {
-  it('is refused by the name of the limit where nothing has happened', () => {
+describe('an oversized response', () => {
+  it('becomes an error that states the limit if nothing was written', () => {
     for (const response of [
       { get: {} },
       { batchGet: {} },
@@ -25,7 +25,7 @@ describe('an answer that is too large', () => {
     }
   })
 
-  it('says of a transaction with writes that it happened, and leaves the results out', () => {
+  it('reports a transaction with writes as committed, and omits the results', () => {
     const id = { sequence: 7, expiry: 8 }
     const transact = { succeeded: true, timestamp: 9, id, results: [row, written] }
     assert.deepEqual(shrunkAnswer({ transact }, TOO_MUCH), {
@@ -33,7 +33,7 @@ describe('an answer that is too large', () => {
     })
   })
 
-  it('keeps what became of every put of a batch', () => {
+  it('keeps the outcome of every put of a batch', () => {
     const failed = { error: { name: 'CONFLICT', conflicts: [{}] } }
     const { batchPut } = shrunkAnswer({ batchPut: { results: [written, failed] } }, TOO_MUCH)
     const [first, second] = batchPut!.results!
@@ -45,7 +45,7 @@ describe('an answer that is too large', () => {
 })
 
 describe('the trailer of a failed call', () => {
-  it('stays below what gRPC libraries take, however much a conflict has to say', () => {
+  it('stays below the limit of gRPC libraries, however large the conflicts are', () => {
     const side = { timestamp: 1, value: { bytes: Buffer.alloc(4096) }, author: 'ada' }
     const conflict = {
       key: Buffer.alloc(200),
@@ -70,8 +70,8 @@ describe('the trailer of a failed call', () => {
     }
   })
 
-  it('is whole where it fits', () => {
-    const error = encodeError(new RingKvError('OUTCOME_UNKNOWN', 'no answer'))
+  it('is complete if it fits', () => {
+    const error = encodeError(new RingKvError('OUTCOME_UNKNOWN', 'no response'))
     const [trailer] = statusOfError(error).metadata.get(ERROR_TRAILER)
     assert.deepEqual(trailer, encodeMessage(wire.Error, error))
   })

@@ -66,7 +66,7 @@ describe('errors on the wire', () => {
     }
   })
 
-  it('say when to come back, and which operation is in doubt', () => {
+  it('carry the retry delay, and the id of the operation in doubt', () => {
     assert.equal(sent(new RingKvError('OVERLOADED', '', { retryAfterMs: 12.5 })).retryAfterMs, 13)
     const operation = { client: 'ab'.repeat(16), sequence: 4, expiry: timestamp(5) }
     const { id } = sent(new RingKvError('OUTCOME_UNKNOWN', '', { operation }))
@@ -74,7 +74,7 @@ describe('errors on the wire', () => {
     assert.equal(Buffer.from(id.client!).toString('hex'), operation.client)
   })
 
-  it('tell nothing of a bug but that there is one', () => {
+  it('reveal no details of a bug', () => {
     const error = asRingKvError(new TypeError('secret path /home'))
     assert.equal(error.code, 'INTERNAL')
     assert.doesNotMatch(error.message, /secret/)
@@ -124,7 +124,7 @@ describe('errors on the wire', () => {
     assert.deepEqual(conflict.newestContext, Buffer.of(7, 8))
   })
 
-  it('cut large values at 4 KiB, and say so', () => {
+  it('truncate large values at 4 KiB, and flag that', () => {
     const text = conflictOn({ type: 'string', value: 'x'.repeat(5000) }).mine
     assert.equal(text?.value?.string?.length, 4096)
     assert.equal(text.truncated, true)
@@ -169,7 +169,7 @@ describe('errors on the wire', () => {
     }
   })
 
-  it('never cut a character in two', () => {
+  it('never split a character', () => {
     const unit = fc.constantFrom('a', 'é', '€', '😀')
     fc.assert(
       fc.property(fc.string({ unit, minLength: 4100, maxLength: 4200 }), (text) => {

@@ -39,13 +39,13 @@ describe('protobuf integers', () => {
     assert.equal(wire.Value.decode(bytes).int, INT_MIN)
   })
 
-  it('refuses to write a sint64 that is no bigint, or beyond 64 bits', () => {
+  it('rejects writing a sint64 that is not a bigint, or exceeds 64 bits', () => {
     assert.throws(() => encodeMessage(wire.Value, { int: 5 as unknown as bigint }), TypeError)
     assert.throws(() => encodeMessage(wire.Value, { int: INT_MAX + 1n }), RangeError)
     assert.throws(() => encodeMessage(wire.Value, { int: INT_MIN - 1n }), RangeError)
   })
 
-  it('refuses to read a sint64 of more than 64 bits, or one without an end', () => {
+  it('rejects reading a sint64 that exceeds 64 bits, or is unterminated', () => {
     const tooLong = Buffer.from(`08${'ff'.repeat(9)}02`, 'hex')
     const endless = Buffer.from(`08${'ff'.repeat(11)}`, 'hex')
     const cut = Buffer.from('08ffff', 'hex')
@@ -60,13 +60,13 @@ describe('protobuf integers', () => {
     )
   })
 
-  it('refuses to write a uint64 that is not a safe integer from 0 on', () => {
+  it('rejects writing a uint64 that is not a non-negative safe integer', () => {
     for (const at of [-1, 0.5, NaN, 2 ** 53, 5n as unknown as number]) {
       assert.throws(() => encodeMessage(wire.GetRequest, { at }), RangeError, String(at))
     }
   })
 
-  it('refuses to read a uint64 beyond 2^53', () => {
+  it('rejects reading a uint64 beyond 2^53', () => {
     const beyond = Buffer.from('18808080808080801018808080808080801f', 'hex')
     assert.throws(() => wire.GetRequest.decode(beyond), RangeError)
   })
@@ -128,12 +128,12 @@ describe('generated messages', () => {
     assert.equal(wire.GetRequest.decode(Buffer.concat([unknown, known])).at, 9)
   })
 
-  it('refuse text that is not UTF-8', () => {
+  it('reject text that is not UTF-8', () => {
     const bytes = Buffer.from('1203ff4142', 'hex')
     assert.throws(() => wire.Value.decode(bytes))
   })
 
-  it('carry maps whose keys are named like parts of an object', () => {
+  it('carry maps whose keys are names of Object properties', () => {
     const counters = Object.create(null) as Record<string, number>
     counters['__proto__'] = 5
     counters['constructor'] = 6
@@ -141,7 +141,7 @@ describe('generated messages', () => {
     assert.deepEqual(Object.entries(clock.counters), Object.entries(counters))
   })
 
-  it('stay encodable after a message was refused half-way', () => {
+  it('stay encodable after a message failed halfway', () => {
     const bad = { put: { header: { lowWater: 0.5 } } }
     assert.throws(() => encodeMessage(wire.Request, bad), RangeError)
     const good = encodeMessage(wire.Request, { id: 1, get: { at: 2 } })
@@ -169,7 +169,7 @@ describe('generated messages', () => {
 })
 
 describe('the generated code', () => {
-  it('is imported by protobuf.ts only, so that nobody gets it without exact integers', () => {
+  it('is imported only by protobuf.ts, so that every user gets exact integers', () => {
     const offenders: string[] = []
     for (const file of readdirSync('src', { recursive: true, encoding: 'utf8' })) {
       if (!file.endsWith('.ts') || file.startsWith('gen')) continue

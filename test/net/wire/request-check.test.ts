@@ -6,13 +6,13 @@ import { UndecodableRequest } from '../../../src/net/wire/request-check.ts'
 import { ADMIN_SERVICE, KV_SERVICE } from '../../../src/net/grpc/services.ts'
 
 const UNKNOWN = 99
-/** Of one byte, which begins no character. */
+/** A one-byte string that is not valid UTF-8. */
 const NO_TEXT = Buffer.from('01ff', 'hex')
 const UINT64_MAX = Buffer.from('ffffffffffffffffff01', 'hex')
 
 type Path = readonly (readonly [number, string, string, string])[]
 
-/** Every way from a message type to a field of a sort, without going round. */
+/** Every acyclic path from a message type to a field of the wanted kind. */
 function pathsTo(type: string, wanted: (kind: string) => boolean, seen: string[] = []): Path[] {
   if (seen.includes(type)) return []
   return MESSAGES[type]!.flatMap((field) => {
@@ -54,39 +54,39 @@ function refusalOf(
 
 const METHODS = [...Object.values(KV_SERVICE), ...Object.values(ADMIN_SERVICE)]
 
-describe('requests that protobuf lets pass', () => {
+describe('request validation', () => {
   for (const method of METHODS) {
     const type = REQUESTS[method.path]
     if (type === undefined) continue
     for (const path of pathsTo(type, (kind) => kind.startsWith('enum '))) {
-      it(`are refused by ${method.path} for an unknown number of ${nameOf(path)}`, () => {
+      it(`${method.path} rejects an unknown enum number in ${nameOf(path)}`, () => {
         const { message } = refusalOf(bytesAt(path, varint(UNKNOWN)), method)
         const plain = message.replace(/\[\d+\]/g, '')
         assert.ok(plain.startsWith(`${nameOf(path)} has the number 99`), message)
       })
     }
     for (const path of pathsTo(type, (kind) => kind === 'uint64')) {
-      it(`are refused by ${method.path} for an integer above 2^53 in ${nameOf(path)}`, () => {
+      it(`${method.path} rejects an integer above 2^53 in ${nameOf(path)}`, () => {
         const { message } = refusalOf(bytesAt(path, UINT64_MAX), method)
         assert.ok(message.startsWith(`${nameOf(path)} is 18446744073709551615, more than`), message)
       })
     }
     for (const path of pathsTo(type, (kind) => kind === 'string')) {
-      it(`are refused by ${method.path} for bytes that are no text in ${nameOf(path)}`, () => {
+      it(`${method.path} rejects invalid UTF-8 in ${nameOf(path)}`, () => {
         const { message } = refusalOf(bytesAt(path, NO_TEXT), method)
         assert.equal(message, `${nameOf(path)} is not UTF-8 text`)
       })
     }
   }
 
-  it('are all covered: every method but the session has a table, every enum is in one', () => {
+  it('covers every method except the session, and every enum', () => {
     const known = METHODS.filter(({ path }) => REQUESTS[path] !== undefined)
     assert.equal(known.length, METHODS.length - 1)
     const kinds = new Set(Object.values(MESSAGES).flatMap((fields) => fields.map((it) => it[3])))
     for (const name of Object.keys(ENUMS)) assert.ok(kinds.has(`enum ${name}`), name)
   })
 
-  it('pass with every number that is known, and with every signed value', () => {
+  it('accepts every known enum number, and every signed value', () => {
     for (const number of Object.values(ENUMS['ConflictPolicy']!)) {
       // PutRequest { on_conflict: number }
       const decoded: unknown = KV_SERVICE.Put.requestDeserialize(Buffer.from([8 << 3, number]))
@@ -98,12 +98,12 @@ describe('requests that protobuf lets pass', () => {
     }
   })
 
-  it('are refused beyond their size, with the limit', () => {
+  it('rejects an oversized request, stating the limit', () => {
     const put = encodeMessage(wire.PutRequest, { value: { bytes: Buffer.alloc(17 << 20) } })
     assert.match(refusalOf(put, KV_SERVICE.Put).message, /more than the limit of 16777216/)
   })
 
-  it('name the element of a list', () => {
+  it('names the invalid element of a list', () => {
     const compare = { key: Buffer.from('k'), relation: 1 as never }
     const unknown = { key: Buffer.from('k'), relation: UNKNOWN as never }
     const transact = encodeMessage(wire.TransactRequest, { compare: [compare, unknown] })

@@ -65,7 +65,7 @@ function refusal(run: () => unknown): RingKvError {
     assert.ok(error instanceof RingKvError, String(error))
     return error
   }
-  return assert.fail('nothing was refused')
+  return assert.fail('nothing was rejected')
 }
 
 function assertRefused(code: ErrorCode, text: RegExp, run: () => unknown): void {
@@ -75,7 +75,7 @@ function assertRefused(code: ErrorCode, text: RegExp, run: () => unknown): void 
 }
 
 describe('values on the wire', () => {
-  it('come back as they were', () => {
+  it('survive a round trip', () => {
     fc.assert(
       fc.property(anyValue, (value) => {
         const sent = encodeMessage(wire.Value, encodeValue(value))
@@ -84,7 +84,7 @@ describe('values on the wire', () => {
     )
   })
 
-  it('are refused when absent, also inside a list', () => {
+  it('are rejected when absent, also inside a list', () => {
     assertRefused('INVALID_ARGUMENT', /value is missing/, () => decodeValue(null))
     assertRefused('INVALID_ARGUMENT', /value is missing/, () => decodeValue({}))
     assertRefused('INVALID_ARGUMENT', /value is missing/, () =>
@@ -118,7 +118,7 @@ describe('writes on the wire', () => {
     })
   })
 
-  it('give the defaults to a put with nothing but a key and a value', () => {
+  it('apply the defaults to a put with only a key and a value', () => {
     const put = decodePut(TEST_CONTEXT, { key: bytes('k'), value: { int: 1n } })
     assert.ok(put.op === 'put')
     assert.equal(put.keyspace, 1)
@@ -143,7 +143,7 @@ describe('writes on the wire', () => {
     })
   })
 
-  it('know every policy by its number', () => {
+  it('decode every policy by its number', () => {
     for (const policy of POLICIES) {
       const put = decodePut(TEST_CONTEXT, {
         key: bytes('k'),
@@ -154,7 +154,7 @@ describe('writes on the wire', () => {
     }
   })
 
-  it('refuse what no shard would accept, by name', () => {
+  it('reject input that no shard would accept, and name the problem', () => {
     const key = bytes('k')
     const value = { int: 1n }
     const put = (fields: wire.PutRequest.$Properties) => () =>
@@ -165,12 +165,12 @@ describe('writes on the wire', () => {
     assertRefused('INVALID_ARGUMENT', /value is missing/, put({ value: null }))
     assertRefused('INVALID_ARGUMENT', /policy 9/, put({ onConflict: unknownEnum(9) }))
     assertRefused('INVALID_ARGUMENT', /policy -1/, put({ onConflict: unknownEnum(-1) }))
-    assertRefused('INVALID_ARGUMENT', /dots must rise/, put({ ownDots: [4, 4] }))
+    assertRefused('INVALID_ARGUMENT', /dots must be increasing/, put({ ownDots: [4, 4] }))
     const large = Buffer.alloc(TEST_LIMITS.valueBytes)
     assertRefused('VALUE_TOO_LARGE', /limit of 1048576/, put({ value: { bytes: large } }))
   })
 
-  it('accept a value of exactly the limit and refuse one byte more', () => {
+  it('accept a value of exactly the limit and reject one byte more', () => {
     const overhead = 1 + 3
     const fits = { bytes: Buffer.alloc(TEST_LIMITS.valueBytes - overhead) }
     const over = { bytes: Buffer.alloc(TEST_LIMITS.valueBytes - overhead + 1) }
@@ -178,7 +178,7 @@ describe('writes on the wire', () => {
     assert.throws(() => decodePut(TEST_CONTEXT, { key: bytes('k'), value: over }))
   })
 
-  it('answer with outcome, timestamp and value', () => {
+  it('respond with outcome, timestamp and value', () => {
     const answer = encodeWriteResult({
       outcome: 'MERGED',
       timestamp: timestamp(42),
@@ -195,7 +195,7 @@ describe('writes on the wire', () => {
 describe('operation ids on the wire', () => {
   const id = { client: CLIENT, sequence: 12, expiry: timestamp(99) }
 
-  it('come back as they were, with the client named or left to the session', () => {
+  it('survive a round trip, with the client id explicit or taken from the session', () => {
     const sent = wire.OperationId.decode(encodeMessage(wire.OperationId, encodeOperationId(id)))
     assert.deepEqual(decodeOperationId(sent, ''), id)
     assert.deepEqual(decodeOperationId({ sequence: 12, expiry: 99 }, CLIENT), id)
@@ -207,7 +207,7 @@ describe('operation ids on the wire', () => {
     assertRefused('INVALID_ARGUMENT', /operation id/, () => decodeHeader({ lowWater: 3 }, CLIENT))
   })
 
-  it('are refused with half a client, or without an expiry', () => {
+  it('are rejected with a truncated client id, or without an expiry', () => {
     assertRefused('INVALID_ARGUMENT', /16 bytes/, () =>
       decodeOperationId({ client: Buffer.alloc(15), sequence: 1, expiry: 1 }, ''),
     )
@@ -218,7 +218,7 @@ describe('operation ids on the wire', () => {
     assertRefused('INVALID_ARGUMENT', /name its client/, () => decodeOperationId({ expiry: 1 }, ''))
   })
 
-  it('travel with the low-water mark and whether they were sent before', () => {
+  it('are sent with the low-water mark and the resent flag', () => {
     const header = decodeHeader(
       { id: { sequence: 8, expiry: 9 }, lowWater: 7, resent: true },
       CLIENT,
@@ -237,7 +237,7 @@ describe('operation ids on the wire', () => {
 })
 
 describe('reads on the wire', () => {
-  it('translate points', () => {
+  it('translate point reads', () => {
     assert.deepEqual(decodeGet(TEST_CONTEXT, { key: bytes('a'), at: 5 }), {
       kind: 'get',
       keyspace: 1,
@@ -253,7 +253,7 @@ describe('reads on the wire', () => {
     )
   })
 
-  it('turn a prefix into a range that holds exactly the keys that begin with it', () => {
+  it('turn a prefix into a range that contains exactly the keys that start with it', () => {
     const key = fc.uint8Array({ minLength: 1, maxLength: 4 }).map((raw) => Buffer.from(raw))
     const prefix = fc.uint8Array({ minLength: 1, maxLength: 3 }).map((raw) => Buffer.from(raw))
     const highBytes = fc.constantFrom(
@@ -271,7 +271,7 @@ describe('reads on the wire', () => {
     )
   })
 
-  it('bring position and time of the next page back by cursor', () => {
+  it('restore the position and timestamp of the next page from the cursor', () => {
     const position = { token: 0xffffffff, key: 'k\xff\x00' as Key }
     const cursor = encodeCursor(DEFAULT_KEYSPACE, position, timestamp(2 ** 50))
     const scan = decodeScan(TEST_CONTEXT, { start: bytes('a'), cursor, at: 1 })
@@ -283,7 +283,7 @@ describe('reads on the wire', () => {
     assert.deepEqual({ after, at, until }, { after: position, at: 2 ** 50, until: 2 ** 32 })
   })
 
-  it('refuse bytes that are no cursor', () => {
+  it('reject an invalid cursor', () => {
     for (const cursor of [bytes('\x01'), bytes('\x04aaaaaaa'), Buffer.alloc(5, 1)]) {
       assertRefused('INVALID_ARGUMENT', /cursor/, () => decodeScan(TEST_CONTEXT, { cursor }))
     }
@@ -302,13 +302,13 @@ describe('reads on the wire', () => {
     assert.equal(decodeScan(TEST_CONTEXT, { limit: 4e9 }).limit, 10_000)
   })
 
-  it('refuse a prefix together with a range', () => {
+  it('reject a prefix together with a range', () => {
     assertRefused('INVALID_ARGUMENT', /not both/, () =>
       decodeScan(TEST_CONTEXT, { prefix: bytes('a'), end: bytes('b') }),
     )
   })
 
-  it('answer a deleted key as a row without a value', () => {
+  it('encode a deleted key as a row without a value', () => {
     const row = encodeRow({
       key: 'k\xfe' as Key,
       timestamp: timestamp(3),
@@ -346,7 +346,7 @@ describe('transactions on the wire', () => {
     assert.ok(compares[4]?.kind === 'timestamp' && compares[4].relation === '>')
   })
 
-  it('refuse compares without sense', () => {
+  it('reject invalid compares', () => {
     const compare = (fields: wire.Compare.$Properties) => () =>
       decodeTransact(TEST_CONTEXT, { compare: [{ key, ...fields }] })
     const list = { list: { elements: [] } }
@@ -377,14 +377,14 @@ describe('transactions on the wire', () => {
     )
   })
 
-  it('refuse reads among the writes of a commit, and empty operations', () => {
-    assertRefused('INVALID_ARGUMENT', /writes only/, () =>
+  it('reject reads among the writes of a commit, and empty operations', () => {
+    assertRefused('INVALID_ARGUMENT', /accepts only writes/, () =>
       decodeCommit(TEST_CONTEXT, { writes: [{ get: { key } }] }),
     )
     assertRefused('INVALID_ARGUMENT', /operation is missing/, () =>
       decodeTransact(TEST_CONTEXT, { then: [{}] }),
     )
-    assertRefused('INVALID_ARGUMENT', /no other time/, () =>
+    assertRefused('INVALID_ARGUMENT', /cannot specify a read time/, () =>
       decodeTransact(TEST_CONTEXT, { then: [{ get: { key, at: 4 } }] }),
     )
   })
@@ -444,7 +444,7 @@ describe('transactions on the wire', () => {
     )
   })
 
-  it('answer with one result per operation', () => {
+  it('respond with one result per operation', () => {
     const encoded = encodeTransactOutcome({
       succeeded: true,
       results: [

@@ -20,7 +20,7 @@ function ranges(count: number): ResolvedRange[] {
 }
 
 describe('watches on the wire', () => {
-  it('say which keys, and from when', () => {
+  it('select the keys and the start time', () => {
     const { start, end, from } = decodeWatch(TEST_CONTEXT, { prefix: bytes('ab'), from: 7 })
     assert.deepEqual([start, end], ['ab', 'ac'])
     assert.deepEqual(from, [{ start: 0, end: TOKEN_END, resolved: 7 }])
@@ -29,14 +29,14 @@ describe('watches on the wire', () => {
     assert.equal(one.from[0]!.end - one.from[0]!.start, 1)
   })
 
-  it('go on from a token, in the parts of the ring that it names', () => {
+  it('resume from a token, in the ranges of the ring that it names', () => {
     const token = encodeResumeToken(DEFAULT_KEYSPACE, ranges(3))
     assert.deepEqual(decodeWatch(TEST_CONTEXT, { token }).from, ranges(3))
     const one = decodeWatch(TEST_CONTEXT, { key: bytes('k'), token })
     assert.equal(one.from.length, 1, 'a token of everything is good for one key')
   })
 
-  it('have tokens of bounded size, which never say more than was sent', () => {
+  it('have tokens of bounded size that never claim more than was sent', () => {
     const token = encodeResumeToken(DEFAULT_KEYSPACE, ranges(1000))
     assert.ok(token.length < 4_000)
     const { from } = decodeWatch(TEST_CONTEXT, { token })
@@ -49,7 +49,7 @@ describe('watches on the wire', () => {
     }
   })
 
-  it('refuse what is no token, and more than one choice of keys', () => {
+  it('reject an invalid token, and more than one key selector', () => {
     const token = encodeResumeToken(DEFAULT_KEYSPACE, ranges(3))
     for (const request of [
       { token: bytes('rubbish') },
