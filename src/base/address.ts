@@ -1,14 +1,16 @@
-/** Addresses of nodes as settings, flags and programs give them. */
+/** Validation of node addresses given in settings, flags and SDK options. */
 import { isIPv6 } from 'node:net'
 
 const ADDRESS = /^(?:\[([^\]]*)\]|[^\s:/?#@%[\]]+):(\d{1,5})$/
 
-/** What is wrong with `host:port` or `[IPv6]:port`, as a phrase; undefined when nothing is. */
+/**
+ * Returns why `address` is not a valid `host:port` or `[IPv6]:port`, or undefined if it is valid.
+ */
 export function addressProblem(address: string): string | undefined {
   const match = ADDRESS.exec(address)
   if (match === null) return 'expected HOST:PORT'
   const [, bracketed, port] = match
   if (bracketed !== undefined && !isIPv6(bracketed)) return 'expected an IPv6 address in [ ]'
-  if (Number(port) > 65_535) return 'a port is at most 65535'
-  return Number(port) === 0 ? 'a port is at least 1' : undefined
+  if (Number(port) > 65_535) return 'the port must be at most 65535'
+  return Number(port) === 0 ? 'the port must be at least 1' : undefined
 }

@@ -1,15 +1,15 @@
 /**
- * Assertions guard invariants of this program: a failure is a bug here, never bad input and never a
- * bad disk. They stay on in production, because a store that goes on after an impossible state
- * loses data quietly.
+ * Assertions check this program's invariants: a failure is a bug, never bad input or a bad disk.
+ * They stay enabled in production, because a store that continues from an impossible state loses
+ * data silently.
  */
 export class AssertionError extends Error {
   override readonly name = 'AssertionError'
 }
 
 /**
- * Throws when `condition` is false. Put the values that matter into `message`; pass a function
- * where building the text costs something on a hot path.
+ * Throws if `condition` is false. Include the relevant values in `message`. On a hot path, pass a
+ * function so that the text is built only on failure.
  */
 export function assert(condition: boolean, message: string | (() => string)): asserts condition {
   if (!condition) {
@@ -18,8 +18,8 @@ export function assert(condition: boolean, message: string | (() => string)): as
 }
 
 /**
- * The `default` of an exhaustive `switch`: the compiler refuses a forgotten case, the run time an
- * unknown one.
+ * The `default` of an exhaustive `switch`: a missing case is a compile error, and an unknown value
+ * throws at run time.
  */
 export function unreachable(value: never): never {
   throw new AssertionError(`unreachable: ${JSON.stringify(value)}`)

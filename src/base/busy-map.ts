@@ -1,18 +1,22 @@
 /**
- * A map through which short-lived things pass: requests, proposals, locks (docs/decisions/0044).
+ * A map for high-churn, short-lived entries such as requests, proposals and locks.
  *
- * A `Map` moves to a new table whenever deletions have filled the present one. Once it is old to
- * the garbage collector, V8 makes all its further tables among the old objects. The tables that it
- * has left stay there until a full collection, and keep alive what they held. So every request
- * would be copied twice after its end. This map begins anew now and then, and so stays young.
+ * A `Map` allocates a new backing table whenever deletions have filled the current one. Once the
+ * map is in V8's old generation, all its later tables are allocated there too. Abandoned tables
+ * stay until a full collection and keep their former contents alive, so the garbage collector would
+ * copy every request twice after it has completed. This class periodically replaces its `Map`,
+ * which therefore stays in the young generation.
  */
 import { RareMap } from './rare-map.ts'
 
-/** Additions after which a map is renewed: so many, and more for each entry that must be copied. */
+/**
+ * The map is replaced after `ADDITIONS_MIN` additions, plus `ADDITIONS_PER_ENTRY` for each entry
+ * that has to be copied.
+ */
 const ADDITIONS_MIN = 32
 const ADDITIONS_AN_ENTRY = 16
 
-/** While it is iterated, entries may be deleted, but none may be added. */
+/** During iteration, entries may be deleted but not added. */
 export class BusyMap<Key, Value> extends RareMap<Key, Value> {
   private additions = 0
 

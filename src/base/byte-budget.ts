@@ -1,6 +1,6 @@
 /**
- * A budget of memory that many holders share. Each holder estimates the bytes that it takes; they
- * count until it gives them back.
+ * A memory budget shared by many consumers. Each consumer reserves its estimated size in bytes,
+ * which counts against the budget until it is released.
  */
 export class ByteBudget {
   private readonly bytesMax: number
@@ -13,8 +13,8 @@ export class ByteBudget {
   }
 
   /**
-   * Until the next call at most `share` of the bytes can be taken. Bytes that are taken already
-   * stay so.
+   * Limits the budget to the fraction `share` of its maximum until the next call. Existing
+   * reservations are unaffected.
    */
   limitTo(share: number): void {
     this.limit = this.bytesMax * share
@@ -25,8 +25,9 @@ export class ByteBudget {
   }
 
   /**
-   * Returns false, and takes nothing, if fewer bytes are left. Where nothing is taken yet, any
-   * number of bytes can be: what is larger than the whole budget would else be refused for ever.
+   * Reserves `bytes`, or returns false and reserves nothing if they do not fit. While nothing is
+   * reserved, any size is accepted: otherwise a request larger than the whole budget would be
+   * rejected forever.
    */
   take(bytes: number): boolean {
     if (this.used > 0 && this.used + bytes > this.limit) return false
@@ -34,7 +35,10 @@ export class ByteBudget {
     return true
   }
 
-  /** Takes bytes without a check: the holder gave them back just before, in the same turn. */
+  /**
+   * Reserves bytes unchecked, for a consumer that released them earlier in the same event-loop
+   * turn.
+   */
   force(bytes: number): void {
     this.used += bytes
   }

@@ -1,36 +1,38 @@
 /**
- * Binary encoding of everything that RingKV itself writes: log commands, rows, frames of the log.
- * (What other programs read is protobuf.) Integers are LEB128 varints up to 2^53 − 1, fixed-width
- * big-endian where byte order must be sort order; strings and byte strings carry their length
- * first.
+ * The binary encoding of RingKV's internal formats: log commands, rows and write-ahead log frames.
+ * (Data that other programs read is protobuf.) Integers are LEB128 varints up to 2^53 − 1, or
+ * fixed-width big-endian where byte order must equal sort order. Strings and byte strings are
+ * length-prefixed.
  */
 import { AssertionError } from './assert.ts'
 
 const INITIAL_BYTES = 256
 /**
- * Size of a buffer that small messages share. One message that is kept for long keeps the whole
- * buffer in memory, so it is small.
+ * Size in bytes of a buffer that small messages share. It is small because one long-lived message
+ * keeps the whole buffer in memory.
  */
 const SHARED_BYTES = 16 * 1024
 /** Longer messages get buffers of their own. */
 const SHARED_MESSAGE_BYTES_MAX = SHARED_BYTES / 4
-/** What fills so much of a large buffer is handed out in it, not copied. */
+/** A message that fills at least this fraction of a large buffer is returned without copying. */
 const FULL_SHARE = 0.75
 
-/** What was written into a buffer that its writer gives up, without much unused room. */
+/**
+ * Returns `written`, a view of a buffer that its writer no longer uses, or a copy if the view would
+ * retain much unused space.
+ */
 export function trimmed(written: Buffer, buffer: Uint8Array): Buffer {
   return written.length >= buffer.length * FULL_SHARE ? written : Buffer.from(written)
 }
 
 /**
- * Appends to one growing buffer. Reuse a writer by `reset`, which throws away what was written, or
- * by `finish`, which hands it out. Many small messages are written for every request, so `finish`
- * does not copy those: it hands out the part of the buffer that they are in, and the writer goes on
- * behind them.
+ * Appends to one growing buffer. Reuse a writer with `reset`, which discards the written bytes, or
+ * `finish`, which returns them. Every request produces many small messages, so `finish` does not
+ * copy those: it returns a view of the buffer, and the writer continues after it.
  */
 export class ByteWriter {
   private buffer: Buffer
-  /** Where the present message begins. The bytes before it belong to earlier messages. */
+  /** Offset of the current message. The bytes before it belong to earlier messages. */
   private start = 0
   private end = 0
 
@@ -47,7 +49,7 @@ export class ByteWriter {
     return this
   }
 
-  /** The bytes written so far, which the caller owns from here on; the next message begins. */
+  /** Returns the bytes written so far, which the caller now owns, and starts the next message. */
   finish(): Buffer {
     const bytes = this.buffer.subarray(this.start, this.end)
     if (bytes.length <= SHARED_MESSAGE_BYTES_MAX && this.buffer.length <= SHARED_BYTES) {
@@ -56,7 +58,7 @@ export class ByteWriter {
     }
     this.end = this.start
     if (this.buffer.length <= SHARED_BYTES) return Buffer.from(bytes)
-    // A large message has made the buffer large: the next message gets a small one.
+    // A large message has grown the buffer: give the next message a small one.
     const finished = trimmed(bytes, this.buffer)
     this.renew()
     return finished
@@ -166,11 +168,12 @@ export class ByteWriter {
   }
 
   /**
-   * Copies the present message, as far as it is written, to a buffer with room for `needed` bytes.
+   * Copies the partially written message to a new buffer with a capacity of at least `needed`
+   * bytes.
    */
   private grow(needed: number): void {
     const sizeOfShared = this.start > 0 ? SHARED_BYTES : 2 * this.buffer.length
-    // What follows a large field is small, and must not make the buffer twice as large again.
+    // Leave some slack, so that the small fields after a large one do not double the buffer again.
     const grown = Buffer.allocUnsafeSlow(Math.max(needed + (needed >> 3), sizeOfShared))
     this.buffer.copy(grown, 0, this.start, this.end)
     this.buffer = grown
@@ -179,7 +182,7 @@ export class ByteWriter {
   }
 }
 
-/** Texts up to this are written faster character by character than by a call out of JavaScript. */
+/** Up to this length, a JavaScript loop writes a string faster than a native call. */
 const SHORT_TEXT_CHARACTERS = 40
 
 function isShortAscii(text: string): boolean {
@@ -189,8 +192,8 @@ function isShortAscii(text: string): boolean {
 }
 
 /**
- * Writes the characters of `text`, each 0 … 255, as bytes from `offset` on, where there is room for
- * them.
+ * Writes the characters of `text`, each 0 … 255, as bytes at `offset`. The buffer must have enough
+ * space.
  */
 function writeLatin1(buffer: Buffer, text: string, offset: number): void {
   if (text.length > SHORT_TEXT_CHARACTERS) {
@@ -200,7 +203,7 @@ function writeLatin1(buffer: Buffer, text: string, offset: number): void {
   for (let i = 0; i < text.length; i++) buffer[offset + i] = text.charCodeAt(i)
 }
 
-/** Not `assert`, whose message would be built for every integer written. */
+/** Avoids `assert`, whose message would be built for every integer written. */
 function checkInteger(value: number): void {
   if (!Number.isSafeInteger(value) || value < 0) {
     throw new AssertionError(`${value} is not a safe non-negative integer`)
@@ -208,14 +211,14 @@ function checkInteger(value: number): void {
 }
 
 /**
- * Thrown by `ByteReader` on bytes that no `ByteWriter` wrote; callers turn it into their own
+ * Thrown by `ByteReader` for bytes that are not a valid encoding. Callers convert it to their own
  * corruption error.
  */
 export class MalformedBytes extends Error {
   override readonly name = 'MalformedBytes'
 }
 
-/** The bytes name something that is not known here: newer software may have written them. */
+/** The bytes contain an unknown type tag: newer software may have written them. */
 export class UnknownKind extends MalformedBytes {}
 
 /** Reads what `ByteWriter` wrote; every read is bounds-checked. */
@@ -298,7 +301,10 @@ export class ByteReader {
     return this.rawLatin1(this.varint())
   }
 
-  /** As `latin1`. Returns `likely` itself if that is the text: no new string is made. */
+  /**
+   * Like `latin1`, but returns `likely` itself if the text equals it, which avoids allocating a
+   * string.
+   */
   latin1Like(likely: string): string {
     const size = this.varint()
     const start = this.take(size)

@@ -1,11 +1,12 @@
 /**
- * Time enters the program here and nowhere else, so that a simulator can own it. The shell passes
- * readings into the cores inside events; no core ever asks for the time.
+ * Clock and scheduler interfaces. They are the program's only source of time, so that the simulator
+ * can control it. The deterministic cores never read a clock: their callers pass readings in with
+ * each event.
  */
 export interface Clock {
   /**
-   * Milliseconds on a clock that never goes back and is not set; fractional. For leases and
-   * timeouts. It stands still while the machine is suspended: see suspend-detector.ts.
+   * Monotonic time in fractional milliseconds, for leases and timeouts. It never goes back and
+   * cannot be set, but it stops while the machine is suspended (see suspend-detector.ts).
    */
   monotonicMs(): number
   /**
@@ -15,13 +16,13 @@ export interface Clock {
   wallMicros(): number
 }
 
-/** A reading of the wall clock for people: `2027-01-31T12:00:00.000Z`. */
+/** Formats a wall-clock reading as ISO 8601, such as `2027-01-31T12:00:00.000Z`. */
 export function isoTime(wallMicros: number): string {
   return new Date(wallMicros / 1000).toISOString()
 }
 
 export interface Timer {
-  /** After this the callback does not run. Safe to call twice, or late. */
+  /** Prevents any further run of the callback. Idempotent, and safe after the timer has fired. */
   cancel(): void
 }
 
@@ -30,28 +31,29 @@ export interface Scheduler {
   /** Runs once, `delayMs` from now at the earliest. */
   after(delayMs: number, run: () => void): Timer
   /**
-   * Runs every `intervalMs`, the first time after half of that to one and a half; a late run is not
-   * made up for.
+   * Runs every `intervalMs`. The first run is 0.5 to 1.5 intervals from now. Missed runs are
+   * skipped.
    */
   every(intervalMs: number, run: () => void): Timer
   /**
-   * Runs when the events that have arrived are handled: the end of this event-loop turn. Work that
-   * is planned while such work runs comes a turn later, so that new events get in between.
+   * Runs at the end of this event-loop turn, after the pending events have been handled. Work
+   * scheduled from such a callback runs one turn later, so that new events are not starved.
    */
   endOfTurn(run: () => void): void
   /**
-   * Runs after all `endOfTurn` work of this turn, even if that work plans it: it sends once what
-   * the whole turn has produced. If another `afterTurn` callback plans it, it runs a turn later.
+   * Runs after all `endOfTurn` work of this turn, even if that work scheduled it, so it can flush
+   * the whole turn's output at once. If another `afterTurn` callback schedules it, it runs one turn
+   * later.
    */
   afterTurn(run: () => void): void
 }
 
 /**
- * The end of a turn: first the work, then the callbacks that send its results. All parts of a
- * process share one queue. If results waited for another turn, every hop of every request would
+ * The end-of-turn queue: first the work runs, then the callbacks that flush its output. The whole
+ * process shares one queue. If output waited for another turn, every hop of every request would
  * take longer.
  *
- * A callback that throws does not stop the others: they run in the next turn.
+ * If a callback throws, the remaining ones run in the next turn.
  */
 export class TurnEnd {
   private readonly defer: (run: () => void) => void
@@ -61,19 +63,19 @@ export class TurnEnd {
   private readonly run = () => this.runAll()
 
   /**
-   * `defer` runs its argument when the events that have arrived are handled, never inside the call.
+   * `defer` must run its argument after the pending events have been handled, never synchronously.
    */
   constructor(defer: (run: () => void) => void) {
     this.defer = defer
   }
 
-  /** As `Scheduler.endOfTurn`. */
+  /** Implements `Scheduler.endOfTurn`. */
   addWork(run: () => void): void {
     this.work.push(run)
     this.plan()
   }
 
-  /** As `Scheduler.afterTurn`. */
+  /** Implements `Scheduler.afterTurn`. */
   addFlush(run: () => void): void {
     this.flushes.push(run)
     this.plan()
@@ -97,7 +99,9 @@ export class TurnEnd {
   }
 }
 
-/** Runs what is in the queue now. There may be thousands: they are taken out together. */
+/**
+ * Runs the callbacks that are queued now. There may be thousands, so they are dequeued in one step.
+ */
 function runDue(queue: (() => void)[]): void {
   const due = queue.length
   let begun = 0
@@ -123,8 +127,8 @@ export const systemScheduler: Scheduler = {
     return { cancel: () => clearTimeout(timer) }
   },
   every(intervalMs, run) {
-    // At multiples of the interval, so that an idle process wakes once for all that is due every
-    // second. A timer may fire a little early: rounding keeps it from running twice.
+    // Fire at multiples of the interval, so that an idle process wakes only once for all timers
+    // with that interval. A timer may fire slightly early: rounding keeps it from running twice.
     const plan = (): NodeJS.Timeout => {
       const nowMs = performance.now()
       const next = Math.round(nowMs / intervalMs) + 1
@@ -147,7 +151,7 @@ export const systemScheduler: Scheduler = {
   },
 }
 
-/** As `systemScheduler.every`, but the timer does not keep the process alive. */
+/** Like `systemScheduler.every`, but the timer does not keep the process alive. */
 export function everyInBackground(intervalMs: number, run: () => void): Timer {
   const timer = setInterval(run, intervalMs).unref()
   return { cancel: () => clearInterval(timer) }

@@ -1,25 +1,22 @@
-/**
- * What a node keeps of the others, so that it finds them after a restart
- * (docs/design/06-placement.md "Joining").
- */
+/** The persistent form of a node's address book, which lets it find its peers after a restart. */
 import type { NodeId } from './ids.ts'
 
-/** Where a node was, in one of its lives. */
+/** A node's address during one of its process runs. */
 export interface NodeAddress {
   readonly node: NodeId
   /** `host:port` */
   readonly address: string
-  /** The life in which it was there: a greater counter is newer. */
+  /** The process run that had this address. A higher counter is newer. */
   readonly bootCounter: number
 }
 
 export interface Contacts {
-  /** The nodes that hold the placement group; empty = not known. */
+  /** The nodes that host the placement group; empty if unknown. */
   readonly placement: readonly NodeId[]
   readonly nodes: readonly NodeAddress[]
   /**
-   * When the map of this node was last known to be current: milliseconds since 1970 by its own
-   * clock. Only kept, never told to others. Undefined = not known.
+   * When this node's shard map was last known to be current, in milliseconds since 1970 on its own
+   * clock; undefined if unknown. Stored locally and never sent to peers.
    */
   readonly currentAtMs?: number | undefined
 }

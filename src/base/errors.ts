@@ -1,29 +1,31 @@
 /**
- * Every failure that crosses an edge (wire, SDK, CLI) has one of these codes. The table is closed:
- * docs/ERRORS.md is generated from it, the gRPC status of an answer comes from it, and clients
- * decide by it whether to try again.
+ * Error codes. Every failure that crosses a public boundary (gRPC, SDK, CLI) has one of the codes
+ * in `ERROR_TABLE`. The table is the single source for the generated error reference
+ * (docs/reference/errors.md), for the gRPC status of a response, and for the clients' decision
+ * whether to retry.
  *
- * `retry` says what helps:
- * - `no`      the same request will fail again
- * - `route`   the gateway retries by itself after refreshing its shard map
- * - `same-id` the same request under the same operation id may be sent again
- * - `new-id`  the transaction may be tried again from its start, under a new operation id
- * - `resolve` whether it happened is unknown: ask for the outcome of the operation id first
+ * `retry` is the recommended reaction:
+ * - `no`: do not retry; the same request fails again
+ * - `route`: the gateway retries automatically after refreshing its shard map
+ * - `same-id`: the request may be resent with the same operation id
+ * - `new-id`: the transaction may be restarted with a new operation id
+ * - `resolve`: the outcome is unknown; resolve the operation id first
  */
 export type RetryAdvice = 'no' | 'route' | 'same-id' | 'new-id' | 'resolve'
 
 interface ErrorRow {
   /** Stable number on the wire (`Error.code` in kv.proto). Never reuse one. */
   readonly wire: number
-  /** gRPC status code of a unary answer. */
+  /** gRPC status code of a unary response. */
   readonly grpc: number
+  /** Whether and how the failed request may be retried. */
   readonly retry: RetryAdvice
   /** kvctl's exit code: 1 failed, 2 usage, 3 not found, 4 conflict, 5 unavailable. */
   readonly exit: 1 | 2 | 3 | 4 | 5
   readonly meaning: string
 }
 
-// gRPC status numbers, named here because base imports nothing.
+// gRPC status codes, defined here because `base` has no dependencies.
 const INVALID_ARGUMENT = 3
 const DEADLINE_EXCEEDED = 4
 const NOT_FOUND = 5
@@ -39,61 +41,198 @@ const UNAVAILABLE = 14
 const UNAUTHENTICATED = 16
 
 export const ERROR_TABLE = {
-  NOT_LEADER: row(1, UNAVAILABLE, 'route', 5, 'this replica does not lead the shard'),
-  STALE_EPOCH: row(2, UNAVAILABLE, 'route', 5, 'the shard changed since the request was routed'),
-  LOCKED: row(3, ABORTED, 'same-id', 5, 'a prepared transaction holds the key'),
-  CONFLICT: row(4, ABORTED, 'no', 4, 'the key changed since its context was read'),
-  RETRY: row(5, ABORTED, 'new-id', 5, 'the transaction lost against another one; nothing happened'),
-  ALREADY_ANSWERED: row(6, FAILED_PRECONDITION, 'no', 1, 'the client has already seen the outcome'),
+  NOT_LEADER: row(
+    1,
+    UNAVAILABLE,
+    'route',
+    5,
+    'the replica that received the request is not the leader of its shard',
+  ),
+  STALE_EPOCH: row(
+    2,
+    UNAVAILABLE,
+    'route',
+    5,
+    'the shard was split or its replicas changed after the request was routed',
+  ),
+  LOCKED: row(3, ABORTED, 'same-id', 5, 'a prepared transaction holds a lock on the key'),
+  CONFLICT: row(
+    4,
+    ABORTED,
+    'no',
+    4,
+    'the write conflicts with the current version of the key, or an administrative request ' +
+      'conflicts with the state of the cluster',
+  ),
+  RETRY: row(
+    5,
+    ABORTED,
+    'new-id',
+    5,
+    'the transaction was aborted by a conflict with a concurrent one and had no effect',
+  ),
+  ALREADY_ANSWERED: row(
+    6,
+    FAILED_PRECONDITION,
+    'no',
+    1,
+    'the client has already acknowledged the outcome of this operation id, which cannot be reused',
+  ),
   OUTCOME_EXPIRED: row(
     7,
     FAILED_PRECONDITION,
     'no',
     1,
-    'the operation id expired; outcome unknown',
+    'the operation id has expired: it can no longer take effect, and the outcome of an earlier ' +
+      'attempt is unknown',
   ),
-  OUTCOME_UNKNOWN: row(8, UNAVAILABLE, 'resolve', 5, 'no answer in time; it may have happened'),
-  TXN_TOO_LARGE: row(9, INVALID_ARGUMENT, 'no', 2, 'the transaction exceeds a limit'),
-  VALUE_TOO_LARGE: row(10, INVALID_ARGUMENT, 'no', 2, 'the encoded value exceeds its limit'),
-  KEY_INVALID: row(11, INVALID_ARGUMENT, 'no', 2, 'a key is empty or longer than keyBytes'),
-  TYPE_MISMATCH: row(12, FAILED_PRECONDITION, 'no', 1, 'the value has another type'),
-  OVERFLOW: row(13, OUT_OF_RANGE, 'no', 1, 'the result does not fit a signed 64-bit integer'),
-  SNAPSHOT_TOO_OLD: row(14, OUT_OF_RANGE, 'no', 1, 'history below the asked time is gone'),
-  OVERLOADED: row(15, RESOURCE_EXHAUSTED, 'same-id', 5, 'too much to do, or a limit is reached'),
+  OUTCOME_UNKNOWN: row(
+    8,
+    UNAVAILABLE,
+    'resolve',
+    5,
+    'no response arrived in time, so the write may or may not have taken effect: resolve its ' +
+      'operation id to find out',
+  ),
+  TXN_TOO_LARGE: row(
+    9,
+    INVALID_ARGUMENT,
+    'no',
+    2,
+    'the transaction or range deletion exceeds a size limit: split it into smaller ones',
+  ),
+  VALUE_TOO_LARGE: row(
+    10,
+    INVALID_ARGUMENT,
+    'no',
+    2,
+    'the encoded value exceeds the maximum value size',
+  ),
+  KEY_INVALID: row(
+    11,
+    INVALID_ARGUMENT,
+    'no',
+    2,
+    'a key is empty or longer than the keyBytes limit',
+  ),
+  TYPE_MISMATCH: row(
+    12,
+    FAILED_PRECONDITION,
+    'no',
+    1,
+    'the stored value does not have the type that the operation requires',
+  ),
+  OVERFLOW: row(13, OUT_OF_RANGE, 'no', 1, 'the result does not fit in a signed 64-bit integer'),
+  SNAPSHOT_TOO_OLD: row(
+    14,
+    OUT_OF_RANGE,
+    'no',
+    1,
+    'the history at the requested timestamp is no longer available: use a newer timestamp',
+  ),
+  OVERLOADED: row(
+    15,
+    RESOURCE_EXHAUSTED,
+    'same-id',
+    5,
+    'the request was rejected because of overload or a resource limit: retry with backoff',
+  ),
   DISK_FULL: row(
     16,
     RESOURCE_EXHAUSTED,
     'no',
     5,
-    'the store takes no writes: disks are nearly full; nothing happened',
+    'the write was rejected because disks are nearly full, and had no effect: free space or add nodes',
   ),
-  NO_QUORUM: row(17, UNAVAILABLE, 'same-id', 5, 'the shard has no reachable leader'),
-  DEADLINE: row(18, DEADLINE_EXCEEDED, 'same-id', 5, 'the deadline passed; nothing happened'),
-  UNAUTHENTICATED: row(19, UNAUTHENTICATED, 'no', 1, 'the caller is not authenticated'),
-  PERMISSION_DENIED: row(20, PERMISSION_DENIED, 'no', 1, 'the caller may not do this'),
-  INVALID_ARGUMENT: row(21, INVALID_ARGUMENT, 'no', 2, 'the request is malformed'),
-  KEYSPACE_UNKNOWN: row(22, NOT_FOUND, 'no', 3, 'no such keyspace'),
-  NOT_FOUND: row(23, NOT_FOUND, 'no', 3, 'no such thing'),
-  ALREADY_EXISTS: row(24, ALREADY_EXISTS, 'no', 4, 'a thing of that name exists'),
-  CLOCK_AHEAD: row(25, INVALID_ARGUMENT, 'no', 1, 'a timestamp is too far in the future'),
-  QUOTA_EXCEEDED: row(26, RESOURCE_EXHAUSTED, 'no', 1, 'the keyspace is over its quota'),
-  UNIMPLEMENTED: row(27, UNIMPLEMENTED, 'no', 1, 'this server does not know the request'),
-  SHUTTING_DOWN: row(28, UNAVAILABLE, 'route', 5, 'the node is stopping'),
+  NO_QUORUM: row(
+    17,
+    UNAVAILABLE,
+    'same-id',
+    5,
+    'the shard has no reachable leader: an election is in progress, or a majority of its ' +
+      'replicas is unavailable',
+  ),
+  DEADLINE: row(
+    18,
+    DEADLINE_EXCEEDED,
+    'same-id',
+    5,
+    'the deadline passed and the request had no effect',
+  ),
+  UNAUTHENTICATED: row(
+    19,
+    UNAUTHENTICATED,
+    'no',
+    1,
+    'the credentials are missing, invalid or expired',
+  ),
+  PERMISSION_DENIED: row(
+    20,
+    PERMISSION_DENIED,
+    'no',
+    1,
+    'the user does not have the permission that the request requires',
+  ),
+  INVALID_ARGUMENT: row(
+    21,
+    INVALID_ARGUMENT,
+    'no',
+    2,
+    'the request is malformed or has an invalid argument',
+  ),
+  KEYSPACE_UNKNOWN: row(22, NOT_FOUND, 'no', 3, 'the keyspace does not exist'),
+  NOT_FOUND: row(
+    23,
+    NOT_FOUND,
+    'no',
+    3,
+    'the named resource (such as a node, shard, task, user or role) does not exist',
+  ),
+  ALREADY_EXISTS: row(
+    24,
+    ALREADY_EXISTS,
+    'no',
+    4,
+    'the resource to be created (such as a keyspace, user or role) already exists',
+  ),
+  CLOCK_AHEAD: row(
+    25,
+    INVALID_ARGUMENT,
+    'no',
+    1,
+    'a timestamp in the request is too far ahead of cluster time: check the clock of the client',
+  ),
+  QUOTA_EXCEEDED: row(
+    26,
+    RESOURCE_EXHAUSTED,
+    'no',
+    1,
+    'the keyspace has exceeded its quota: delete data or raise the quota',
+  ),
+  UNIMPLEMENTED: row(
+    27,
+    UNIMPLEMENTED,
+    'no',
+    1,
+    'the server or the cluster version does not support the request: upgrade the cluster',
+  ),
+  SHUTTING_DOWN: row(28, UNAVAILABLE, 'route', 5, 'the node is shutting down'),
   ANSWER_TOO_LARGE: row(
     30,
     RESOURCE_EXHAUSTED,
     'no',
     2,
-    'the answer exceeds its limit; nothing happened: ask for less at once',
+    'the response would exceed the size limit, and the request had no effect: request less data ' +
+      'at a time',
   ),
   WRONG_CLUSTER: row(
     31,
     FAILED_PRECONDITION,
     'no',
     1,
-    'the node belongs to another cluster; nothing happened',
+    'the node belongs to a different cluster than the client expects; the request had no effect',
   ),
-  INTERNAL: row(29, INTERNAL, 'no', 1, 'a bug in the server; see its log'),
+  INTERNAL: row(29, INTERNAL, 'no', 1, 'an unexpected error occurred in the server: see its log'),
 } as const satisfies Record<string, ErrorRow>
 
 function row(
@@ -106,21 +245,24 @@ function row(
   return { wire, grpc, retry, exit, meaning }
 }
 
+/** Identifies the kind of a `RingKvError`. Codes are stable across releases. */
 export type ErrorCode = keyof typeof ERROR_TABLE
 
 const CODE_BY_WIRE = new Map<number, ErrorCode>(
   Object.entries(ERROR_TABLE).map(([code, { wire }]) => [wire, code as ErrorCode]),
 )
 
-/** The code with this wire number; `INTERNAL` for a number from a newer server. */
+/**
+ * Returns the code with this wire number, or `INTERNAL` for an unknown number from a newer server.
+ */
 export function errorCodeOfWire(wire: number): ErrorCode {
   return CODE_BY_WIRE.get(wire) ?? 'INTERNAL'
 }
 
 /**
- * The one exception type of RingKV's edges. `message` says what happened, to which key or shard,
- * and what to do. `details` carries the structured part (a conflict's explanation, a leader hint, a
- * retry-after).
+ * The error type of the SDK, the CLI and the gRPC API. `code` identifies the failure. `message`
+ * states what happened, to which key or shard, and what to do. `details` carries structured data,
+ * such as the explanation of a conflict, a leader hint or a retry delay.
  */
 export class RingKvError<Details = unknown> extends Error {
   override readonly name = 'RingKvError'
@@ -139,8 +281,9 @@ export class RingKvError<Details = unknown> extends Error {
 }
 
 /**
- * An error that reports the decision of a shard or a node, or that none came. It has no stack: the
- * stack would not show the caller, and to record it costs more than the rest of a refused request.
+ * Creates an error for a rejection by a shard or node, or for a missing response. It has no stack
+ * trace: the trace would not show the caller, and capturing it costs more than the rest of a
+ * rejected request.
  */
 export function refusalError<Details = unknown>(
   code: ErrorCode,
@@ -157,8 +300,9 @@ export function refusalError<Details = unknown>(
 }
 
 /**
- * The environment failed in a way that the process must not survive (a failed log write, a corrupt
- * log, a foreign data directory). `exitCode` is distinct for each kind; see docs/ERRORS.md.
+ * The exit code of `kvd` for each kind of fatal error: a failure of the environment after which the
+ * process must not continue, such as a failed log write, a corrupt log or another node's data
+ * directory.
  */
 export const FATAL_EXIT_CODES = {
   'bad-configuration': 64,

@@ -39,8 +39,8 @@ export class Hints {
   }
 
   /**
-   * Completes each command that a sentence names in double quotes. This serves messages whose
-   * author does not know the command line, such as the errors of a node.
+   * Completes each double-quoted command in a sentence. This is for messages produced without
+   * knowledge of the command line, such as a node's errors.
    */
   within(sentence: string): string {
     return sentence.replace(/"([a-z][\w .:@-]*)"/g, (_, line: string) => `"${this.complete(line)}"`)

@@ -1,22 +1,22 @@
 /**
- * The hybrid logical clock (Kulkarni et al., "Logical Physical Clocks", 2014) as one number:
- * microseconds since 1970, `now = max(last + 1, wall)`. It never repeats and never falls, and it
- * follows every reading that is merged into it. Readings order versions and snapshots; they never
- * decide whether a commit is valid (docs/design/05-transactions.md "Timestamps").
+ * A hybrid logical clock (Kulkarni et al., "Logical Physical Clocks", 2014) packed into one number:
+ * microseconds since 1970, with `now = max(last + 1, wall)`. Timestamps are strictly increasing and
+ * exceed every timestamp merged into the clock. They order versions and snapshots, but never decide
+ * whether a commit is valid.
  */
 import type { Clock } from './clock.ts'
 import { timestamp, type Timestamp } from './ids.ts'
 
 /**
- * If the log is ahead of the wall clock, each node counts on from the log, one microsecond an
- * event. A reading of one node may then be ahead of another node's by the events since their last
- * message. This much is accepted.
+ * Tolerance in microseconds above the highest logged timestamp. While the log is ahead of the wall
+ * clock, each node counts up from the log by one microsecond per event, so one node can be ahead of
+ * another by the number of events since their last message.
  */
 const COUNTED_AHEAD_MICROS = 10_000
 
 export class HybridClock {
   private last = 0
-  /** The greatest reading of the log. */
+  /** The highest timestamp merged from the log. */
   private logged = 0
   private readonly clock: Pick<Clock, 'wallMicros'>
 
@@ -24,12 +24,12 @@ export class HybridClock {
     this.clock = clock
   }
 
-  /** A reading above all earlier ones, merged ones included. */
+  /** Returns a timestamp above all earlier ones, including merged ones. */
   now(): Timestamp {
     return this.reserve(1)
   }
 
-  /** `count` consecutive readings; returns the first. All are above every earlier reading. */
+  /** Reserves `count` consecutive timestamps above all earlier ones, and returns the first. */
   reserve(count: number): Timestamp {
     const first = Math.max(this.last + 1, this.clock.wallMicros())
     this.last = first + count - 1
@@ -37,13 +37,14 @@ export class HybridClock {
   }
 
   /**
-   * The newest reading handed out or merged, without making a new one; not below the wall clock.
+   * Returns the highest timestamp issued or merged, or the wall clock if that is higher. Does not
+   * advance the clock.
    */
   peek(): Timestamp {
     return timestamp(Math.max(this.last, this.clock.wallMicros()))
   }
 
-  /** As `peek`, and every later `now` or `reserve` is above the result. */
+  /** Like `peek`, and guarantees that every later `now` or `reserve` exceeds the result. */
   pin(): Timestamp {
     const reading = this.peek()
     this.last = reading
@@ -51,8 +52,8 @@ export class HybridClock {
   }
 
   /**
-   * Later readings will be above `reading`. For timestamps from the log, votes and decisions, which
-   * are always accepted.
+   * Makes later timestamps exceed `reading`. For timestamps from the log, votes and decisions,
+   * which are always accepted.
    */
   merge(reading: Timestamp): void {
     if (reading > this.logged) this.logged = reading
@@ -60,8 +61,8 @@ export class HybridClock {
   }
 
   /**
-   * Merges a reading of a peer or a client unless it is too far ahead: one wrong clock must not
-   * pull the others along. Returns whether it was merged.
+   * Merges a timestamp from a peer or client unless it is too far ahead: one wrong clock must not
+   * drag the others forward. Returns whether it was merged.
    */
   mergeNear(reading: Timestamp, maxAheadMicros: number): boolean {
     if (!this.isNear(reading, maxAheadMicros)) return false
@@ -70,8 +71,9 @@ export class HybridClock {
   }
 
   /**
-   * Whether a reading is at most `maxAheadMicros` beyond the wall clock, or little beyond the log.
-   * Readings merged by `mergeNear` do not count: many small steps could then lead anywhere.
+   * Whether a timestamp is at most `maxAheadMicros` ahead of the wall clock, or only slightly ahead
+   * of the log. Timestamps merged by `mergeNear` do not move this bound; otherwise many small steps
+   * could advance the clock without limit.
    */
   isNear(reading: Timestamp, maxAheadMicros: number): boolean {
     return (

@@ -1,14 +1,16 @@
 /**
- * The operation ids under one client id, and which of their outcomes are still missing
- * (docs/design/05-transactions.md "One identity for every write"). The low-water mark is the least
- * sequence whose outcome this client has not seen: servers drop what they recorded for everything
- * below, so a sequence is settled only when its answer was handed on, or can never matter again
- * (its id has expired).
+ * Client-side state for write deduplication: the sequence numbers issued under one client id, and
+ * which of them still lack an outcome. The low-water mark is the lowest sequence whose outcome the
+ * client has not seen. Servers discard their deduplication records below it, so a sequence is
+ * acknowledged only once its response has been delivered or its id has expired.
  */
 import type { OperationId } from './ids.ts'
 
 const INITIAL_WINDOW = 1024
-/** A mark that has not risen for so long waits for more than a slow answer. */
+/**
+ * A low-water mark that has not advanced for this many milliseconds is stalled, not just waiting
+ * for a slow response.
+ */
 const STANDS_MS = 1000
 
 export class IdSeries {
@@ -20,9 +22,12 @@ export class IdSeries {
   private low = 1
   /** One flag per sequence in [low, next), at `sequence & (length − 1)`. */
   private settledFlags = new Uint8Array(INITIAL_WINDOW)
-  /** Ids whose outcome stayed unknown, in the order given up; settled when they expire. */
+  /**
+   * Ids with an unknown outcome, in the order in which they were marked. They are acknowledged when
+   * they expire.
+   */
   private readonly doubtful: OperationId[] = []
-  /** The mark when `isHeldUp` looked last, and since when it has seen it there. */
+  /** The low-water mark at the last `isStalled` call, and since when it has had that value. */
   private lowSeen = 0
   private lowSinceMs = 0
 
@@ -32,13 +37,16 @@ export class IdSeries {
     this.clusterTime = clusterTime
   }
 
-  /** Least sequence whose outcome is still missing. */
+  /** The lowest sequence whose outcome is still missing. */
   get lowWater(): number {
     if (this.doubtful.length > 0) this.dropPastDoubts()
     return this.low
   }
 
-  /** Whether the mark is not to rise soon: an outcome is unknown, or is long in coming. */
+  /**
+   * Whether the low-water mark is unlikely to advance soon, because an outcome is unknown or
+   * overdue.
+   */
   isHeldUp(nowMs: number): boolean {
     const low = this.lowWater
     if (low !== this.lowSeen || low === this.next) {
@@ -48,14 +56,14 @@ export class IdSeries {
     return this.doubtful.length > 0 || nowMs - this.lowSinceMs >= STANDS_MS
   }
 
-  /** The next sequence; open until settled. */
+  /** Issues the next sequence, which stays open until it is acknowledged. */
   nextSequence(): number {
     const sequence = this.next++
     if (this.next - this.low > this.settledFlags.length) this.grow()
     return sequence
   }
 
-  /** The outcome of `sequence` was seen. Safe to call twice. */
+  /** Records that the outcome of `sequence` was seen. Idempotent. */
   settle(sequence: number): void {
     if (sequence < this.low || sequence >= this.next) return
     const mask = this.settledFlags.length - 1
@@ -66,7 +74,7 @@ export class IdSeries {
     }
   }
 
-  /** The outcome stayed unknown: the id counts as open until it is settled or expires. */
+  /** Records that the outcome is unknown. The id stays open until it is acknowledged or expires. */
   giveUp(id: OperationId): void {
     this.doubtful.push(id)
   }

@@ -1,6 +1,6 @@
 /**
- * The identities of the system, each a distinct type, so that a shard id cannot be passed where a
- * node id belongs.
+ * Identifiers, keys and timestamps as branded types, so that the compiler rejects a shard id where
+ * a node id is expected.
  */
 import { isUtf8 } from 'node:buffer'
 import { escapedBytes, printable } from './printable.ts'
@@ -9,29 +9,27 @@ declare const brand: unique symbol
 type Brand<T, Name extends string> = T & { readonly [brand]: Name }
 
 /**
- * A node, positive, allotted by placement (or by the cluster's initial member list), never reused.
+ * Identifies a node. Positive, assigned by placement or by the initial member list, and never
+ * reused.
  */
 export type NodeId = Brand<number, 'NodeId'>
 /**
- * A shard and its Raft group. 0 is the placement group; key-value shards count from 1. Never
- * reused.
+ * Identifies a shard and its Raft group. 0 is the placement group; key-value shards start at 1.
+ * Never reused.
  */
 export type ShardId = Brand<number, 'ShardId'>
 /**
- * A member of one shard's Raft group, positive, unique in the shard, never reused
- * (docs/design/02-raft.md "Replica ids").
+ * Identifies a member of one shard's Raft group. Positive, unique within the shard, and never
+ * reused.
  */
 export type ReplicaId = Brand<number, 'ReplicaId'>
-/** A keyspace, positive; 1 is `default`. Never reused. */
+/** Identifies a keyspace. Positive and never reused; 1 is `default`. */
 export type KeyspaceId = Brand<number, 'KeyspaceId'>
-/**
- * Store-local number that prefixes a replica's rows (docs/design/03-storage.md "segment"). Never
- * reused on a node.
- */
+/** A node-local number that prefixes a replica's rows in the engine. Never reused on a node. */
 export type Segment = Brand<number, 'Segment'>
 /** Position on the ring, 0 … 2^32 − 1. */
 export type Token = Brand<number, 'Token'>
-/** Hybrid clock reading: microseconds since 1970 as a safe integer. */
+/** A hybrid logical clock timestamp: microseconds since 1970 as a safe integer. */
 export type Timestamp = Brand<number, 'Timestamp'>
 
 /**
@@ -61,7 +59,7 @@ export function keyOfBytes(bytes: Uint8Array): Key {
   return asBuffer(bytes).toString('latin1') as Key
 }
 
-/** The key of a text: its UTF-8 bytes. */
+/** Converts text to a key by encoding it as UTF-8. */
 export function keyOfText(text: string): Key {
   return (ASCII.test(text) ? text : Buffer.from(text, 'utf8').toString('latin1')) as Key
 }
@@ -71,18 +69,17 @@ export function keyBytes(key: Key): Buffer {
 }
 
 /**
- * The pieces of a key: a backslash that would read as an escape, bytes shaped like a UTF-8
- * character, or any single byte.
+ * Splits a key into pieces: a backslash that would be read as an escape, a sequence shaped like a
+ * UTF-8 character, or any single byte.
  */
 const PIECES =
   /(\\(?=x[\da-fA-F]{2}))|[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}|[^]/g
 const ESCAPED_BYTE = /\\x([\da-fA-F]{2})/g
 
 /**
- * The name of a key, as people read and type it: its text, with `\xHH` for each byte that is no
- * text or could steer a terminal. A backslash in the text that would begin such a `\xHH` is itself
- * written `\x5c`. So every key has a name and no two share one (docs/decisions/0031). `keyOfName`
- * finds the key again.
+ * Returns a key's printable name: its text, with `\xHH` for each byte that is invalid UTF-8 or
+ * unsafe on a terminal. A literal backslash that would start such an escape is written as `\x5c`.
+ * Every key therefore has a unique name, which `keyOfName` converts back.
  */
 export function keyText(key: Key): string {
   // Nearly every key is plain ASCII without a backslash.
@@ -94,14 +91,14 @@ export function keyText(key: Key): string {
   })
 }
 
-/** The key that a name means; see `keyText`. */
+/** The inverse of `keyText`. */
 export function keyOfName(name: string): Key {
   return keyOfText(name).replace(ESCAPED_BYTE, (_, digits: string) =>
     String.fromCharCode(parseInt(digits, 16)),
   ) as Key
 }
 
-/** For programs: the text of the key, exactly, or its name if the bytes are no UTF-8. */
+/** Returns the key's exact text, for programs, or its printable name if it is not valid UTF-8. */
 export function keyString(key: Key): string {
   if (ASCII.test(key)) return key
   const bytes = keyBytes(key)
@@ -115,20 +112,23 @@ function asBuffer(bytes: Uint8Array): Buffer {
 }
 
 /**
- * Names one logical write or transaction over all its retries (docs/design/05-transactions.md "One
- * identity for every write"). Minted by the client only. `client` is 128 random bits as 32
- * hexadecimal digits, to which the gateway of a secure cluster appends `@` and the user;
- * `sequence` rises by one per operation.
+ * Identifies one logical write or transaction across all its retries, so that servers can
+ * deduplicate it. Only clients generate operation ids. `client` is 128 random bits as 32
+ * hexadecimal digits; in a secure cluster the gateway appends `@` and the user name. `sequence`
+ * increases by one per operation.
  */
 export interface OperationId {
   readonly client: string
   readonly sequence: number
-  /** Past this stamp the operation can no longer take effect. */
+  /**
+   * The timestamp, in microseconds since 1970, after which the operation can no longer take effect.
+   */
   readonly expiry: Timestamp
 }
 
 /**
- * Map key of an operation id. The expiry belongs to the id but does not distinguish two of them.
+ * Returns the map key of an operation id. The expiry is not part of it: it does not distinguish two
+ * ids.
  */
 export function operationKey(id: OperationId): string {
   return `${id.client}/${id.sequence}`

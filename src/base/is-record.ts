@@ -1,4 +1,4 @@
-/** Whether a value from outside is an object with fields. */
+/** Type guard for untrusted input: whether `value` is an object other than an array. */
 export function isRecord(value: unknown): value is Record<string, unknown> {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }

@@ -1,37 +1,46 @@
 /**
- * Mints operation ids (docs/design/05-transactions.md "One identity for every write"), for a client
- * of the SDK, or for a gateway as the client of unary calls that bring none.
+ * Generates the operation ids by which shards deduplicate writes. It is used by SDK clients, and by
+ * gateways on behalf of unary calls that carry no id.
  *
- * Shards remember every outcome of a client from its low-water mark on. One outcome that stays
- * unknown holds the mark until its id expires, a minute later. Meanwhile a busy client would fill
- * the shards' tables, and they would refuse the writes of everybody. So a client has several
- * _series_ of ids, each with a client id and a mark of its own. New ids come from the first series
- * whose mark is not held up (docs/decisions/0052).
+ * Shards remember every outcome of a client from its low-water mark up. One unknown outcome blocks
+ * the mark until its id expires, a minute later. In that time a busy client would fill the shards'
+ * outcome tables, and they would reject all clients' writes. A client therefore has several
+ * _series_ of ids, each with its own client id and low-water mark. New ids come from the first
+ * series that is not stalled.
  */
 import { assert } from './assert.ts'
 import type { Clock } from './clock.ts'
 import { timestamp, type OperationId } from './ids.ts'
 import { IdSeries } from './id-series.ts'
 
-/** How long an id can take effect by default, and at most (docs/design/05-transactions.md). */
+/** The default and maximum lifetime of an id, in microseconds. */
 const EXPIRY_MICROS = 60_000_000
 export const EXPIRY_MICROS_MAX = 600_000_000
-/** An id outlives its call's deadline by this much, so that its outcome can still be asked for. */
+/**
+ * Microseconds by which an id outlives its call's deadline, so that its outcome can still be
+ * resolved.
+ */
 const RESOLVE_MICROS = 30_000_000
 /** Length of a client id. */
 export const CLIENT_BYTES = 16
 /** The client ids of the series differ in this byte, which limits their number. */
 const SERIES_BYTE = CLIENT_BYTES - 1
 const SERIES_MAX = 256
-/** The series is chosen anew after so many ids: a few outcomes cost a shard less than a client. */
+/**
+ * Number of ids after which the series is chosen again. A few more outcomes cost a shard less than
+ * another client id.
+ */
 const IDS_PER_CHOICE = 64
 
-/** Longest `timeoutMs` of a write: beyond it the id would have to outlive its limit. */
+/**
+ * The maximum `timeoutMs` of a write. A longer one would need an id that exceeds the maximum
+ * lifetime.
+ */
 export const WRITE_TIMEOUT_MS_MAX = (EXPIRY_MICROS_MAX - RESOLVE_MICROS) / 1000
 
 /** An id as a request carries it. */
 export interface SentId {
-  /** Null in the first series, whose client id the session's hello has told. */
+  /** Null for the first series, whose client id was sent in the session's hello. */
   readonly client: Uint8Array | null
   readonly sequence: number
   readonly expiry: number
@@ -45,7 +54,7 @@ export class OperationIds {
   private current: IdSeries
   private minted = 0
 
-  /** @param clusterTime gives a timestamp */
+  /** @param clusterTime returns the current cluster time as a timestamp */
   constructor(client: Uint8Array, clock: Pick<Clock, 'monotonicMs'>, clusterTime: () => number) {
     assert(client.length === CLIENT_BYTES, `a client id has 16 bytes, not ${client.length}`)
     this.clock = clock
@@ -55,7 +64,10 @@ export class OperationIds {
     this.current = this.first
   }
 
-  /** A new id for a call that waits `timeoutMs`. It is open until it is settled. */
+  /**
+   * Generates an id for a call that waits up to `timeoutMs`. The id stays open until it is
+   * acknowledged.
+   */
   mint(timeoutMs: number): SentId {
     if (++this.minted % IDS_PER_CHOICE === 0) this.current = this.choose()
     const { current } = this
@@ -67,22 +79,24 @@ export class OperationIds {
     }
   }
 
-  /** The mark that goes with this id: the least sequence of its series without an outcome. */
+  /**
+   * The low-water mark to send with this id: the lowest sequence of its series without an outcome.
+   */
   lowWater(id: SentId): number {
     return this.seriesOf(id).lowWater
   }
 
-  /** The outcome was seen. Safe to call twice. */
+  /** Records that the outcome was seen. Idempotent. */
   settle(id: SentId): void {
     this.seriesOf(id).settle(id.sequence)
   }
 
-  /** The outcome stayed unknown: the id counts as open until it is resolved or expires. */
+  /** Records that the outcome is unknown. The id stays open until it is resolved or expires. */
   giveUp(id: SentId): void {
     this.seriesOf(id).giveUp(this.operationId(id))
   }
 
-  /** The outcome was found out afterwards. The id may be that of another client. */
+  /** Records that an unknown outcome was resolved later. Ignores ids of other clients. */
   resolved({ client, sequence }: OperationId): void {
     this.all.find((series) => series.client === client)?.settle(sequence)
   }
@@ -97,7 +111,10 @@ export class OperationIds {
     return this.all[client[SERIES_BYTE]! ^ first.clientBytes[SERIES_BYTE]!]!
   }
 
-  /** The first that is free, as only a new request tells a shard that an old mark has risen. */
+  /**
+   * Picks the first series that is not stalled. Earlier series are preferred because a shard learns
+   * that a series' mark has advanced only from a new request in that series.
+   */
   private choose(): IdSeries {
     const { all } = this
     const nowMs = this.clock.monotonicMs()

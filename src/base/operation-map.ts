@@ -1,7 +1,7 @@
 /**
- * A map by operation id, as a map by client of maps by sequence. Every replica looks up an id for
- * every command, and to build the string of `operationKey` costs ten times as much as both
- * look-ups.
+ * A map keyed by operation id, nested by client and then by sequence. Every replica looks up an id
+ * for every command, and building the `operationKey` string costs ten times as much as the two
+ * lookups.
  */
 import { BusyMap } from './busy-map.ts'
 import type { OperationId } from './ids.ts'
@@ -30,7 +30,7 @@ export class OperationMap<Value> {
     this.count += values.size - before
   }
 
-  /** Returns whether the id was there. */
+  /** Returns whether the id was present. */
   delete(id: OperationId): boolean {
     const values = this.clients.get(id.client)
     if (values?.delete(id.sequence) !== true) return false
@@ -39,7 +39,7 @@ export class OperationMap<Value> {
     return true
   }
 
-  /** The values client by client, those of one client in the order in which they were added. */
+  /** Yields the values grouped by client, each client's in insertion order. */
   *values(): Generator<Value> {
     for (const values of this.clients.values()) yield* values.values()
   }

@@ -1,7 +1,7 @@
 /**
- * Foreign text on a terminal. Keys, values and names come from other users: a control character in
- * them could clear the screen or forge a line. Each control character is written as its UTF-8
- * bytes, such as `\x1b`. Names of keys use the same form (ids.ts).
+ * Escapes untrusted text for terminals. Keys, values and names come from other users, and a control
+ * character in them could clear the screen or forge a line of output. Each control character is
+ * written as its UTF-8 bytes, such as `\x1b`. Printable key names use the same form (ids.ts).
  */
 
 /**
@@ -10,26 +10,29 @@
  */
 const UNSAFE = /[\u0000-\u001f\u007f-\u009f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]/g
 
-/** `text` on one line, harmless to print. */
+/** Escapes `text` so that it prints safely on one line. */
 export function printable(text: string): string {
   return text.replace(UNSAFE, escapedText)
 }
 
-/** As `printable`, but line feeds and tabs stay. */
+/** Like `printable`, but preserves line feeds and tabs. */
 export function printableLines(text: string): string {
   return text.replace(UNSAFE, (unsafe) =>
     unsafe === '\n' || unsafe === '\t' ? unsafe : escapedText(unsafe),
   )
 }
 
-/** The same JSON, harmless to print. Line feeds stay: JSON has them only between its parts. */
+/**
+ * Returns equivalent JSON that is safe to print. Line feeds are preserved: they occur only between
+ * JSON tokens.
+ */
 export function printableJson(json: string): string {
   return json.replace(UNSAFE, (unsafe) =>
     unsafe === '\n' ? unsafe : `\\u${unsafe.charCodeAt(0).toString(16).padStart(4, '0')}`,
   )
 }
 
-/** `text` in quotation marks, harmless to print. */
+/** Quotes and escapes `text` so that it prints safely. */
 export function quoted(text: string): string {
   return printableJson(JSON.stringify(text))
 }

@@ -1,4 +1,6 @@
-/** Durations and sizes as every program accepts them, in flags, variables and files. */
+/**
+ * The one parser for durations and sizes in all programs' flags, environment variables and files.
+ */
 
 /** The factor of each unit, by its lower-case spellings. */
 type Units = ReadonlyMap<string, number>
@@ -12,7 +14,7 @@ const TIME_UNITS = unitsOf([
   [604_800_000, 'w week weeks'],
 ])
 
-/** `MB` is missing on purpose: people mean both 10^6 and 2^20 bytes by it. */
+/** `MB` is omitted on purpose: it is used for both 10^6 and 2^20 bytes. */
 const SIZE_UNITS = unitsOf([
   [1, 'b byte bytes'],
   [2 ** 10, 'kib ki'],
@@ -23,18 +25,21 @@ const SIZE_UNITS = unitsOf([
 
 const NUMBER = /^\d+(?:\.\d+)?$/
 const TERM = /(\d+(?:\.\d+)?)\s*([a-z]+)\s*/gy
-/** Could be minutes or months. */
+/** A capital `M` is rejected because it could mean minutes or months. */
 const CAPITAL_M = /[\d\s]M(?![A-Za-z])/
 
 /**
- * Milliseconds of `500ms`, `5m`, `5min` or `1h 30m`; undefined for anything else.
- * @param bareMs what a number without a unit counts
+ * Parses `500ms`, `5m`, `5min` or `1h 30m` into milliseconds. Returns undefined for invalid input.
+ * @param bareMs the unit of a bare number, in milliseconds
  */
 export function durationOf(text: string, bareMs: number): number | undefined {
   return CAPITAL_M.test(text) ? undefined : sumOf(text, TIME_UNITS, bareMs)
 }
 
-/** Bytes of `500`, `64MiB` or `1.5 GiB`, rounded; undefined for anything else. */
+/**
+ * Parses `500`, `64MiB` or `1.5 GiB` into a whole number of bytes. Returns undefined for invalid
+ * input.
+ */
 export function sizeOf(text: string): number | undefined {
   const bytes = sumOf(text, SIZE_UNITS, 1)
   return bytes === undefined ? undefined : Math.round(bytes)

@@ -1,7 +1,7 @@
 /**
- * Seeded randomness: the same seed gives the same run. The algorithm is sfc32 (Chris Doty-Humphrey,
- * PractRand), small and fast; it is not for secrets, which come from the operating system at the
- * edge.
+ * A seeded pseudorandom generator: the same seed reproduces the same run. The algorithm is sfc32
+ * (Chris Doty-Humphrey, PractRand), which is small and fast but not cryptographic. Secrets come
+ * from the operating system.
  */
 export interface Random {
   /** Uniform in [0, 1). */
@@ -31,7 +31,9 @@ export class SeededRandom implements Random {
     return low + Math.floor(this.float() * (high - low + 1))
   }
 
-  /** An independent generator, for a part that must not disturb its parent's sequence. */
+  /**
+   * Creates an independent generator, for a component that must not disturb its parent's sequence.
+   */
   fork(): SeededRandom {
     return new SeededRandom(this.next() + (this.next() % 2 ** 21) * 2 ** 32)
   }

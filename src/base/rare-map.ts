@@ -1,7 +1,8 @@
 /**
- * Collections that are nearly always empty, of which there are very many: a node has tens of them
- * for each of thousands of shards, and most shards sleep. An empty `Map` takes 200 bytes; these
- * take 24 until something is put in. They have the methods of `Map` and `Set` that are needed.
+ * Lazily allocated maps and sets, for collections that are numerous and almost always empty: a node
+ * has dozens for each of thousands of shards, most of which hibernate. An empty `Map` takes 200
+ * bytes; these take 24 until the first insertion. They implement only the `Map` and `Set` methods
+ * that are used.
  */
 
 export class RareMap<Key, Value> implements Iterable<readonly [Key, Value]> {

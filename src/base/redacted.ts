@@ -1,6 +1,6 @@
 /**
- * Values as people may see them in logs. A field whose name says that it is secret keeps only its
- * name, as does a text that is a private key, whatever its field is called.
+ * Redacts secrets from values before they are logged. A field is redacted if its name indicates a
+ * secret, or if its value is a private key.
  */
 import { textPrefix } from './text.ts'
 
@@ -10,8 +10,8 @@ export const REDACTED = '(redacted)'
 const TEXT_MAX = 1024
 
 /**
- * A copy that JSON can hold: without secrets, without fields that are empty, bytes as text, and
- * long texts cut.
+ * Returns a JSON-compatible copy with secrets redacted, empty fields omitted, bytes converted to
+ * text, and long strings truncated.
  */
 export function redacted(value: unknown): unknown {
   if (typeof value === 'bigint') return value.toString()

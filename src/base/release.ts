@@ -1,22 +1,25 @@
 /**
- * Which cluster versions this software speaks, and what each of them switches on
- * (docs/design/14-versions.md). The cluster has one version, which placement keeps. Whatever an
- * older node could not follow waits until that has risen: a new row here, and a line where it is
- * gated.
+ * The cluster versions that this software supports, and the features that each enables. The
+ * placement group stores one version for the whole cluster. Any behavior that an older node could
+ * not follow stays disabled until that version has been raised. To add such behavior, add a row to
+ * `RELEASE` and a feature gate where it is used. See docs/internals/upgrades.md.
  */
 
-/** The cluster versions in which a program can take part, both included. */
+/** The inclusive range of cluster versions that a program supports. */
 export interface VersionRange {
   readonly oldest: number
   readonly newest: number
 }
 
-/** A version of the cluster, as placement keeps it. */
+/** The cluster version as the placement group stores it. */
 export interface ClusterVersion {
   readonly number: number
-  /** The first RingKV that speaks it: for who does not. */
+  /**
+   * The first RingKV release that supports it, so that older software can name the release to
+   * install.
+   */
   readonly software: string
-  /** Whether it stays as it is until a person raises it. */
+  /** Whether the version is pinned until an administrator raises it. */
   readonly held: boolean
   /** Undefined = operation ids are not bound to users yet. */
   readonly idBinding?: IdBinding
@@ -31,25 +34,25 @@ export interface IdBinding {
 }
 
 interface Step {
-  /** The first RingKV that speaks this version. */
+  /** The first RingKV release that supports this cluster version. */
   readonly software: string
-  /** The rules by which leaders have their entries evaluated. */
+  /** The evaluation version that leaders put on their log entries. */
   readonly evaluation: number
-  /** Values of so many bytes get rows of their own; undefined = none do. */
+  /** Size in bytes from which a value is stored in a separate row; undefined = never. */
   readonly largeBytes?: number
 }
 
-/** What a program speaks. The simulator runs nodes of older and newer ones. */
+/** The cluster versions that a build supports. The simulator also runs older and newer releases. */
 export interface Release {
   readonly speaks: VersionRange
-  /** That of cluster version 1 comes first. */
+  /** One item per cluster version, starting with version 1. */
   readonly steps: readonly Step[]
 }
 
-/** The present release. Never change a row that was released. */
+/** The current release. Never change a row that has been released. */
 export const RELEASE: Release = releaseOf([
   { software: '0.1.0', evaluation: 1 },
-  // Nodes say which versions they speak, and placement keeps the cluster's.
+  // Nodes report the versions that they support, and placement stores the cluster version.
   { software: '0.2.0', evaluation: 1 },
   { software: '0.3.0', evaluation: 1, largeBytes: 65_536 },
   // Operation ids are bound to users, and a revocation can name one certificate exactly.
@@ -57,8 +60,8 @@ export const RELEASE: Release = releaseOf([
 ])
 
 /**
- * The version of a cluster that says none. It was founded by software that could not hold it, so it
- * is held.
+ * The version of a cluster that has none recorded. The software that bootstrapped it had no way to
+ * pin the version, so it counts as pinned.
  */
 export const FIRST_VERSION: ClusterVersion = {
   number: 1,
@@ -66,17 +69,20 @@ export const FIRST_VERSION: ClusterVersion = {
   held: true,
 }
 
-/** A release with these steps that takes part in clusters from version `oldest` on. */
+/** Creates a release with these versions that can join clusters from version `oldest` on. */
 export function releaseOf(steps: readonly Step[], oldest = 1): Release {
   return { speaks: { oldest, newest: steps.length }, steps }
 }
 
-/** What every node of a cluster of this version knows. */
+/** The features that every node supports in a cluster of this version. */
 export function stepAt({ steps }: Release, version: number): Step {
   return steps[Math.min(version, steps.length) - 1]!
 }
 
-/** The first RingKV that speaks a version; undefined if this release does not know it. */
+/**
+ * The first RingKV release that supports a cluster version; undefined if this release does not know
+ * the version.
+ */
 export function softwareOf({ steps }: Release, version: number): string | undefined {
   return steps[version - 1]?.software
 }
@@ -85,15 +91,15 @@ export function speaks({ oldest, newest }: VersionRange, version: number): boole
   return version >= oldest && version <= newest
 }
 
-/** Of software that is older than cluster versions. */
+/** The range assumed for software that predates cluster versions. */
 export const UNSAID: VersionRange = { oldest: 1, newest: 1 }
 
-/** What a node said of itself; 0 = nothing. */
+/** The range that a node reported. `newest` is 0 if it reported none. */
 export function rangeOf(oldest: number, newest: number): VersionRange {
   return newest === 0 ? UNSAID : { oldest, newest }
 }
 
-/** Why software that speaks these versions cannot take part in the cluster; undefined = it can. */
+/** Returns why software that supports `range` cannot join the cluster, or undefined if it can. */
 export function rangeProblem(
   range: VersionRange,
   { number, software }: Pick<ClusterVersion, 'number' | 'software'>,
@@ -101,8 +107,8 @@ export function rangeProblem(
   if (speaks(range, number)) return undefined
   const { oldest, newest } = range
   const spoken = oldest === newest ? `${newest}` : `${oldest} to ${newest}`
-  const problem = `the cluster has version ${number}, and this software speaks ${spoken}`
+  const problem = `the cluster has version ${number}, but this software supports ${spoken}`
   return newest < number
     ? `${problem}: install RingKV ${software} or newer; the data is intact`
-    : `${problem}: install RingKV ${software}, and newer software when the cluster's version has been raised`
+    : `${problem}: install RingKV ${software}, and upgrade further after the cluster version has been raised`
 }

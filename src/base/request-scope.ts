@@ -1,11 +1,11 @@
 /**
- * Confines an exception to the request that caused it (docs/design/10-operations.md "Failures while
- * serving a request").
+ * Confines an exception to the request that caused it, so that a bug in one request does not stop
+ * the node.
  *
  * The network layer starts each request in a scope. Code that continues the request later, from a
  * timer, a promise or a response, saves `currentScope()` and resumes with `runInScope`. The scope
- * is passed on explicitly, unlike with AsyncLocalStorage: a request also schedules work that is
- * shared, such as a Raft turn, and a failure there must still end the process.
+ * is passed on explicitly, unlike with AsyncLocalStorage: a request also schedules shared work,
+ * such as a Raft turn, and a failure there must still end the process.
  */
 import type { Scheduler } from './clock.ts'
 import { FatalError } from './errors.ts'
@@ -27,7 +27,10 @@ export function currentScope(): RequestScope | undefined {
   return current
 }
 
-/** An exception goes to `scope`. Without a scope it is thrown on, as is every `FatalError`. */
+/**
+ * Runs `run` and reports an exception to `scope`. Without a scope the exception is rethrown, as is
+ * every `FatalError`.
+ */
 export function runInScope(scope: RequestScope | undefined, run: () => void): void {
   const outer = current
   current = scope

@@ -1,7 +1,7 @@
 /**
- * Memory that several holders fill without asking, because others decide how much comes. When all
- * together hold too much, the one that holds most has to go: so a greedy one never costs the others
- * their place.
+ * A memory budget enforced by eviction, for consumers that cannot reserve in advance because remote
+ * peers decide how much data arrives. When the total exceeds the limit, the largest consumer is
+ * evicted, so one greedy consumer never displaces the others.
  */
 export class SharedRoom<Holder> {
   private readonly bytesMax: number
@@ -9,7 +9,7 @@ export class SharedRoom<Holder> {
   private readonly held = new Map<Holder, number>()
   private sum = 0
 
-  /** `evict` makes the holder give up what it holds, and its work with it. */
+  /** `evict` must make the holder release its memory and abort the associated work. */
   constructor(bytesMax: number, evict: (holder: Holder) => void) {
     this.bytesMax = bytesMax
     this.evict = evict
@@ -19,7 +19,7 @@ export class SharedRoom<Holder> {
     return this.sum
   }
 
-  /** From now on `holder` holds so much; 0 when it is gone. May evict it, or another one. */
+  /** Records that `holder` now uses `bytes`; 0 removes it. May evict this holder or another one. */
   holds(holder: Holder, bytes: number): void {
     this.set(holder, bytes)
     while (this.sum > this.bytesMax) {

@@ -1,12 +1,12 @@
 /**
- * Lists that mostly have one element, and exist by the hundred thousand. The first push to an empty
- * array makes room for sixteen more elements, which the garbage collector has to copy. An array
- * that is made with its element has no such room.
+ * A helper for lists that usually have one element and exist in the hundreds of thousands. The
+ * first push to an empty array allocates capacity for sixteen more elements, which the garbage
+ * collector has to copy. An array literal has no spare capacity.
  */
 
 /**
- * `list` with `element` at its end. The result is a new array if `list` was empty, so do not use
- * `list` any more.
+ * Appends `element` and returns the list. If `list` was empty the result is a new array, so always
+ * use the result.
  */
 export function appended<Element>(list: Element[], element: Element): Element[] {
   if (list.length === 0) return [element]

@@ -1,9 +1,9 @@
 import { truncated } from './text.ts'
 
 /**
- * A value of unknown type, for an error message: a primitive as it is (long texts cut), anything
- * else by its kind only. Never throws, as `String(value)` does on an object whose `toString` is not
- * a function, which JSON can hold.
+ * Describes a value of unknown type for an error message: a primitive by its value (long strings
+ * are truncated), anything else by its kind. Never throws, unlike `String(value)` on an object
+ * whose `toString` is not a function, which JSON input can contain.
  */
 export function shown(value: unknown): string {
   switch (typeof value) {

@@ -1,10 +1,10 @@
 /**
- * Detects that the machine may have been suspended (docs/design/02-raft.md "Reads"). The monotonic
- * clock stands still during a suspend, while the wall clock is correct afterwards, so the offset
- * between the two changes. Setting the wall clock changes it too, and a node cannot tell the two
- * apart. Callers may therefore use a step only to become more careful.
+ * Detects that the machine may have been suspended, which invalidates leader leases. The monotonic
+ * clock stops during a suspend, while the wall clock is correct afterwards, so the offset between
+ * the two changes. Setting the wall clock changes it too, and a node cannot tell the two apart.
+ * Callers may therefore use a step only to become more conservative.
  *
- * Each getter reads both clocks: no timer fires between a resume and the first request.
+ * Each getter reads both clocks, because no timer fires between a resume and the first request.
  */
 import type { Clock } from './clock.ts'
 
@@ -24,8 +24,8 @@ export class SuspendDetector {
   }
 
   /**
-   * Monotonic time at which the last step was detected. The age of anything that began at or before
-   * it is unknown. Backward steps count too, because one may hide a suspend.
+   * Monotonic time at which the last step was detected. The age of anything that started at or
+   * before it is unknown. Backward steps count too, because one may hide a suspend.
    */
   get lastStepMs(): number {
     this.check()

@@ -9,7 +9,10 @@ export interface TextEncoding {
 /** What a decoder leaves in place of bytes that are invalid in its encoding. */
 export const REPLACEMENT = '\ufffd'
 
-/** Without a mark, UTF-16 shows by the zero byte of an ASCII character at the start. */
+/**
+ * Detects the encoding. Without a byte order mark, UTF-16 is recognized by the zero byte of a
+ * leading ASCII character.
+ */
 export function encodingOf([first, second, third]: Uint8Array): TextEncoding {
   if (first === 0xef && second === 0xbb && third === 0xbf) return { name: 'utf-8', markBytes: 3 }
   if (first === 0xff && second === 0xfe) return { name: 'utf-16le', markBytes: 2 }
@@ -18,7 +21,10 @@ export function encodingOf([first, second, third]: Uint8Array): TextEncoding {
   return { name: second === 0 ? 'utf-16le' : 'utf-8', markBytes: 0 }
 }
 
-/** The text without its mark. The caller must check what it uses of it for `REPLACEMENT`. */
+/**
+ * Decodes the text and drops its byte order mark. The caller must check the parts that it uses for
+ * `REPLACEMENT`.
+ */
 export function decodeText(bytes: Uint8Array): string {
   return new TextDecoder(encodingOf(bytes).name).decode(bytes)
 }

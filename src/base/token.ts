@@ -1,13 +1,13 @@
 /**
- * From key to place on the ring (docs/design/06-placement.md "Ring"): a key's token is the 32-bit
- * xxHash of its partition part, seeded with its keyspace's id. The client, the gateway and each
- * replica compute it for every request, and must agree for ever. So the function is fixed: changing
- * it would lose every key already stored.
+ * Consistent hashing of keys onto the ring. A key's token is the 32-bit xxHash of its partition
+ * part, seeded with its keyspace id. The client, the gateway and every replica compute it for each
+ * request and must always agree. The function can never change: every stored key would become
+ * unreachable.
  *
- * Keys of one partition have one token, hence one shard. The partition part is the text inside the
- * first `{…}` of the key (the convention of Redis Cluster: up to the first `}` after the first `{`,
- * and not empty), else what the keyspace's rule says. Under `all` no tag is looked for: the
- * keyspace is one partition, whatever its keys look like.
+ * All keys of a partition have the same token, and therefore the same shard. The partition part is
+ * the key's hash tag, as in Redis Cluster: the non-empty text between the first `{` and the next
+ * `}`. Without a tag, the keyspace's partition rule decides. The rule `all` ignores tags: the whole
+ * keyspace is one partition.
  *
  * The hash is computed in place and in JavaScript, because the client must run without native code.
  */
@@ -15,13 +15,14 @@ import type { Key, KeyspaceId, Token } from './ids.ts'
 import { token } from './ids.ts'
 
 /**
- * What part of a key without a `{…}` tag decides where it lives. Fixed when the keyspace is made.
+ * Selects the part of a key that determines its partition, for keys without a `{…}` hash tag. It is
+ * fixed when the keyspace is created.
  *
  * - `key`: the whole key.
- * - `first`: the first `parts` (≥ 1) parts as cut by `separator` (not empty, ASCII), without a
- *   trailing separator: with 2 and `:`, `user:17:name` and `user:17` both belong to `user:17`. A
- *   key with fewer parts is its own partition.
- * - `all`: nothing; the whole keyspace is one partition.
+ * - `first`: the first `parts` (≥ 1) components when the key is split at `separator` (non-empty
+ *   ASCII), without a trailing separator. With 2 and `:`, `user:17:name` and `user:17` both belong
+ *   to `user:17`. A key with fewer components is its own partition.
+ * - `all`: the whole keyspace is one partition, and hash tags are ignored.
  */
 export type PartitionRule =
   | { readonly kind: 'key' }
@@ -37,8 +38,8 @@ export function partitionOf(key: Key, rule: PartitionRule): Key {
 }
 
 /**
- * The token of `key`: `xxh32(partitionOf(key, rule), seed = keyspace)`. Allocates nothing for usual
- * keys.
+ * The token of `key`: `xxh32(partitionOf(key, rule), seed = keyspace)`. Allocates nothing for
+ * typical keys.
  */
 export function tokenOf(keyspace: KeyspaceId, key: Key, rule: PartitionRule): Token {
   if (rule.kind === 'all') return token(xxh32('', 0, 0, keyspace))
@@ -49,7 +50,7 @@ export function tokenOf(keyspace: KeyspaceId, key: Key, rule: PartitionRule): To
     : token(xxh32(key, 0, ruleEnd(key, rule), keyspace))
 }
 
-/** Where the tag that begins at `open` ends; −1 if there is no tag, or an empty one. */
+/** Index of the `}` that closes the tag at `open`; −1 if the tag is missing or empty. */
 function tagEnd(key: string, open: number): number {
   if (open < 0) return -1
   const close = key.indexOf('}', open + 1)

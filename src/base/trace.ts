@@ -1,11 +1,11 @@
 /**
- * Cores log nothing. They hand typed trace events to a sink. The node turns them into log lines;
- * tests and the simulator compare or hash them.
+ * Tracing for the deterministic cores, which do no logging themselves. They emit trace events to a
+ * sink: the node turns them into log lines, and tests and the simulator compare or hash them.
  */
 export type TraceLevel = 'debug' | 'info' | 'warn' | 'error'
 
 export interface TraceSink {
-  /** Whether events of this level are wanted; ask before building a costly text. */
+  /** Whether this level is enabled. Check it before building an expensive text. */
   wants(level: TraceLevel): boolean
   emit(level: TraceLevel, text: string): void
 }

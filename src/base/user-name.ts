@@ -1,17 +1,18 @@
-/** The names of users, as certificates, placement and files know them. */
+/** Validation of user names, which appear in certificates, placement state and file names. */
 import { textPrefix } from './text.ts'
 
-/** Nodes have this name in their certificates: no user may have it. */
+/** The name in node certificates. It is reserved: no user may have it. */
 export const NODE_NAME = 'node'
 
 const USER = /^[A-Za-z0-9][A-Za-z0-9._@-]{0,63}$/
 
 /**
- * Why this cannot be a user, as a phrase; undefined = it can: 1 to 64 letters, digits and `._@-`,
- * which are harmless in names of files too.
+ * Returns why `user` is not a valid user name, or undefined if it is valid. A name has 1 to 64
+ * letters, digits and `._@-`, which are also safe in file names.
  */
 export function userNameProblem(user: string): string | undefined {
-  if (user.toLowerCase() === NODE_NAME) return `"${user}" is the name of nodes: choose another one`
+  if (user.toLowerCase() === NODE_NAME)
+    return `the user name "${user}" is reserved for nodes: choose another one`
   if (USER.test(user)) return undefined
-  return `"${textPrefix(user, 100)}" cannot be a user: a name has 1 to 64 letters, digits and ._@-, and begins with a letter or digit`
+  return `"${textPrefix(user, 100)}" is not a valid user name: use 1 to 64 letters, digits and ._@-, starting with a letter or digit`
 }

@@ -1,19 +1,22 @@
-/** The version of this software, as nodes tell it to each other and to clients. */
+/** The software version, which nodes report to each other and to clients. */
 export const VERSION = '0.4.0'
 
-/** Raised when nodes of an older version cannot be in one cluster with this one any more. */
+/**
+ * The peer protocol version. Increment it when older nodes can no longer share a cluster with this
+ * software.
+ */
 export const PROTOCOL = 1
 
 /**
- * What to say to who asks for something that is not known here. Only newer software can know it, so
- * the answer names the present one.
+ * The error message for an unknown request. Only newer software can support it, so the message
+ * names the running version.
  */
 export function unknownRequest(what: string): string {
-  return `RingKV ${VERSION} runs here and does not know this (${what}): it needs a newer one`
+  return `this node runs RingKV ${VERSION}, which does not support the request (${what}): a newer version is required`
 }
 
-/** What to say to a node whose software speaks another protocol. */
+/** The error message for a node that uses a different protocol version. */
 export function protocolProblem(protocol: number): string {
   const advice = protocol < PROTOCOL ? 'newer' : 'older'
-  return `it speaks version ${protocol} of the protocol, this cluster ${PROTOCOL}: install ${advice} software there`
+  return `the node uses protocol version ${protocol}, but this cluster uses ${PROTOCOL}: install ${advice} software on it`
 }

@@ -1,6 +1,6 @@
 /**
- * What a replica does with a current leader's appends, heartbeats and snapshots (Raft, figures 2
- * and 13).
+ * The receiving side of replication: handles appends, heartbeats and snapshots from the current
+ * leader (Raft, figures 2 and 13).
  */
 import { hexId } from './describe.ts'
 import { appendAccepted, heartbeatMessage } from './frequent-messages.ts'
@@ -26,7 +26,8 @@ export function handleAppend(state: RaftState, incoming: Message): void {
       `${hexId(state.id)} [logterm: ${log.term(index) ?? 0}, index: ${index}] rejected MsgApp ` +
       `[logterm: ${logTerm}, index: ${index}] from ${hexId(from)}`,
   )
-  // The leader's log cannot hold entries of a higher term than `logTerm` up to here: skip them all.
+  // Up to this index the leader has no entries with a term above `logTerm`, so skip all such
+  // entries at once.
   const hint = log.conflictHint(Math.min(index, log.lastIndex), logTerm)
   state.sendAfterAppend(
     message('MsgAppResp', {
@@ -47,12 +48,12 @@ export function handleHeartbeat(state: RaftState, incoming: Message): void {
   state.sendNow(heartbeatMessage('MsgHeartbeatResp', state.id, from, state.term, 0, context))
 }
 
-/** Takes in a leader's heartbeat. The caller must answer it. */
+/** Processes a leader's heartbeat. The caller must send the response. */
 export function takeHeartbeat(state: RaftState, commit: number): void {
   state.log.commitTo(commit)
   if (state.config.readMode === 'lease') {
-    // The sender may serve reads during its lease: elect no other replica in that time, even if
-    // this one learns of a higher term and forgets the leader.
+    // The sender may serve lease reads: do not elect another replica during its lease, even after
+    // learning of a higher term and forgetting the leader.
     state.promisedUntilMs = Math.max(
       state.promisedUntilMs,
       state.nowMs + state.config.electionTimeoutMs,
@@ -65,9 +66,9 @@ export function handleSnapshot(state: RaftState, incoming: Message): void {
   const { snapshot } = incoming
   if (snapshot === undefined) return
   if (log.isApplyingConfChange) {
-    // A membership change is being applied. Restoring the snapshot now would apply the change to
-    // the snapshot's membership, which holds it already. Hold the snapshot, and hand out no more
-    // entries.
+    // A membership change is being applied. If the snapshot were restored now, the change would be
+    // applied to the snapshot's membership, which already includes it. Defer the snapshot, and
+    // release no more entries for application.
     state.heldSnapshot = incoming
     log.holdApply(true)
     return
@@ -89,7 +90,10 @@ export function handleSnapshot(state: RaftState, incoming: Message): void {
   acknowledge(state, incoming, log.lastIndex)
 }
 
-/** Replaces log and membership by the snapshot, unless the log already holds its entries. */
+/**
+ * Replaces the log and membership with the snapshot, unless the log already contains its entries.
+ * Returns whether it did.
+ */
 function restore(state: RaftState, snapshot: Snapshot): boolean {
   const { log, id } = state
   const { index, term, confState } = snapshot
@@ -102,7 +106,7 @@ function restore(state: RaftState, snapshot: Snapshot): boolean {
     return false
   }
   if (log.term(index) === term) {
-    // The entries up to the snapshot are here: keep what follows them (Raft, figure 13, step 6).
+    // The log already covers the snapshot: keep the entries after it (Raft, figure 13, step 6).
     state.info(
       () =>
         `${hexId(id)} [commit: ${log.committed}, lastindex: ${log.lastIndex}, lastterm: ` +
@@ -111,8 +115,8 @@ function restore(state: RaftState, snapshot: Snapshot): boolean {
     log.commitTo(index)
     return false
   }
-  // It was made after the message that announces it, perhaps in a later term. No log holds entries
-  // of a term that its replica has not entered.
+  // The snapshot is generated after the message that announces it, possibly in a later term. A log
+  // must not contain a term that its replica has not entered.
   if (term > state.term) becomeFollower(state, term, NONE)
   log.restore(snapshot)
   restoreMembership(state, confState)

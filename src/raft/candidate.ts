@@ -1,5 +1,6 @@
 /**
- * Candidate and pre-candidate: counts votes, or follows the leader of this term if there is one.
+ * The candidate and pre-candidate roles: tally votes, or step down on hearing from this term's
+ * leader.
  */
 import { campaign } from './election.ts'
 import { hexId } from './describe.ts'
@@ -11,7 +12,7 @@ import { broadcastAppend } from './replication.ts'
 import { becomeFollower } from './roles.ts'
 import type { RaftState } from './state.ts'
 
-/** Returns false where a proposal was dropped. */
+/** Returns false if a proposal was dropped. */
 export function stepCandidate(state: RaftState, incoming: Message): boolean {
   switch (incoming.type) {
     case 'MsgProp':
@@ -44,7 +45,7 @@ function countVote(state: RaftState, incoming: Message): void {
       }
       return
     case 'lost':
-      // A pre-candidate has not raised its term, so the term stays as it was.
+      // A pre-candidate has not incremented its term, so it keeps the current one.
       becomeFollower(state, state.term, NONE)
       return
     case 'pending':
@@ -53,8 +54,8 @@ function countVote(state: RaftState, incoming: Message): void {
 }
 
 /**
- * Records the first answer of each replica; the election needs a quorum of both halves (Raft,
- * section 6).
+ * Records each replica's first response. Winning requires a quorum in both halves of a joint
+ * membership (Raft, section 6).
  */
 function poll(state: RaftState, { from, type, reject }: Message): VoteResult {
   state.info(

@@ -1,12 +1,11 @@
 /**
- * Heartbeats without messages. A node that hosts many groups begins their rounds together, and
- * sends heartbeats and answers in columns. So neither end makes an object per group
- * (docs/design/02-raft.md "Multi-Raft": "travel in one compact message").
+ * Coalesced heartbeats for multi-Raft. A node that hosts many groups starts their heartbeat rounds
+ * together, and sends all heartbeats and responses for a peer in one columnar message. Neither side
+ * allocates an object per group.
  *
- * Only the two usual cases are handled here: a follower hears the leader that it knows, and a
- * leader gets an answer in its own term. In any other case (another term, another role, an unknown
- * replica) the functions return false. The caller then gives `step` the message that the columns
- * stand for.
+ * Only the two common cases are handled here: a follower hears from its known leader, and a leader
+ * receives a response in its own term. In any other case (a different term or role, an unknown
+ * replica) the functions return false, and the caller passes the equivalent `Message` to `step`.
  */
 import type { ReplicaId } from '../base/ids.ts'
 import { takeHeartbeat } from './accept.ts'
@@ -14,13 +13,13 @@ import { heartbeatAnswered } from './leader.ts'
 import { heartbeatCommit } from './replication.ts'
 import type { RaftState } from './state.ts'
 
-/** Takes the heartbeats of one group's round. */
+/** Collects the heartbeats of one group's round. */
 export interface HeartbeatSink {
-  /** Gets the heartbeat to one peer, with the commit index for that peer. */
+  /** Receives the heartbeat for one peer, with the commit index for that peer. */
   heartbeat(to: ReplicaId, commit: number): void
 }
 
-/** Hands out the round that has begun. */
+/** Emits the heartbeats of the queued round to `sink`. */
 export function takeHeartbeats(state: RaftState, sink: HeartbeatSink): void {
   state.roundQueued = false
   for (const peer of state.peers) {
@@ -28,7 +27,9 @@ export function takeHeartbeats(state: RaftState, sink: HeartbeatSink): void {
   }
 }
 
-/** Takes in a heartbeat. True: the caller must answer it with the heartbeat's round. */
+/**
+ * Processes a heartbeat. If this returns true, the caller must respond with the heartbeat's round.
+ */
 export function receiveHeartbeat(
   state: RaftState,
   from: ReplicaId,
@@ -41,7 +42,7 @@ export function receiveHeartbeat(
   return true
 }
 
-/** Takes in an answer to a heartbeat. True: the answer has been counted. */
+/** Processes a heartbeat response. Returns whether it was counted. */
 export function receiveHeartbeatAnswer(
   state: RaftState,
   from: ReplicaId,

@@ -1,20 +1,23 @@
 /**
- * A change of membership as a log entry carries it (Raft, section 6; thesis, chapter 4), and its
- * bytes:
+ * Membership changes (etcd's ConfChangeV2; Raft, section 6; thesis, chapter 4) and their encoding
+ * in a log entry:
  *
  *   format u8 (1) · transition u8 · count varint · count × (kind u8 · replica id varint) ·
  *   context bytes
  *
- * A change that only leaves a joint membership, without a context, has zero bytes: no size limit
- * can refuse it.
+ * A change that only leaves a joint membership and has no context encodes to zero bytes, so no size
+ * limit can reject it.
  */
 import { ByteReader, ByteWriter, MalformedBytes } from '../base/bytes.ts'
 import { replicaId, type ReplicaId } from '../base/ids.ts'
 
 /**
- * `auto`: one change is made directly, several through a joint membership that is left by itself.
- * `implicit`: always joint, left by itself. `explicit`: always joint, left by a further, empty
- * `auto` change.
+ * How a change uses joint consensus:
+ *
+ * - `auto`: a single change is applied directly; several use a joint membership that is left
+ *   automatically.
+ * - `implicit`: always joint, and left automatically.
+ * - `explicit`: always joint, and left by a later, empty `auto` change.
  */
 export type ConfChangeTransition = 'auto' | 'implicit' | 'explicit'
 
@@ -28,9 +31,9 @@ export interface ConfChangeSingle {
 
 export interface ConfChange {
   readonly transition: ConfChangeTransition
-  /** The changes are made in this order. An empty list with `auto` leaves the joint membership. */
+  /** Applied in order. An empty list with `auto` leaves the joint membership. */
   readonly changes: readonly ConfChangeSingle[]
-  /** Opaque to the core. The state machine gets it when the change is applied. */
+  /** Opaque to the core. The state machine receives it when the change is applied. */
   readonly context: Uint8Array
 }
 
@@ -67,7 +70,7 @@ export function decodeConfChange(data: Uint8Array): ConfChange {
   if (data.length === 0) return LEAVE_JOINT
   const reader = new ByteReader(data)
   const format = reader.u8()
-  if (format !== FORMAT) throw new MalformedBytes(`membership change of format ${format}`)
+  if (format !== FORMAT) throw new MalformedBytes(`unknown membership change format ${format}`)
   const transition = named(TRANSITIONS, reader.u8())
   const changes: ConfChangeSingle[] = []
   for (let rest = reader.varint(); rest > 0; rest--) {
@@ -80,6 +83,6 @@ export function decodeConfChange(data: Uint8Array): ConfChange {
 
 function named<Name extends string>(names: readonly Name[], code: number): Name {
   const name = names[code]
-  if (name === undefined) throw new MalformedBytes(`code ${code} in a membership change`)
+  if (name === undefined) throw new MalformedBytes(`unknown code ${code} in a membership change`)
   return name
 }

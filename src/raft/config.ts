@@ -1,4 +1,4 @@
-/** Settings of one replica's core, checked once. */
+/** Configuration of one replica's Raft core, validated at construction. */
 import { assert } from '../base/assert.ts'
 import type { ReplicaId } from '../base/ids.ts'
 import type { Random } from '../base/random.ts'
@@ -7,81 +7,84 @@ import type { TraceSink } from '../base/trace.ts'
 export interface RaftConfig {
   readonly id: ReplicaId
   /**
-   * Number n of ticks without a leader's message after which a follower campaigns. Each wait is
-   * drawn from [n, 2n − 1].
+   * Number n of ticks without a message from the leader after which a follower campaigns. Each
+   * timeout is randomized within [n, 2n − 1].
    */
   readonly electionTicks: number
   /** Ticks between a leader's heartbeats; less than `electionTicks`. */
   readonly heartbeatTicks: number
-  /** Ask whether an election could be won before raising the term (thesis, section 9.6). */
+  /**
+   * Enables pre-vote: check that an election can be won before incrementing the term (thesis,
+   * section 9.6).
+   */
   readonly preVote: boolean
   /**
-   * A leader without a live quorum steps down, and followers of a live leader refuse to vote
-   * (section 6.2).
+   * A leader without an active quorum steps down, and followers of a live leader ignore vote
+   * requests (thesis, section 6.2).
    */
   readonly checkQuorum: boolean
-  /** `lease` needs `checkQuorum`. Read-index works in both modes. */
+  /** `lease` requires `checkQuorum`. ReadIndex works in both modes. */
   readonly readMode: 'lease' | 'read-index'
   /**
-   * Storage work leaves as messages to the append and apply threads, and several Readys may be
+   * Storage work is emitted as messages to the append and apply threads, and several Readys may be
    * outstanding.
    */
   readonly asyncStorageWrites: boolean
   /** Limit for the entry bytes of one append. The first entry is always sent. */
   readonly maxMessageBytes: number
-  /** Appends to one follower that may be unacknowledged, at least 1. */
+  /** Maximum number of unacknowledged appends per follower, at least 1. */
   readonly maxInflightMessages: number
   /** Limit for the data bytes of those appends. The append that crosses it is still sent. */
   readonly maxInflightBytes: number
   /**
-   * Limit for the data bytes of proposals that are not applied yet. Proposals beyond it are
-   * refused, except when no other one is waiting.
+   * Limit for the data bytes of proposals that are not yet applied. Proposals beyond it are
+   * rejected, unless no other proposal is pending.
    */
   readonly maxUncommittedBytes: number
   /**
-   * Limit for the entry bytes that are handed out for application and not applied yet. One entry is
-   * always handed out.
+   * Limit for the bytes of entries that are released for application but not yet applied. At least
+   * one entry is always released.
    */
   readonly maxCommittedBytesPerReady: number
   /**
-   * Followers learn of a commit from the next entries or the next heartbeat, not from an empty
-   * append. That saves a third of all messages under load, and delays the news by one heartbeat at
-   * most.
+   * Followers learn the new commit index from the next append or heartbeat instead of an extra
+   * empty append. This saves a third of all messages under load, and delays the update by at most
+   * one heartbeat.
    */
   readonly lazyCommitNotice: boolean
   /**
-   * Heartbeats and their answers do not leave as messages, and ticks begin no rounds: the caller
-   * begins rounds for all its groups together and carries them in columns
-   * (coalesced-heartbeats.ts). Both ends of a group must agree.
+   * Heartbeats and their responses are not emitted as messages, and ticks start no rounds: the
+   * caller starts the rounds of all its groups together and sends them in columnar form
+   * (coalesced-heartbeats.ts). All replicas of a group must use the same value.
    */
   readonly coalescedHeartbeats: boolean
   /**
-   * A leader that is removed or made a learner becomes a follower at once instead of leading on as
-   * a non-voter.
+   * A leader that is removed or demoted to learner steps down immediately instead of continuing to
+   * lead as a non-voter.
    */
   readonly stepDownOnRemoval: boolean
   /**
-   * A candidate, and a replica that refuses its vote, tell each other what is committed. The
-   * conformance scripts know no such message.
+   * A candidate and a replica that rejects its vote request exchange their commit indexes.
+   * etcd/raft has no such message, so the conformance scripts run without it.
    */
   readonly compareCommits: boolean
   /**
-   * Number of campaigns in a row that end before a full election timeout, so that candidates that
-   * split the votes try again soon. A pre-vote and the vote after it count as two. Later campaigns
-   * get the full timeout: a group with slow disks or a slow network needs it to elect a leader. 0 =
-   * none.
+   * Number of consecutive campaigns that use a shortened timeout, so that candidates retry soon
+   * after a split vote; 0 = none. A pre-vote and the vote after it count as two. Later campaigns
+   * use the full election timeout, which a group with slow disks or a slow network needs to elect a
+   * leader.
    */
   readonly shortCampaigns: number
   /**
-   * Only for tests: a candidate asks for votes before its term and its own vote are durable, as
-   * etcd's does.
+   * For tests only: a candidate requests votes before its term and its own vote are durable, as in
+   * etcd/raft.
    */
   readonly requestVotesAtOnce: boolean
   /** Only for tests: membership changes enter the log unchecked. */
   readonly disableConfChangeValidation: boolean
   /** Index up to which the state machine has durably applied; 0 for a fresh one. */
   readonly applied: number
-  /** Real time of `electionTicks`, milliseconds. */
+  /** Duration of `electionTicks` in milliseconds. */
   readonly electionTimeoutMs: number
   /**
    * Milliseconds by which every lease is shortened: at least one tick plus the tolerated clock
@@ -89,9 +92,9 @@ export interface RaftConfig {
    */
   readonly leaseMarginMs: number
   /**
-   * Set for a replica that ran before. It may have granted a leader a lease just before it stopped,
-   * so it neither votes nor campaigns during its first `electionTimeoutMs`. Elections ordered by a
-   * leader transfer are exempt.
+   * Set for a restarted replica. It may have granted a lease just before it stopped, so it neither
+   * votes nor campaigns during its first `electionTimeoutMs`. Elections triggered by a leader
+   * transfer are exempt.
    */
   readonly voteAfterStartWait: boolean
   readonly random: Random
@@ -99,12 +102,15 @@ export interface RaftConfig {
 }
 
 export function checkConfig(config: RaftConfig): void {
-  assert(config.id > 0, `replica id ${config.id}`)
-  assert(config.heartbeatTicks >= 1, 'heartbeatTicks below 1')
-  assert(config.electionTicks > config.heartbeatTicks, 'electionTicks not above heartbeatTicks')
-  assert(config.maxInflightMessages >= 1, 'maxInflightMessages below 1')
-  assert(config.maxInflightBytes > 0, 'maxInflightBytes below 1')
-  assert(config.maxCommittedBytesPerReady > 0, 'maxCommittedBytesPerReady below 1')
+  assert(config.id > 0, `invalid replica id ${config.id}`)
+  assert(config.heartbeatTicks >= 1, 'heartbeatTicks must be at least 1')
+  assert(
+    config.electionTicks > config.heartbeatTicks,
+    'electionTicks must be greater than heartbeatTicks',
+  )
+  assert(config.maxInflightMessages >= 1, 'maxInflightMessages must be at least 1')
+  assert(config.maxInflightBytes > 0, 'maxInflightBytes must be positive')
+  assert(config.maxCommittedBytesPerReady > 0, 'maxCommittedBytesPerReady must be positive')
   assert(
     config.readMode !== 'lease' || config.checkQuorum,
     'lease reads need checkQuorum: without it followers would elect another leader during a lease',

@@ -1,10 +1,10 @@
 /**
- * The two events of the consensus core: a tick, and a message. The rules of each role are in its
- * own file.
+ * The two inputs of the Raft state machine: `tick` and `step`. Each role's rules are in a separate
+ * file.
  *
- * The order of checks in `step` is that of the thesis: first the term, which may make this replica
- * a follower or decide the answer alone; then the messages that every role treats alike (storage
- * answers, votes); then the role.
+ * `step` follows the order of the thesis: first the term check, which may make this replica a
+ * follower or fully determine the response; then the messages that all roles handle alike (storage
+ * responses, votes); then the role-specific rules.
  */
 import { stepCandidate } from './candidate.ts'
 import { describeConf, hexId } from './describe.ts'
@@ -27,7 +27,7 @@ import { appliedTo } from './reconfigure.ts'
 import { becomeFollower } from './roles.ts'
 import type { RaftState } from './state.ts'
 
-/** Brings a newly built state into the role of a follower without a leader. */
+/** Initializes a new state as a follower without a leader. */
 export function start(state: RaftState): void {
   state.info(() => `${hexId(state.id)} switched to configuration ${describeConf(state.conf)}`)
   becomeFollower(state, state.term, NONE)
@@ -45,7 +45,7 @@ export function tick(state: RaftState): void {
   else state.electionElapsed++
 }
 
-/** Whether this replica has waited long enough for a leader, and may campaign. */
+/** Whether the election timeout has elapsed and this replica may campaign. */
 export function isTimedOut(state: RaftState): boolean {
   if (state.isLeader || state.electionElapsed < electionTicksOf(state)) return false
   return state.promotable && state.nowMs >= state.promisedUntilMs
@@ -56,12 +56,12 @@ export function campaignAfterTimeout(state: RaftState): void {
   startElection(state, false)
 }
 
-/** A reluctant replica waits longer, so that another one that can lead is elected before. */
+/** A low-priority replica waits longer, so that any other electable replica wins first. */
 function electionTicksOf({ reluctant, randomizedElectionTicks, config }: RaftState): number {
   return reluctant ? randomizedElectionTicks + 2 * config.electionTicks : randomizedElectionTicks
 }
 
-/** Handles one message. Returns false where a proposal was dropped. */
+/** Handles one message. Returns false if a proposal was dropped. */
 export function step(state: RaftState, incoming: Message): boolean {
   if (isVoteRequest(incoming) && mustIgnoreVoteRequest(state, incoming)) return true
   if (incoming.term > state.term) {
@@ -116,7 +116,7 @@ function isVoteRequest(incoming: Message): boolean {
 
 function followHigherTerm(state: RaftState, incoming: Message): void {
   const { type, from, term } = incoming
-  // A pre-vote request, or its grant, names a term that no replica has entered yet.
+  // A pre-vote request or grant carries a future term that no replica has entered yet.
   if (type === 'MsgPreVote' || (type === 'MsgPreVoteResp' && !incoming.reject)) return
   state.info(
     () =>
@@ -131,18 +131,18 @@ function answerLowerTerm(state: RaftState, incoming: Message): void {
   const { type, from, term } = incoming
   const { checkQuorum, preVote } = state.config
   if ((checkQuorum || preVote) && (type === 'MsgHeartbeat' || type === 'MsgApp')) {
-    // The leader's followers refuse to vote, so no campaign of this replica would tell the leader
-    // of the higher term. This answer does: the leader steps down, and one election brings all to
-    // one term.
+    // The leader's followers ignore vote requests, so this replica's campaigns would never tell the
+    // leader about the higher term. This response does: the leader steps down, and one election
+    // brings all replicas to the same term.
     state.sendAfterAppend(appendAccepted(state.id, from, state.term, 0))
   } else if (isVoteRequest(incoming)) {
     answerOutdatedVoteRequest(state, incoming)
   } else if ((type === 'MsgVoteResp' || type === 'MsgPreVoteResp') && incoming.reject) {
-    // The refusal is too late to decide anything, but the commit index in it is still true.
+    // The rejection is too late to affect an election, but its commit index is still valid.
     compareCommits(state, incoming)
   } else if (type === 'MsgStorageAppendResp') {
     if (incoming.index !== 0) {
-      // Another leader's entries may stand at those indexes now and not be durable.
+      // Another leader's entries may have replaced those indexes and may not be durable yet.
       state.info(
         () =>
           `${hexId(state.id)} [term: ${state.term}] ignored entry appends from a ` +
@@ -174,7 +174,10 @@ function entriesApplied(state: RaftState, { entries }: Message): void {
   releaseSnapshot(state)
 }
 
-/** Steps the held snapshot as if it arrived now: term and leader may have changed. */
+/**
+ * Steps the deferred snapshot as if it had just arrived, because the term and leader may have
+ * changed.
+ */
 function releaseSnapshot(state: RaftState): void {
   const { heldSnapshot, log } = state
   if (heldSnapshot === undefined || log.isApplyingConfChange) return

@@ -1,6 +1,6 @@
 /**
- * Texts of trace events: memberships, progress and membership changes as etcd's logs and scripts
- * show them.
+ * Formats memberships, progress and membership changes for trace events, in the format of
+ * etcd/raft's logs and test scripts.
  */
 import type { ConfChange, ConfChangeKind } from './conf-change.ts'
 import type { ConfState } from './messages.ts'

@@ -1,25 +1,25 @@
 /**
- * Elections (Raft, section 5.2; pre-vote: thesis, section 9.6): starting one, and answering
- * requests for votes.
+ * Leader election (Raft, section 5.2) with pre-vote (thesis, section 9.6): starting campaigns and
+ * handling vote requests.
  *
- * Two rules, which etcd does not have, keep lease reads safe. A replica that has answered a
- * leader's heartbeat elects no other replica for an election timeout of real time
- * (`promisedUntilMs`), even if a higher term has made it forget the leader. A restarted replica
- * behaves as if it had answered a heartbeat just before. Elections ordered by a leader transfer are
- * exempt, because the leader gives up its lease before it orders one.
+ * Two rules that etcd/raft lacks keep lease reads safe. A replica that has acknowledged a leader's
+ * heartbeat elects no other replica for one election timeout of real time (`promisedUntilMs`), even
+ * if a higher term has made it forget the leader. A restarted replica behaves as if it had just
+ * acknowledged a heartbeat. Elections triggered by a leader transfer are exempt, because the leader
+ * forfeits its lease first.
  *
- * A candidate asks for votes only when its term, its own vote and the log that it names are durable
- * (Raft, figure 2; thesis, section 3.8). The votes of other replicas can be a quorum without its
- * own. If they elected it before its disk has the term, a crash could make it forget that term. It
- * could then be elected again in the same term, and write other entries at the same indexes. A
- * crash could also shorten the log for which it got the votes.
+ * A candidate requests votes only once its term, its own vote and the log that it advertises are
+ * durable (Raft, figure 2; thesis, section 3.8). The other replicas can form a quorum without it.
+ * If they elected it before the term was on its disk, a crash could make it forget that term; it
+ * could then be elected again in the same term and write different entries at the same indexes. A
+ * crash could also shorten the log on which the votes were based.
  *
- * A membership takes effect when it is applied. So a candidate may need the vote of a replica that
- * does not count itself as a voter: one that knows of its removal before the candidate does, or one
- * that does not know yet that it was added. Such a replica never campaigns, so a refused vote is
- * the occasion to exchange news. The refusal, sent whatever the terms are, tells the candidate the
- * term and what is committed. The answer to it (`MsgCommitted`) tells the refusing replica what the
- * candidate knows to be committed.
+ * A membership takes effect when it is applied. A candidate may therefore need the vote of a
+ * replica that does not consider itself a voter: one that learned of its removal before the
+ * candidate did, or one that does not yet know that it was added. Such a replica never campaigns,
+ * so a vote rejection is used to exchange commit indexes. The rejection, sent regardless of the
+ * terms, gives the candidate the current term and commit index. The candidate's response
+ * (`MsgCommitted`) gives the rejecting replica the candidate's commit index.
  */
 import type { ReplicaId } from '../base/ids.ts'
 import { hexId } from './describe.ts'
@@ -31,10 +31,10 @@ import type { RaftState } from './state.ts'
 
 export type CampaignKind = 'pre-vote' | 'election' | 'transfer'
 
-/** Entry bytes read at a time in the search for an unapplied membership change. */
+/** Bytes of entries to read per step when scanning for an unapplied membership change. */
 const SCAN_BYTES = 1 << 20
 
-/** Starts an election if this replica may. */
+/** Starts an election if this replica is eligible. */
 export function startElection(state: RaftState, isTransfer: boolean): void {
   if (state.isLeader) {
     state.debug(() => `${hexId(state.id)} ignoring MsgHup because already leader`)
@@ -58,7 +58,7 @@ export function startElection(state: RaftState, isTransfer: boolean): void {
   else campaign(state, state.config.preVote ? 'pre-vote' : 'election')
 }
 
-/** Becomes (pre-)candidate and asks every voter of both halves. */
+/** Becomes a candidate or pre-candidate, and requests votes from the voters of both halves. */
 export function campaign(state: RaftState, kind: CampaignKind): void {
   if (kind === 'pre-vote') becomePreCandidate(state)
   else becomeCandidate(state)
@@ -93,8 +93,8 @@ export function campaign(state: RaftState, kind: CampaignKind): void {
 }
 
 /**
- * Draws a timeout of two to four fifths of an election timeout: long enough for votes to arrive,
- * and random, so that two candidates seldom campaign again at the same time.
+ * Picks a timeout of 40% to 80% of the election timeout: long enough for votes to arrive, and
+ * randomized so that two candidates rarely collide again.
  */
 function shortenTimeout(state: RaftState): void {
   const { electionTicks, random } = state.config
@@ -124,11 +124,11 @@ export function mustIgnoreVoteRequest(state: RaftState, request: Message): boole
   return true
 }
 
-/** Grants or refuses a vote or pre-vote whose term is not below the own one. */
+/** Grants or rejects a vote or pre-vote request whose term is at least this replica's. */
 export function answerVoteRequest(state: RaftState, request: Message): void {
   const isPreVote = request.type === 'MsgPreVote'
   // A replica has one vote per term (Raft, section 5.2), and none if it knows the term's leader. A
-  // repeated request gets the same answer.
+  // repeated request gets the same response.
   const free =
     state.vote === request.from ||
     (state.vote === NONE && state.lead === NONE) ||
@@ -153,10 +153,9 @@ export function answerVoteRequest(state: RaftState, request: Message): void {
 }
 
 /**
- * Refuses a vote. A replica that is no voter also says what it knows to be committed. It may be a
- * leader that was removed and stepped down before the candidate heard of the removal. The candidate
- * then still asks for this vote, and with the longer log on this side neither could ever be
- * elected.
+ * Rejects a vote request. A non-voter includes its commit index. It may be a leader that was
+ * removed and stepped down before the candidate learned of the removal. The candidate then still
+ * needs this vote, and because this replica has the longer log, neither could ever be elected.
  */
 function refuseVote(state: RaftState, request: Message): void {
   state.info(() => `${describeVoter(state)} rejected ${describeCandidate(state, request, 'from')}`)
@@ -175,13 +174,14 @@ function refuseVote(state: RaftState, request: Message): void {
 }
 
 /**
- * Refuses a request of a lower term. It always refuses a pre-vote: silence could leave two replicas
- * waiting for each other.
+ * Handles a vote request from a lower term. A pre-vote is always rejected explicitly: ignoring it
+ * could leave two replicas waiting for each other.
  *
- * It need not refuse a vote if it will ask the candidate for a vote itself: that request tells the
- * candidate the higher term. A replica that may not campaign never asks, and one that does not know
- * the candidate as a voter asks only others. These two must answer. Otherwise the candidate never
- * catches up with a term that another replica keeps raising.
+ * A vote request needs no response if this replica will request the candidate's vote itself,
+ * because that request carries the higher term. A replica that may not campaign never sends one,
+ * and a replica that does not know the candidate as a voter sends them only to others. These two
+ * must respond. Otherwise the candidate never catches up with a term that another replica keeps
+ * incrementing.
  */
 export function answerOutdatedVoteRequest(state: RaftState, request: Message): void {
   const willAsk = isVoter(state.conf, state.id) && isVoter(state.conf, request.from)
@@ -191,18 +191,20 @@ export function answerOutdatedVoteRequest(state: RaftState, request: Message): v
 }
 
 /**
- * Learns the commit index of a refusal, of whatever term, and sends back a higher one. The refusing
- * replica may not know yet that it is a voter. Its log can be longer than that of the leader that
- * made it one and then crashed, because a leader's appends do not wait for its own disk. Then only
- * the refusing replica can be elected, and without the news it would never campaign. A voter with
- * the longer log does campaign, but may ask a removed replica for its vote, because it has not
- * heard of the removal.
+ * Adopts the commit index of a vote rejection from any term, and responds with this replica's if
+ * that is higher.
+ *
+ * The rejecting replica may not yet know that it is a voter. Its log can be longer than that of the
+ * leader that promoted it and then crashed, because a leader sends appends without waiting for its
+ * own disk. In that case only the rejecting replica is electable, and without the commit index it
+ * would never campaign. A voter with the longer log does campaign, but may depend on the vote of a
+ * replica whose removal it has not yet learned.
  */
 export function compareCommits(state: RaftState, refusal: Message): void {
   learnCommit(state, refusal)
   const { log, id, config } = state
   if (!config.compareCommits || refusal.commit >= log.committed) return
-  // The message has no term: it is true in every term, and must not make its receiver enter one.
+  // The message carries no term: it is valid in every term, and must not change the receiver's.
   state.sendNow(
     message('MsgCommitted', {
       from: id,
@@ -214,10 +216,10 @@ export function compareCommits(state: RaftState, refusal: Message): void {
 }
 
 /**
- * Learns from another replica what is committed. A log that holds that entry agrees with all logs
- * up to it (log matching). A candidate that learns of a committed membership change in this way
- * stops campaigning, as it could not have begun with it. The change could take away its vote, and
- * the candidate could still win.
+ * Adopts another replica's commit index. By the Log Matching property, a log that contains the
+ * committed entry also contains all entries before it. A candidate that learns of a committed
+ * membership change this way abandons its campaign, which it could not have started with that
+ * knowledge: the change might remove it as a voter, yet it could still win.
  */
 export function learnCommit(state: RaftState, { commit, logTerm }: Message): void {
   if (commit <= state.log.committed || state.log.term(commit) !== logTerm) return
@@ -231,17 +233,18 @@ function responseType(request: MessageType): 'MsgVoteResp' | 'MsgPreVoteResp' {
 }
 
 /**
- * A committed membership change that is not applied yet may take this replica's vote away, or
- * change the quorum that it needs.
+ * Whether a membership change is committed but not applied. Such a change may remove this replica
+ * as a voter, or alter the quorum that it needs.
  */
 function hasUnappliedConfChange(state: RaftState): boolean {
   const { log } = state
-  // The log remembers a change that it has handed out, even if the entry has left memory.
+  // The log tracks a change that is being applied, even if its entry is no longer in memory.
   if (log.isApplyingConfChange) return true
   let next = log.applying + 1
   while (next <= log.committed) {
     const entries = log.slice(next, log.committed + 1, SCAN_BYTES)
-    // Entries that cannot be read now may hold a change. The next election timeout looks again.
+    // Entries that are unavailable now may contain a change. The next election timeout checks
+    // again.
     if (entries === 'compacted' || entries === 'fetching') return true
     if (entries.some((entry) => entry.type !== 'normal')) return true
     next += entries.length

@@ -1,11 +1,12 @@
-/** How large entries count for the limits on messages, on one Ready and on uncommitted data. */
+/** Entry size accounting for the limits on messages, on one Ready and on uncommitted data. */
 import type { Entry } from './messages.ts'
 
-/** Stands for an entry's header, so that empty entries count too. */
+/** Bytes charged for an entry's header, so that empty entries count too. */
 const ENTRY_OVERHEAD_BYTES = 16
 
 /**
- * Bytes of data in `entries`, without headers: an empty entry is free and no limit can refuse it.
+ * Bytes of data in `entries`, without headers. An empty entry counts as 0, so no limit can reject
+ * it.
  */
 export function dataBytes(entries: readonly Entry[]): number {
   let bytes = 0

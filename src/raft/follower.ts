@@ -1,11 +1,14 @@
-/** The follower: obeys the leader of its term, and forwards to it what only a leader can do. */
+/**
+ * The follower role: accepts messages from the current leader, and forwards leader-only requests to
+ * it.
+ */
 import { handleAppend, handleHeartbeat, handleSnapshot } from './accept.ts'
 import { hexId } from './describe.ts'
 import { startElection } from './election.ts'
 import { message, NONE, type Message } from './messages.ts'
 import type { RaftState } from './state.ts'
 
-/** Returns false where a proposal was dropped. */
+/** Returns false if a proposal was dropped. */
 export function stepFollower(state: RaftState, incoming: Message): boolean {
   switch (incoming.type) {
     case 'MsgProp':
@@ -30,7 +33,7 @@ export function stepFollower(state: RaftState, incoming: Message): boolean {
           `${hexId(state.id)} [term ${state.term}] received MsgTimeoutNow from ` +
           `${hexId(incoming.from)} and starts an election to get leadership.`,
       )
-      // No pre-vote even where it is on: the leader itself asks for this election.
+      // Skip pre-vote even if it is enabled: the leader itself requested this election.
       startElection(state, true)
       return true
     default:
@@ -38,7 +41,7 @@ export function stepFollower(state: RaftState, incoming: Message): boolean {
   }
 }
 
-/** Handles an append, heartbeat or snapshot of the leader of this term. */
+/** Handles an append, heartbeat or snapshot from the current leader. */
 export function obey(state: RaftState, incoming: Message): void {
   if (incoming.type === 'MsgApp') handleAppend(state, incoming)
   else if (incoming.type === 'MsgHeartbeat') handleHeartbeat(state, incoming)

@@ -1,6 +1,7 @@
 /**
- * Builds the messages of replication, storage and heartbeats without intermediate objects, because
- * every put makes several of them. Their fields are those of `message`, in the same order.
+ * Constructors for hot-path messages (replication, storage, heartbeats). Every write creates
+ * several of them, so they avoid the intermediate object that `message` takes. Their fields have
+ * the same order as in `message`, so all messages share one V8 shape.
  */
 import type { ReplicaId } from '../base/ids.ts'
 import {
@@ -44,7 +45,7 @@ export function appendMessage(
   }
 }
 
-/** "My log agrees with yours up to `index`." */
+/** A successful AppendEntries response: the sender's log matches the leader's up to `index`. */
 export function appendAccepted(
   from: ReplicaId,
   to: ReplicaId,
@@ -70,7 +71,7 @@ export function appendAccepted(
   }
 }
 
-/** A heartbeat of `round`, or its answer (which names no commit index). */
+/** A heartbeat of `round`, or its response (which carries no commit index). */
 export function heartbeatMessage(
   type: 'MsgHeartbeat' | 'MsgHeartbeatResp',
   from: ReplicaId,
@@ -99,7 +100,7 @@ export function heartbeatMessage(
 }
 
 /**
- * Asks storage to make these durable, then `responses` may leave. `hardState` undefined =
+ * Asks storage to persist the arguments and then deliver `responses`. `hardState` is undefined if
  * unchanged.
  */
 export function storageAppendMessage(
@@ -129,8 +130,8 @@ export function storageAppendMessage(
 }
 
 /**
- * "The log is durable up to `index`, whose entry is of `logTerm`." `term` is the core's term when
- * it asked. `index` and `logTerm` are 0 if there were no entries.
+ * Reports that the log is durable up to `index`, whose entry has `logTerm`. `term` is the core's
+ * term at the time of the request. `index` and `logTerm` are 0 if there were no entries.
  */
 export function storageAppendAnswer(
   to: ReplicaId,
@@ -158,7 +159,7 @@ export function storageAppendAnswer(
   }
 }
 
-/** Asks to apply `entries`, or says that they have been applied. */
+/** A request to apply `entries`, or the response that they have been applied. */
 export function storageApplyMessage(
   type: 'MsgStorageApply' | 'MsgStorageApplyResp',
   from: ReplicaId,

@@ -1,4 +1,4 @@
-/** What the rest of the program may use of the consensus core. */
+/** The public interface of the Raft core, whose design follows etcd/raft. */
 export * from './messages.ts'
 export type { HeartbeatSink } from './coalesced-heartbeats.ts'
 export type { LogStorage } from './log-storage.ts'

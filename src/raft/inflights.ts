@@ -1,7 +1,7 @@
 /**
- * The window of appends that a follower has not acknowledged yet, in sending order: a ring of (last
- * index, bytes). Its two limits keep a slow follower from filling memory and network (thesis,
- * section 10.2.1, pipelining).
+ * Flow control for pipelined replication (thesis, section 10.2.1): a ring buffer of (last index,
+ * bytes) for the appends that a follower has not yet acknowledged, in send order. Its two limits
+ * keep a slow follower from exhausting memory and bandwidth.
  */
 import { assert } from '../base/assert.ts'
 
@@ -36,7 +36,7 @@ export class Inflights {
     return this.used >= this.limits.messages || this.bytes >= this.limits.bytes
   }
 
-  /** Notes an append that ends at `lastIndex` and carries `bytes` of data. */
+  /** Records an append that ends at `lastIndex` and carries `bytes` of data. */
   add(lastIndex: number, bytes: number): void {
     assert(!this.full, 'append sent into a full window')
     if (this.used === this.lastIndexes.length) this.grow()

@@ -1,6 +1,6 @@
 /**
- * The leader (Raft, figure 2, "Leaders"): how a leader begins, and what it does at each tick and at
- * each answer of a peer.
+ * The leader role (Raft, figure 2, "Leaders"): taking office, and handling ticks and peers'
+ * responses.
  */
 import { assert } from '../base/assert.ts'
 import { hexId } from './describe.ts'
@@ -21,16 +21,16 @@ import type { RaftState } from './state.ts'
 import { abortTransfer, sendTimeoutNow, transferLeader } from './transfer.ts'
 
 export function becomeLeader(state: RaftState): void {
-  assert(state.role !== 'follower', 'a follower became leader')
+  assert(state.role !== 'follower', 'invalid transition from follower to leader')
   reset(state, state.term)
   state.lead = state.id
   state.role = 'leader'
   state.campaigns = 0
   const own = state.ownProgress
-  assert(own !== undefined, 'a leader outside its own membership')
+  assert(own !== undefined, 'the leader is not in its own membership')
   own.becomeReplicate()
   own.recentlyActive = true
-  // An entry that is not applied yet may be a membership change: assume that there is one.
+  // Any unapplied entry may be a membership change, so conservatively assume that one is pending.
   state.pendingConfIndex = state.log.lastIndex
   state.termStartIndex = state.log.lastIndex + 1
   // An entry of its own term lets the leader commit those of earlier terms (Raft, section 8: "a
@@ -49,7 +49,7 @@ export function tickLeader(state: RaftState): void {
     // A transfer that takes an election timeout has failed (thesis, section 3.10).
     if (state.isLeader && state.leadTransferee !== NONE) {
       abortTransfer(state)
-      // Leaving a joint membership may have become due while the transfer refused proposals.
+      // Leaving a joint membership may have become due while the transfer blocked proposals.
       leaveJointIfDue(state)
     }
   }
@@ -106,8 +106,8 @@ function appendRefused(state: RaftState, peer: Progress, incoming: Message): voi
       `${hexId(state.id)} received MsgAppResp(rejected, hint: (index ${rejectHint}, ` +
       `term ${logTerm})) from ${hexId(peer.id)} for index ${index}`,
   )
-  // `logTerm` is the follower's term at `rejectHint`. Skip all own entries of higher terms at once
-  // (Raft, section 5.3).
+  // `logTerm` is the follower's term at `rejectHint`. Skip all of the leader's entries with higher
+  // terms at once (Raft, section 5.3).
   const probe = logTerm > 0 ? state.log.conflictHint(rejectHint, logTerm).index : rejectHint
   if (!peer.reject(index, probe)) return
   state.debug(
@@ -142,7 +142,8 @@ function resumeReplication(state: RaftState, peer: Progress, index: number): voi
   } else if (peer.state === 'probe') {
     peer.becomeReplicate()
   } else if (peer.match + 1 >= state.log.firstIndex) {
-    // The log holds all that the peer needs from here on, whether or not the snapshot has arrived.
+    // The log contains everything that the peer still needs, whether or not the snapshot has
+    // arrived.
     state.debug(
       () =>
         `${hexId(state.id)} recovered from needing snapshot, resumed sending replication ` +
@@ -153,11 +154,14 @@ function resumeReplication(state: RaftState, peer: Progress, index: number): voi
   }
 }
 
-/** The peer has answered heartbeat `round` of this term. 0 = the answer names no round. */
+/**
+ * Handles the peer's response to heartbeat `round` of this term. `round` is 0 if the response
+ * carries none.
+ */
 export function heartbeatAnswered(state: RaftState, peer: Progress, round: number): void {
   peer.recentlyActive = true
   peer.resume()
-  // An append or its answer may have been lost: send another append.
+  // An append or its response may have been lost: send another append.
   if (peer.match < state.log.lastIndex || peer.state === 'probe') sendAppend(state, peer, true)
   if (round > peer.answeredRound) {
     peer.answeredRound = round
@@ -176,7 +180,7 @@ function snapshotReported(state: RaftState, peer: Progress, failed: boolean): vo
       `${hexId(state.id)} snapshot ${failed ? 'failed' : 'succeeded'}, resumed sending ` +
       `replication messages to ${hexId(peer.id)} [${progressText(state, peer)}]`,
   )
-  // The peer needs a while to install the snapshot: wait for its answer to the snapshot or a
+  // Installing the snapshot takes time: wait for the peer to respond to the snapshot or to a
   // heartbeat.
   peer.pause()
 }

@@ -1,5 +1,5 @@
 /**
- * How a leader knows that it still leads: heartbeat rounds, and the check of its quorum (thesis,
+ * How a leader confirms its leadership: numbered heartbeat rounds and CheckQuorum (thesis, sections
  * 6.2 and 6.4).
  */
 import { hexId } from './describe.ts'
@@ -9,7 +9,7 @@ import { broadcastHeartbeat } from './replication.ts'
 import { becomeFollower } from './roles.ts'
 import type { RaftState } from './state.ts'
 
-/** Begins a heartbeat round at `state.nowMs`. */
+/** Starts a heartbeat round at `state.nowMs`. */
 export function beginRound(state: RaftState): void {
   const round = state.rounds.begin(state.nowMs)
   const own = state.ownProgress
@@ -20,15 +20,18 @@ export function beginRound(state: RaftState): void {
   countAnswers(state)
 }
 
-/** Counts anew which round a quorum has answered, and releases the reads that waited for it. */
+/**
+ * Recomputes the latest round that a quorum has acknowledged, and releases the reads that were
+ * waiting for it.
+ */
 export function countAnswers(state: RaftState): void {
   state.rounds.setAnswered(state.quorumRound())
   state.rounds.takeAnswered(state.readStates)
 }
 
-/** Steps down unless a quorum was heard from since the last check. */
+/** Steps down unless a quorum has been active since the last check. */
 export function checkQuorum(state: RaftState): void {
-  // Only voters count: learners decide nothing.
+  // Only voters count toward the quorum.
   const active = quorumVote(
     state.conf,
     (id) => id === state.id || state.progress.get(id)?.recentlyActive === true,

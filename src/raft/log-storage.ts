@@ -1,14 +1,14 @@
 /**
- * What the consensus core reads of its stable log. All calls are synchronous, so an implementation
- * keeps all terms and the recent entries in memory. It answers `fetching` for entries that it must
- * read from disk first.
+ * The Raft core's read interface to its stable log (etcd/raft's `Storage`). All calls are
+ * synchronous, so an implementation keeps all terms and the recent entries in memory. It returns
+ * `fetching` for entries that it must first read from disk.
  */
 import type { ConfState, Entry, HardState, Snapshot } from './messages.ts'
 
 export interface LogStorage {
-  /** State at start; read once by the core's constructor. */
+  /** The persisted state. The core's constructor reads it once. */
   initialState(): { readonly hardState: HardState; readonly confState: ConfState }
-  /** 1 + the index of the last compacted entry (or of the snapshot that the log starts behind). */
+  /** 1 + the index of the last compacted entry, or of the snapshot that precedes the log. */
   firstIndex(): number
   /** `firstIndex() - 1` for an empty log. */
   lastIndex(): number
@@ -18,10 +18,9 @@ export interface LogStorage {
    */
   term(index: number): number | 'compacted' | 'unavailable'
   /**
-   * Entries in [low, high), cut so that their data stay within `maxBytes`, but at least one entry
-   * where low < high. `fetching`: the entries are only on disk. The implementation has begun to
-   * read them, and makes the caller try again later. Until then the core sends that follower
-   * nothing.
+   * Entries in [low, high), limited to `maxBytes` of data, but at least one entry if low < high.
+   * `fetching` means that the entries are only on disk: the implementation has started to read them
+   * and notifies the caller when to retry. Until then the core sends nothing to that follower.
    */
   entries(
     low: number,

@@ -1,32 +1,33 @@
 /**
- * Decides what a core's storage work writes to the log, and with which hard state. The caller of
- * the core asks for every `MsgStorageAppend`, in order.
+ * Decides what each `MsgStorageAppend` writes to the log, and with which hard state. The core's
+ * caller must pass in every such message, in order.
  *
- * A new commit index alone causes no write. It goes into the log with the next write of any kind.
- * So a replica that stores an entry also stores the commit index that the leader sent with it.
- * Membership changes depend on that. A leader proposes a second change only when the first one is
- * applied. After a restart, a replica that holds the second must know that the first is committed.
- * Otherwise it would elect a leader by the membership before it (Raft thesis, section 4.1 and 4.3).
+ * A new commit index alone causes no write; it is piggybacked on the next write of any kind. A
+ * replica that stores an entry therefore also stores the commit index that the leader sent with it.
+ * Membership changes depend on this. A leader proposes a second change only after the first is
+ * applied. After a restart, a replica that has the second must know that the first is committed.
+ * Otherwise it would elect a leader under the membership that preceded both (thesis, sections 4.1
+ * and 4.3).
  */
 import type { HardState, Message } from './messages.ts'
 
-/** What one piece of storage work writes. */
+/** What one `MsgStorageAppend` writes. */
 export type LogWrite =
-  /** No write. The work's responses depend only on earlier writes. */
+  /** Nothing. The message's responses depend only on earlier writes. */
   | 'none'
-  /** The work's entries. The hard state in the log stays valid. */
+  /** Only the message's entries. The stored hard state remains valid. */
   | 'entries-alone'
-  /** This hard state, with the work's entries and snapshot if there are any. */
+  /** This hard state, together with the message's entries and snapshot, if any. */
   | HardState
 
 export class LogWrites {
-  /** The hard state that the core named last. */
+  /** The core's most recent hard state. */
   private named: HardState
-  /** The hard state that was written last. It differs from `named` only in the commit index. */
+  /** The most recently written hard state. It differs from `latest` only in the commit index. */
   private written: HardState
 
   /**
-   * `stored` is the hard state in the log. The core may begin with a higher commit index, because
+   * `stored` is the hard state in the log. The core may start with a higher commit index, because
    * all applied entries are committed.
    */
   constructor(stored: HardState, commit: number) {

@@ -1,7 +1,7 @@
 /**
- * The replicated log as the rules of Raft see it: stable storage followed by the unstable tail, and
- * three indexes, `applied ≤ applying ≤ committed ≤ lastIndex`. `applying` is the last entry handed
- * out for application.
+ * The Raft core's view of the replicated log: stable storage followed by the unstable tail, with
+ * the invariant `applied ≤ applying ≤ committed ≤ lastIndex`. `applying` is the last entry released
+ * to the caller for application.
  */
 import { assert } from '../base/assert.ts'
 import type { TraceSink } from '../base/trace.ts'
@@ -12,7 +12,7 @@ import { Unstable } from './unstable.ts'
 
 const NO_ENTRIES: readonly Entry[] = []
 
-/** Where two logs may agree: an index and its term there, 0 if the term is not known. */
+/** A position at which two logs may match: an index and its term, or 0 if the term is unknown. */
 export interface LogPosition {
   readonly index: number
   readonly term: number
@@ -29,17 +29,18 @@ export class RaftLog {
   private applyingBytes = 0
   private applyingPaused = false
   /**
-   * Storage is reading committed entries from disk: do not ask for them before `entriesFetched`.
+   * Storage is reading committed entries from disk: do not request them again before
+   * `entriesFetched`.
    */
   private applyFetching = false
-  /** Index of the last membership change handed out for application. */
+  /** Index of the last membership change released for application. */
   private applyingConfChange = 0
-  /** While true, no entry is handed out for application. */
+  /** While true, no entries are released for application. */
   private applyHeld = false
 
   /**
-   * `maxApplyingBytes` limits the entries that are handed out for application and not applied yet.
-   * One entry is always handed out.
+   * `maxApplyingBytes` limits the entries that are released for application but not yet applied. At
+   * least one entry is always released.
    */
   constructor(storage: LogStorage, trace: TraceSink, maxApplyingBytes: number) {
     this.storage = storage
@@ -68,7 +69,7 @@ export class RaftLog {
     return term
   }
 
-  /** Term of the entry at `index`; undefined where it is compacted or beyond the end. */
+  /** Term of the entry at `index`; undefined if it is compacted or beyond the end. */
   term(index: number): number | undefined {
     const unstable = this.unstable.termAt(index)
     if (unstable !== undefined) return unstable
@@ -98,9 +99,9 @@ export class RaftLog {
   }
 
   /**
-   * The receiver's part of AppendEntries (Raft, figure 2): returns undefined if the previous entry
-   * differs. Otherwise appends the new entries, raises the commit index, and returns the index up
-   * to which the log now agrees with the leader's.
+   * The receiver's side of AppendEntries (Raft, figure 2). Returns undefined if the previous entry
+   * does not match. Otherwise appends the new entries, advances the commit index, and returns the
+   * index up to which the log now matches the leader's.
    */
   appendFromLeader(
     prevIndex: number,
@@ -109,8 +110,8 @@ export class RaftLog {
     leaderCommit: number,
   ): number | undefined {
     if (this.term(prevIndex) !== prevTerm) return undefined
-    // An old or repeated message must not cut off later entries, so entries are replaced only from
-    // the first one that differs.
+    // A stale or duplicate message must not truncate later entries, so replace entries only from
+    // the first conflict on.
     const differs = entries.findIndex((entry) => this.term(entry.index) !== entry.term)
     if (differs >= 0) {
       const first = entries[differs]!
@@ -118,14 +119,14 @@ export class RaftLog {
       this.append(differs === 0 ? entries : entries.slice(differs))
     }
     const agreed = prevIndex + entries.length
-    // Beyond `agreed` this log may still hold another leader's entries.
+    // Beyond `matchIndex` this log may still contain another leader's entries.
     this.commitTo(Math.min(leaderCommit, agreed))
     return agreed
   }
 
   /**
-   * The largest index up to `index` whose term is at most `term`. A log whose term at `index` is
-   * `term` may agree with this one there.
+   * The largest index up to `index` whose term is at most `term`: the last position at which this
+   * log can match one that has `term` at `index` (etcd/raft's `findConflictByTerm`).
    */
   conflictHint(index: number, term: number): LogPosition {
     for (let i = index; i > 0; i--) {
@@ -144,14 +145,14 @@ export class RaftLog {
   }
 
   /**
-   * Entries from `low` on, cut to `maxBytes` but at least one. `compacted`: a snapshot is needed
-   * instead. `fetching`: storage is reading them from disk.
+   * Entries from `low` on, limited to `maxBytes` but at least one. `compacted`: a snapshot is
+   * needed instead. `fetching`: storage is reading them from disk.
    */
   entriesFrom(low: number, maxBytes: number): readonly Entry[] | 'compacted' | 'fetching' {
     return low > this.lastIndex ? NO_ENTRIES : this.slice(low, this.lastIndex + 1, maxBytes)
   }
 
-  /** Entries in [low, high), which must be within the log, cut to `maxBytes`. */
+  /** Entries in [low, high), which must be within the log, limited to `maxBytes`. */
   slice(low: number, high: number, maxBytes: number): readonly Entry[] | 'compacted' | 'fetching' {
     if (low >= high) return NO_ENTRIES
     const { offset } = this.unstable
@@ -161,7 +162,7 @@ export class RaftLog {
     const stable = this.storage.entries(low, stableHigh, maxBytes)
     if (stable === 'compacted' || stable === 'fetching') return stable
     assert(stable !== 'unavailable', () => `entries [${low}, ${stableHigh}) missing from storage`)
-    assert(stable.length > 0 && stable[0]!.index === low, 'storage answered other entries')
+    assert(stable.length > 0 && stable[0]!.index === low, 'storage returned the wrong entries')
     // Storage may have returned fewer entries. Those after them must then wait for the next call.
     if (low + stable.length < stableHigh || high <= offset) return limitEntries(stable, maxBytes)
     return limitEntries([...stable, ...this.unstable.slice(offset, high)], maxBytes)
@@ -201,7 +202,7 @@ export class RaftLog {
     return entries
   }
 
-  /** Notes that `entries`, which `entriesToApply` returned, were handed out. */
+  /** Records that `entries`, returned by `entriesToApply`, were released for application. */
   markApplying(entries: readonly Entry[], durableOnly: boolean): void {
     this.applying = entries[entries.length - 1]!.index
     this.applyingBytes += entriesBytes(entries)
@@ -213,8 +214,8 @@ export class RaftLog {
   }
 
   /**
-   * Everything up to `index` is applied. `bytes` is the size of the entries that had been handed
-   * out for it.
+   * Records that everything up to `index` is applied. `bytes` is the size of the released entries
+   * that this covers.
    */
   appliedTo(index: number, bytes: number): void {
     assert(
@@ -227,22 +228,22 @@ export class RaftLog {
     this.applyingPaused = this.applyingBytes >= this.maxApplyingBytes
   }
 
-  /** True while a membership change is handed out for application and not applied yet. */
+  /** True while a membership change is released for application but not yet applied. */
   get isApplyingConfChange(): boolean {
     return this.applyingConfChange > this.applied
   }
 
-  /** Stops handing out entries for application, or starts again. */
+  /** Blocks or unblocks the release of entries for application. */
   holdApply(held: boolean): void {
     this.applyHeld = held
   }
 
-  /** Storage has read the entries from disk for which it answered `fetching`. */
+  /** Called when storage has loaded the entries for which it returned `fetching`. */
   entriesFetched(): void {
     this.applyFetching = false
   }
 
-  /** Replaces the whole log by a received snapshot. */
+  /** Replaces the whole log with a received snapshot. */
   restore(snapshot: Snapshot): void {
     if (this.trace.wants('info')) {
       const { unstable } = this

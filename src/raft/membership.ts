@@ -1,15 +1,15 @@
 /**
- * Changes of membership as pure functions. They take a membership and the leader's progress map,
- * and return new ones or a refusal. Their arguments stay as they are, so a refused change has no
- * effect.
+ * Membership changes as pure functions (etcd/raft's `confchange`). They take a membership with the
+ * leader's progress map, and return a new one or a rejection. They never modify their arguments, so
+ * a rejected change has no effect.
  *
- * A *simple* change adds or removes at most one voter, so that majorities before and after overlap
- * (thesis, section 4.2). Any other goes through a *joint* membership in which both halves must
- * agree (Raft, section 6). An outgoing voter that is to become a learner waits in `learnersNext`,
- * because a voter cannot be a learner.
+ * A *simple* change adds or removes at most one voter, so the majorities before and after overlap
+ * (thesis, section 4.2). Any other change uses a *joint* membership, in which both halves must
+ * agree (Raft, section 6). An outgoing voter that is being demoted waits in `learnersNext`, because
+ * a replica cannot be both a voter and a learner.
  *
- * Invariants: exactly the members have a progress entry; learners are no voters; `learnersNext` is
- * part of `votersOutgoing`; outside a joint membership `learnersNext` is empty and `autoLeave`
+ * Invariants: exactly the members have a progress entry; no learner is a voter; `learnersNext` is a
+ * subset of `votersOutgoing`; outside a joint membership `learnersNext` is empty and `autoLeave` is
  * false.
  */
 import { assert, unreachable } from '../base/assert.ts'
@@ -24,7 +24,7 @@ export interface Membership {
   readonly progress: ReadonlyMap<ReplicaId, Progress>
 }
 
-/** Makes the progress entry of a new member. */
+/** Creates the progress entry of a new member. */
 export type NewProgress = (id: ReplicaId) => Progress
 
 export type MembershipResult =
@@ -41,7 +41,7 @@ export function isVoter(conf: ConfState, id: ReplicaId): boolean {
   return conf.voters.includes(id) || conf.votersOutgoing.includes(id)
 }
 
-/** All voters of both halves, ascending, each once. */
+/** The voters of both halves, in ascending order and without duplicates. */
 export function allVoters(conf: ConfState): readonly ReplicaId[] {
   if (!isJoint(conf)) return conf.voters
   return ascending(new Set([...conf.voters, ...conf.votersOutgoing]))
@@ -85,7 +85,7 @@ export function simpleChange(
 }
 
 /**
- * Enters a joint membership: the present voters become the outgoing half, and `changes` are applied
+ * Enters a joint membership: the current voters become the outgoing half, and `changes` are applied
  * to the incoming half.
  */
 export function enterJoint(
@@ -168,7 +168,7 @@ function addLearner(draft: Draft, id: ReplicaId, newProgress: NewProgress): void
   }
   if (draft.learners.has(id)) return
   remove(draft, id)
-  // Keep the progress entry: what the leader knows of the replica's log stays true.
+  // Keep the progress entry: the leader's knowledge of the replica's log remains valid.
   draft.progress.set(id, progress)
   if (draft.votersOutgoing.has(id)) draft.learnersNext.add(id)
   else draft.learners.add(id)
@@ -232,10 +232,10 @@ function checkInvariants({ conf, progress }: Membership): void {
   assert(progress.size === members.size, 'a progress entry without a member')
   for (const id of conf.learners) assert(!isVoter(conf, id), `learner ${id} is a voter`)
   for (const id of conf.learnersNext) {
-    assert(conf.votersOutgoing.includes(id), `${id} waits to be a learner but is not outgoing`)
+    assert(conf.votersOutgoing.includes(id), `${id} is in learnersNext but not in votersOutgoing`)
   }
   if (!isJoint(conf)) {
-    assert(conf.learnersNext.length === 0, 'learners wait outside a joint membership')
+    assert(conf.learnersNext.length === 0, 'learnersNext is not empty outside a joint membership')
     assert(!conf.autoLeave, 'auto-leave outside a joint membership')
   }
 }

@@ -1,17 +1,18 @@
 /**
- * The vocabulary of the consensus core: log entries, the state that must be durable, and the
- * messages that replicas exchange (Ongaro, "Consensus: Bridging Theory and Practice", 2014). The
- * message names are etcd's.
+ * The data types of the Raft core: log entries, persistent state, and the messages that replicas
+ * exchange. Message names are those of etcd/raft. Comments in this directory cite Ongaro and
+ * Ousterhout's paper as "Raft", and Ongaro's "Consensus: Bridging Theory and Practice" (2014) as
+ * "thesis".
  *
- * All of these are plain immutable values. The core neither copies nor changes byte strings. A
- * caller that hands one in must not change it as long as the core may hold it.
+ * All of these are plain immutable values. The core neither copies nor modifies byte strings, so a
+ * caller must not modify one while the core may still reference it.
  */
 import type { ReplicaId } from '../base/ids.ts'
 
-/** Addressees that are not replicas: the local threads of asynchronous storage. */
+/** Message targets that are not replicas: the local threads of asynchronous storage. */
 export const APPEND_THREAD = -1 as ReplicaId
 export const APPLY_THREAD = -2 as ReplicaId
-/** No replica: stands for no leader, for no vote, and for the sender of a local message. */
+/** The null replica id: no leader, no vote, or the sender of a local message. */
 export const NONE = 0 as ReplicaId
 
 export type EntryType = 'normal' | 'conf-change' | 'conf-change-v2'
@@ -27,7 +28,7 @@ export interface Entry {
 }
 
 /**
- * Must be durable before any message that depends on it leaves (Raft, figure 2, "persistent
+ * Must be durable before any message that depends on it is sent (Raft, figure 2, "persistent
  * state").
  */
 export interface HardState {
@@ -36,7 +37,7 @@ export interface HardState {
   readonly commit: number
 }
 
-/** A membership as it is stored and sent. Lists are ascending, without repeats. */
+/** A membership as it is stored and sent. Lists are ascending and have no duplicates. */
 export interface ConfState {
   readonly voters: readonly ReplicaId[]
   /** Non-empty exactly while the membership is joint. */
@@ -57,8 +58,8 @@ export const NO_MEMBERS: ConfState = {
 }
 
 /**
- * Names a state-machine snapshot. `data` is opaque to the core. The server puts a locator there,
- * and streams the rows separately.
+ * Describes a state machine snapshot. `data` is opaque to the core: the server stores a locator
+ * there, and streams the rows separately.
  */
 export interface Snapshot {
   readonly index: number
@@ -92,7 +93,10 @@ export type MessageType =
   | 'MsgStorageApply'
   | 'MsgStorageApplyResp'
   | 'MsgForgetLeader'
-  /** Tells a replica that refused a vote that the entry at `commit`, of `logTerm`, is committed. */
+  /**
+   * Tells a replica that rejected a vote request that the entry at `commit`, with `logTerm`, is
+   * committed.
+   */
   | 'MsgCommitted'
 
 /**
@@ -107,8 +111,8 @@ export interface Message {
   /** Sender's term; 0 for local messages, forwarded proposals and `MsgCommitted`. */
   readonly term: number
   /**
-   * Term of the entry at `index`. In a refused vote and in `MsgCommitted`: of the entry at
-   * `commit`.
+   * Term of the entry at `index`, or of the entry at `commit` in a vote rejection and in
+   * `MsgCommitted`.
    */
   readonly logTerm: number
   readonly index: number
@@ -116,16 +120,19 @@ export interface Message {
   readonly vote: ReplicaId
   readonly reject: boolean
   /**
-   * With `reject`: the index where the follower guesses that the logs agree. Its term is `logTerm`.
+   * With `reject`: the follower's guess of the last index at which the logs match. Its term is
+   * `logTerm`.
    */
   readonly rejectHint: number
-  /** A leader transfer ordered this election: voters ignore the lease that they have granted. */
+  /**
+   * A leader transfer triggered this election, so voters ignore the lease that they have granted.
+   */
   readonly transfer: boolean
   readonly entries: readonly Entry[]
   readonly snapshot: Snapshot | undefined
   /**
-   * Number of a heartbeat round, which rises within a leader's term. The answer repeats it. 0 =
-   * none. Leases and read-index reads count the answers to a round.
+   * The heartbeat round, which increases within a leader's term; 0 = none. The response echoes it.
+   * Leases and ReadIndex count the responses to a round.
    */
   readonly context: number
   /** In storage messages: the messages to send, in order, once the work is durable (or applied). */
@@ -135,7 +142,7 @@ export interface Message {
 const NO_ENTRIES: readonly Entry[] = []
 const NO_MESSAGES: readonly Message[] = []
 
-/** Makes a message with the given fields. All others are empty. */
+/** Creates a message with the given fields. All other fields are empty. */
 export function message(type: MessageType, fields: Partial<Omit<Message, 'type'>>): Message {
   return {
     type,

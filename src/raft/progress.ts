@@ -1,14 +1,14 @@
 /**
- * What a leader knows about one peer's log (nextIndex and matchIndex of Raft, figure 2), and how
- * fast the leader may send:
+ * The leader's view of one peer's log (nextIndex and matchIndex in Raft, figure 2), and the peer's
+ * flow-control state:
  *
- * - `probe`: the index up to which the logs agree is unknown. One append is sent at a time, until
- *   the peer answers it or a heartbeat.
+ * - `probe`: the index up to which the logs match is unknown. The leader sends one append and waits
+ *   for a response to it or to a heartbeat.
  * - `replicate`: that index is known. Appends are pipelined within the in-flight window.
- * - `snapshot`: the leader's log no longer holds the entries that the peer needs. No append is sent
- *   until the snapshot has arrived or failed.
+ * - `snapshot`: the leader has compacted entries that the peer needs. No append is sent until the
+ *   snapshot has arrived or failed.
  *
- * `match < next` always holds, and `match` never falls within a term.
+ * Invariants: `match < next`, and `match` never decreases within a term.
  */
 import { assert } from '../base/assert.ts'
 import type { ReplicaId } from '../base/ids.ts'
@@ -24,7 +24,7 @@ export interface ProgressView {
   /** Index of the next entry to send. */
   readonly next: number
   readonly state: ProgressState
-  /** Whether the peer was heard from since the last check of the quorum. */
+  /** Whether the peer has responded since the last quorum check. */
   readonly recentlyActive: boolean
   /** Index of the snapshot that is being sent; 0 outside state `snapshot`. */
   readonly pendingSnapshot: number
@@ -43,7 +43,7 @@ export class Progress implements ProgressView {
   recentlyActive = true
   pendingSnapshot = 0
   sentCommit = 0
-  /** Newest heartbeat round of this term that the peer has answered. */
+  /** The latest heartbeat round of this term that the peer has acknowledged. */
   answeredRound = 0
   private flowPaused = false
 
@@ -59,7 +59,7 @@ export class Progress implements ProgressView {
     return this.state === 'snapshot' || this.flowPaused
   }
 
-  /** Forgets everything, at the start of a term. */
+  /** Resets all state at the start of a term. */
   reset(match: number, next: number): void {
     this.match = match
     this.next = next
@@ -70,7 +70,7 @@ export class Progress implements ProgressView {
   }
 
   becomeProbe(): void {
-    // After a snapshot, assume that the peer holds it, even if its answer has not come.
+    // After a snapshot, assume that the peer has it, even if its response has not arrived.
     this.next =
       this.state === 'snapshot'
         ? Math.max(this.match + 1, this.pendingSnapshot + 1)
@@ -91,7 +91,7 @@ export class Progress implements ProgressView {
     this.sentCommit = snapshotIndex
   }
 
-  /** An append with `count` entries and `bytes` of data has left. */
+  /** Records that an append with `count` entries and `bytes` of data was sent. */
   sent(count: number, bytes: number): void {
     if (this.state === 'replicate') {
       if (count > 0) {
@@ -105,7 +105,7 @@ export class Progress implements ProgressView {
     if (count > 0) this.flowPaused = true
   }
 
-  /** The peer holds everything up to `index`. Returns whether that is news. */
+  /** Records that the peer has everything up to `index`. Returns whether `match` advanced. */
   acknowledge(index: number): boolean {
     if (index <= this.match) return false
     this.match = index
@@ -115,8 +115,8 @@ export class Progress implements ProgressView {
   }
 
   /**
-   * The peer refused an append after index `rejected`; the logs may meet at `hint`. Returns false
-   * for a late or repeated answer, which must change nothing.
+   * Records that the peer rejected the append after index `rejected`; the logs may match at `hint`.
+   * Returns false, and changes nothing, for a stale or duplicate response.
    */
   reject(rejected: number, hint: number): boolean {
     if (this.state === 'replicate') {
@@ -136,12 +136,12 @@ export class Progress implements ProgressView {
     return commit > this.sentCommit && this.sentCommit < this.next - 1
   }
 
-  /** The peer answers again: it may get another append. */
+  /** Allows another append, because the peer has responded. */
   resume(): void {
     this.flowPaused = false
   }
 
-  /** Sends no further append until the peer answers. */
+  /** Stops appends until the peer responds. */
   pause(): void {
     this.flowPaused = true
   }

@@ -1,6 +1,6 @@
 /**
- * What a leader takes into its log: commands, membership changes, and the change that leaves a
- * joint membership.
+ * Admission of proposals into the leader's log: commands, membership changes, and the automatic
+ * change that leaves a joint membership.
  */
 import { assert } from '../base/assert.ts'
 import {
@@ -45,7 +45,7 @@ export function proposeEntries(
   )
   if (!appendOwn(state, accepted)) {
     // The change is not in the log, so it must not count as pending. Otherwise the leader would
-    // refuse every later membership change.
+    // reject every later membership change.
     state.pendingConfIndex = pendingBefore
     return 'uncommitted-limit'
   }
@@ -53,7 +53,7 @@ export function proposeEntries(
   return undefined
 }
 
-/** Why the membership change may not enter the log now; undefined if it may. */
+/** Returns why the membership change may not be appended now, or undefined if it may. */
 export function confChangeRefusal(state: RaftState, change: ConfChange): string | undefined {
   const { applied } = state.log
   if (state.pendingConfIndex > applied) {
@@ -81,7 +81,9 @@ export function leaveJointIfDue(state: RaftState): void {
   )
 }
 
-/** A refused change becomes an empty entry, so that the proposals around it keep their places. */
+/**
+ * A rejected change becomes an empty entry, so that the surrounding proposals keep their indexes.
+ */
 function admitConfChange(state: RaftState, proposal: Proposal, position: number): Proposal {
   const change = decodeConfChange(proposal.data)
   if (!state.config.disableConfChangeValidation) {

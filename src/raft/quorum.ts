@@ -1,7 +1,8 @@
 /**
  * Quorum arithmetic (Raft, sections 5.3 and 6). A decision under joint consensus needs a majority
- * of the incoming *and* a majority of the outgoing voters; an empty half decides nothing. No
- * function here allocates: the commit index is computed for every acknowledgement of every shard.
+ * of the incoming *and* a majority of the outgoing voters; an empty half imposes no constraint. No
+ * function here allocates, because the commit index is computed for every acknowledgment of every
+ * shard.
  */
 import type { ReplicaId } from '../base/ids.ts'
 
@@ -26,7 +27,7 @@ export function majorityReached(
 ): number {
   const count = voters.length
   if (count === 0) return Infinity
-  // Insertion sort, ascending: groups are small, and nearly sorted input is the usual one.
+  // Ascending insertion sort: groups are small, and the input is usually nearly sorted.
   for (let i = 0; i < count; i++) {
     const value = reached(voters[i]!)
     let place = i
@@ -40,7 +41,7 @@ export function majorityReached(
   return scratch[count - majority]!
 }
 
-/** `majorityReached` in both halves. Infinity where there are no voters at all. */
+/** The minimum of `majorityReached` over both halves. Infinity if there are no voters at all. */
 export function quorumReached(voters: Voters, reached: (voter: ReplicaId) => number): number {
   return Math.min(
     majorityReached(voters.voters, reached),

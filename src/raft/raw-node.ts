@@ -1,8 +1,8 @@
 /**
- * The interface of the consensus core: one replica of one group, driven by its caller. Events go in
- * (`tick`, `step`, `propose` …), work comes out of `ready`. Nothing here waits, reads a clock or
- * does I/O; a call is complete when it returns, and the same calls with the same seed give the same
- * work.
+ * The interface of the Raft core, modeled on etcd/raft's `RawNode`: one replica of one group,
+ * driven by its caller. Events go in through `tick`, `step`, `propose` and similar methods, and
+ * work comes out of `ready`. The core is deterministic: it never blocks, reads a clock or does I/O,
+ * and the same calls with the same seed produce the same work.
  */
 import { assert } from '../base/assert.ts'
 import type { ReplicaId } from '../base/ids.ts'
@@ -44,7 +44,7 @@ import { becomeFollower } from './roles.ts'
 import { RaftState, type Role } from './state.ts'
 import { abortTransfer, askForSuccessor } from './transfer.ts'
 
-/** Why a message was not taken. */
+/** Why `step` rejected a message. */
 export type StepError =
   | 'proposal-dropped'
   | 'peer-not-found'
@@ -53,10 +53,10 @@ export type StepError =
    * The message is for another replica id: a former replica on this node, or one on another node.
    */
   | 'wrong-replica'
-  /** This replica takes no part in elections, or in nothing any more. */
+  /** This replica is passive and the message concerns an election, or the replica is retired. */
   | 'passive'
 
-/** The errors as etcd words them. */
+/** Error texts, worded as in etcd/raft. */
 export const STEP_ERROR_TEXTS: Readonly<Record<StepError, string>> = {
   'proposal-dropped': 'raft proposal dropped',
   'peer-not-found': 'raft: cannot step as peer not found',
@@ -65,19 +65,22 @@ export const STEP_ERROR_TEXTS: Readonly<Record<StepError, string>> = {
   passive: 'raft: the replica is passive',
 }
 
-/** Why a proposal was not taken. `uncommitted-limit`: try again when some have been applied. */
+/**
+ * Why a proposal was rejected. After `uncommitted-limit`, retry once some proposals have been
+ * applied.
+ */
 export type ProposeError = 'not-leader' | ProposalRefusal
 
 /**
  * Why a membership change was not proposed. `term-not-started`: no entry of this term is committed
- * yet; `not-applicable`: it does not fit the present membership, or another change is not applied
- * yet.
+ * yet. `not-applicable`: it is invalid for the current membership, or another change is not yet
+ * applied.
  */
 export type ConfChangeError = ProposeError | 'term-not-started' | 'not-applicable'
 
 /**
- * The place of a proposal in the log. The proposal is committed when the entry at `index` is
- * committed with this `term`.
+ * The log position of a proposal. The proposal is committed when the entry at `index` is committed
+ * with this `term`.
  */
 export interface Proposed {
   readonly index: number
@@ -90,7 +93,7 @@ export class RawNode {
   private passive = false
   private retired = false
 
-  /** A follower without a leader, in the state that `storage` remembers. */
+  /** Creates a follower without a leader from the state in `storage`. */
   constructor(config: RaftConfig, storage: LogStorage) {
     checkConfig(config)
     this.state = new RaftState(config, storage)
@@ -167,14 +170,17 @@ export class RawNode {
   }
 
   /**
-   * What the leader knows of every member, itself included, ascending by id. Only valid on a
-   * leader.
+   * The leader's progress for every member, including itself, in ascending order of id. Only valid
+   * on a leader.
    */
   get progress(): ReadonlyMap<ReplicaId, ProgressView> {
     return this.state.progress
   }
 
-  /** One tick has passed. `nowMs`: monotonic milliseconds, never falling from call to call. */
+  /**
+   * Advances the logical clock by one tick. `nowMs` is monotonic time in milliseconds and must
+   * never decrease.
+   */
   tick(nowMs: number): void {
     this.countTick(nowMs)
     this.campaignIfTimedOut()
@@ -186,23 +192,23 @@ export class RawNode {
     if (!this.passive) core.tick(this.state)
   }
 
-  /** The second half. It may come any time later. */
+  /** The second half of `tick`. It may be called at any later time. */
   campaignIfTimedOut(): void {
     if (this.isTimedOut) core.campaignAfterTimeout(this.state)
   }
 
-  /** Whether this replica has waited long enough for a leader, and may campaign. */
+  /** Whether the election timeout has elapsed and this replica may campaign. */
   get isTimedOut(): boolean {
     return !this.passive && core.isTimedOut(this.state)
   }
 
-  /** Whether it waits for votes or pre-votes, and will time out without them. */
+  /** Whether this replica is waiting for votes or pre-votes, and will time out without them. */
   get isCampaigning(): boolean {
     const { role, promotable } = this.state
     return !this.passive && promotable && (role === 'candidate' || role === 'pre-candidate')
   }
 
-  /** A message from another replica, or an answer of this replica's own storage. */
+  /** Handles a message from another replica, or a response from this replica's own storage. */
   step(incoming: Message, nowMs: number): StepError | undefined {
     this.observe(nowMs)
     const error = this.refusal(incoming)
@@ -210,7 +216,7 @@ export class RawNode {
     return core.step(this.state, incoming) ? undefined : 'proposal-dropped'
   }
 
-  /** Appends to the log if this replica leads. `data` must not change afterwards. */
+  /** Appends to the log if this replica is the leader. `data` must not change afterwards. */
   propose(data: Uint8Array): Proposed | ProposeError {
     return this.proposeEntry('normal', data)
   }
@@ -219,8 +225,7 @@ export class RawNode {
   proposeConfChange(change: ConfChange): Proposed | ConfChangeError {
     const { state } = this
     if (!state.isLeader) return 'not-leader'
-    // Two uncommitted changes of different terms could have disjoint majorities (see design
-    // docs/design/11-failures.md).
+    // Two uncommitted changes from different terms could have disjoint majorities.
     if (!state.committedInTerm) return 'term-not-started'
     if (!state.config.disableConfChangeValidation) {
       if (confChangeRefusal(state, change) !== undefined) return 'not-applicable'
@@ -231,16 +236,16 @@ export class RawNode {
   }
 
   /**
-   * A committed membership change is applied now. Returns the new membership, to be stored with the
-   * applied index.
+   * Applies a committed membership change. Returns the new membership, which the caller stores with
+   * the applied index.
    */
   applyConfChange(change: ConfChange): ConfState {
     return applyConfChange(this.state, change)
   }
 
   /**
-   * Campaigns now if this replica may: it must be a voter, must have granted no lease that still
-   * runs, and must have applied every committed membership change.
+   * Campaigns now if this replica is eligible: it must be a voter, must have granted no unexpired
+   * lease, and must have applied every committed membership change.
    */
   campaign(nowMs: number): void {
     this.observe(nowMs)
@@ -248,32 +253,33 @@ export class RawNode {
   }
 
   /**
-   * Asks the leader (perhaps this replica) to hand leadership to voter `to`. The leader tries for
-   * one election timeout.
+   * Asks the leader, which may be this replica, to transfer leadership to voter `to`. The leader
+   * tries for one election timeout.
    */
   transferLeader(to: ReplicaId): void {
     this.stepLocal(message('MsgTransferLeader', { from: to, to: this.state.id }))
   }
 
-  /** Stops trying to hand leadership over; proposals are taken again. */
+  /** Aborts a leader transfer, so that proposals are accepted again. */
   abortTransfer(): void {
     const { state } = this
     if (!state.isLeader || state.leadTransferee === NONE) return
     abortTransfer(state)
-    // Leaving a joint membership may have become due while the transfer refused proposals.
+    // Leaving a joint membership may have become due while the transfer blocked proposals.
     leaveJointIfDue(state)
   }
 
   /**
-   * For a leader that hears no quorum: it tells another voter to campaign, and gives up its lease.
+   * For a leader that receives no responses from a quorum: tells another voter to campaign, and
+   * forfeits the lease.
    */
   askForSuccessor(): void {
     if (this.state.isLeader) askForSuccessor(this.state)
   }
 
   /**
-   * Whether this replica should lead only where no other one can: it then campaigns two election
-   * timeouts later than the others. It still votes as usual.
+   * Sets a low election priority, for a replica that should lead only if no other can. It campaigns
+   * two election timeouts later than the others, but votes as usual.
    */
   setReluctant(reluctant: boolean): void {
     this.state.reluctant = reluctant
@@ -284,7 +290,10 @@ export class RawNode {
     this.stepLocal(message('MsgForgetLeader', { from: this.state.id, to: this.state.id }))
   }
 
-  /** Messages to `id` are being lost: send it one append at a time until it answers. */
+  /**
+   * Reports that messages to `id` are being lost. The leader then sends it one append at a time
+   * until it responds.
+   */
   reportUnreachable(id: ReplicaId): void {
     this.stepLocal(message('MsgUnreachable', { from: id, to: this.state.id }))
   }
@@ -298,16 +307,16 @@ export class RawNode {
   }
 
   /**
-   * Asks for a batch of linearizable reads. `context` comes back in `Ready.readStates` with the
-   * index to wait for. If this replica loses leadership first, no answer comes: the caller must
-   * watch term and role. Refused (false) unless this replica leads and has committed an entry of
-   * its term. Calls between two Readys share one heartbeat round.
+   * Starts ReadIndex for a batch of linearizable reads. `context` is returned in `Ready.readStates`
+   * with the index to wait for. If this replica loses leadership first, nothing is returned: the
+   * caller must watch the term and role. Returns false unless this replica is the leader and has
+   * committed an entry in its term. Calls between two Readys share one heartbeat round.
    */
   readIndex(context: number, nowMs: number): boolean {
     this.observe(nowMs)
     const { state } = this
     if (!state.committedInTerm) return false
-    // A queued round will do: its heartbeats have not left yet, so they leave after this call.
+    // A queued round is sufficient, because its heartbeats are sent after this call.
     if (!state.roundQueued) beginRound(state)
     state.rounds.addRead(context, state.log.committed)
     countAnswers(state)
@@ -315,9 +324,9 @@ export class RawNode {
   }
 
   /**
-   * Whether this leader may serve reads of its applied state. To be asked *after* the value was
-   * read: the process may have been paused in between.
-   * @param clockStepMs when the monotonic clock last may have stood still
+   * Whether this leader may serve lease reads from its applied state. Check it *after* reading the
+   * value, because the process may have been paused in between.
+   * @param clockStepMs the last time at which the monotonic clock may have stopped
    */
   hasLease(nowMs: number, clockStepMs = -Infinity): boolean {
     const { state } = this
@@ -331,8 +340,8 @@ export class RawNode {
   }
 
   /**
-   * Whether this leader has led in the last election timeout, as a quorum knows. A process that
-   * stood still goes on as a leader for a moment, however long ago another one was elected.
+   * Whether a quorum has confirmed this leader within the last election timeout. A process that
+   * resumes from a pause briefly still considers itself leader, however long ago it was replaced.
    * @param clockStepMs as for `hasLease`
    */
   ledLately(nowMs: number, clockStepMs: number): boolean {
@@ -342,15 +351,15 @@ export class RawNode {
 
   // ---- coalesced heartbeats (coalesced-heartbeats.ts)
 
-  /** Begins a heartbeat round if this replica leads; `takeHeartbeats` follows. */
+  /** Starts a heartbeat round if this replica is the leader. Call `takeHeartbeats` next. */
   beginRound(nowMs: number): void {
     this.observe(nowMs)
     if (this.state.isLeader) beginRound(this.state)
   }
 
   /**
-   * Number of the round that `beginRound` or `readIndex` has begun and `takeHeartbeats` has not
-   * taken; 0 = none.
+   * The round that `beginRound` or `readIndex` has started and `takeHeartbeats` has not yet taken;
+   * 0 = none.
    */
   get roundToTake(): number {
     return this.state.roundQueued ? this.state.rounds.last : 0
@@ -361,23 +370,25 @@ export class RawNode {
   }
 
   /**
-   * A heartbeat to this replica. True: answer it with its round and this term. False: `step` it as
-   * a message.
+   * Handles a coalesced heartbeat. If this returns true, respond with its round and this term.
+   * Otherwise pass it to `step` as a message.
    */
   receiveHeartbeat(from: ReplicaId, term: number, commit: number, nowMs: number): boolean {
     this.observe(nowMs)
     return receiveHeartbeat(this.state, from, term, commit)
   }
 
-  /** The answer to a heartbeat of this replica. False: `step` it as a message. */
+  /**
+   * Handles a coalesced heartbeat response. If this returns false, pass it to `step` as a message.
+   */
   receiveHeartbeatAnswer(from: ReplicaId, term: number, round: number, nowMs: number): boolean {
     this.observe(nowMs)
     return receiveHeartbeatAnswer(this.state, from, term, round)
   }
 
   /**
-   * A passive replica neither leads nor campaigns nor votes. It follows a leader that others have
-   * elected.
+   * A passive replica does not lead, campaign or vote. It only follows a leader that the others
+   * have elected.
    */
   setPassive(passive: boolean): void {
     const { state } = this
@@ -385,22 +396,22 @@ export class RawNode {
     if (passive && state.role !== 'follower') becomeFollower(state, state.term, NONE)
   }
 
-  // ---- the end of a group
+  // ---- recovery from a lost majority
 
   /**
-   * The group has lost its majority for good, and another one takes its place
-   * (docs/design/06-placement.md "Lost majority"). From now on this replica neither leads, votes
-   * nor takes anything from other replicas.
+   * Permanently takes this replica out of its group, which has lost its majority and is being
+   * replaced by a new group. From now on the replica does not lead, vote or accept messages from
+   * other replicas.
    */
   retire(): void {
     this.retired = this.passive = true
-    // Nobody must look for the leader where this replica followed one.
+    // Forget the leader, so that no request is redirected to it.
     becomeFollower(this.state, this.state.term, NONE)
   }
 
   /**
-   * Everything in the log of this replica, which has retired, counts as committed: the new group
-   * begins with it. Other replicas may have had other entries there.
+   * Treats the whole log of a retired replica as committed, as the starting state of the
+   * replacement group. Other replicas may have had different entries at the same indexes.
    */
   commitAll(): void {
     const { log } = this.state
@@ -408,37 +419,40 @@ export class RawNode {
     log.commitTo(log.lastIndex)
   }
 
-  // ---- rest (rest.ts)
+  // ---- hibernation (hibernation.ts)
 
   /**
-   * Whether this replica leads and all members hold everything, but for a minority that is `away`.
-   * Then the leader may ask them to rest, and may rest after them.
+   * Whether this replica is the leader and all members are caught up, except for a minority that is
+   * `unreachable`. If so, the leader may ask its followers to hibernate, and then hibernate itself.
    */
   leaderMayRest(away: readonly ReplicaId[] = []): boolean {
     return leaderMayRest(this.state, away) && !this.assembler.hasReady
   }
 
   /**
-   * Whether this replica follows `leader` and holds everything up to `commit`, the end of the
+   * Whether this replica follows `leader` and has everything up to `commit`, the end of the
    * leader's log.
    */
   followerMayRest(leader: ReplicaId, commit: number): boolean {
     return followerMayRest(this.state, leader, commit)
   }
 
-  /** No tick comes until `wakeUp`, and a leader loses its lease. Everything else works as usual. */
+  /**
+   * Declares that no ticks arrive until `wakeUp`. A leader loses its lease; everything else works
+   * as usual.
+   */
   fallAsleep(): void {
     fallAsleep(this.state)
   }
 
-  /** Ticks come again. */
+  /** Declares that ticks resume. */
   wakeUp(): void {
     wakeUp(this.state)
   }
 
   /**
-   * Ticks come again to a follower, and its leader's node is dead. One replica should be the heir:
-   * it campaigns before the others.
+   * Wakes a follower whose leader's node is down. Exactly one replica should be the designated
+   * successor, which campaigns before the others.
    */
   succeed(isHeir: boolean): void {
     succeed(this.state, isHeir)
@@ -447,8 +461,8 @@ export class RawNode {
   // ----
 
   /**
-   * Storage has read the entries for which it answered `fetching`: send and apply them. Cheap if
-   * none were waited for.
+   * Called when storage has loaded the entries for which it returned `fetching`, so that they can
+   * be sent and applied. Cheap if nothing was waiting.
    */
   entriesFetched(): void {
     const { state } = this
@@ -468,12 +482,14 @@ export class RawNode {
     return this.assembler.take()
   }
 
-  /** Synchronous storage only: the work of the last Ready is done. */
+  /** Signals that the last Ready has been processed. For synchronous storage only. */
   advance(): void {
     for (const answer of this.assembler.takeAdvance()) core.step(this.state, answer)
   }
 
-  /** Overrides the drawn election timeout until the next reset; for scripts and simulations. */
+  /**
+   * Overrides the randomized election timeout until the next reset. For scripts and simulations.
+   */
   setRandomizedElectionTimeout(ticks: number): void {
     assert(ticks >= 1, `election timeout of ${ticks} ticks`)
     this.state.randomizedElectionTicks = ticks
@@ -490,7 +506,7 @@ export class RawNode {
     core.step(this.state, local)
   }
 
-  /** Why the message may not come from another replica; undefined if it may. */
+  /** Returns why `step` must reject the message, or undefined if it is acceptable. */
   private refusal({ type, from, to }: Message): StepError | undefined {
     const { state } = this
     if (to !== state.id) return 'wrong-replica'
@@ -520,7 +536,7 @@ export class RawNode {
 
   private observe(nowMs: number): void {
     const { state } = this
-    assert(nowMs >= state.nowMs, () => `time falls from ${state.nowMs} to ${nowMs}`)
+    assert(nowMs >= state.nowMs, () => `time went backward from ${state.nowMs} to ${nowMs}`)
     state.nowMs = nowMs
     // This is the first reading of the clock. A lease granted just before the restart ends one
     // election timeout from now at the latest.

@@ -1,26 +1,27 @@
 /**
- * Heartbeat rounds, and the two ways to read that depend on them (thesis, section 6.4; design
- * docs/design/02-raft.md "Reads").
+ * Heartbeat rounds, and the two kinds of linearizable read that depend on them (thesis, section
+ * 6.4).
  *
- * Rounds are numbered from 1 in each term of a leader; the number travels in every heartbeat and
- * comes back in its answer. A round that a quorum has answered proves that no later leader had been
- * elected when the round *began*:
+ * A round is one heartbeat broadcast. Rounds are numbered from 1 in each term; every heartbeat
+ * carries the number, and its response echoes it. A round that a quorum has acknowledged proves
+ * that no later leader had been elected when the round *started*:
  *
- * - **ReadIndex**: a read may be served at the commit index of its arrival once a round that began
- *   at or after its arrival is answered. A new leader knows no commit index of its own before an
- *   entry of its term is committed.
- * - **Lease**: a replica that answers promises not to vote for an election timeout after it
- *   *received* the heartbeat. So the leader may serve until (begin of the newest answered round) +
- *   election timeout − margin, on its monotonic clock. If that clock may have stood still since
- *   (a suspended machine), the round grants no lease, whenever its responses arrive.
+ * - **ReadIndex**: a read may be served at the commit index of its arrival, once a round that
+ *   started at or after its arrival is acknowledged. A new leader does not know the commit index
+ *   until an entry of its term is committed.
+ * - **Lease**: a replica that acknowledges a heartbeat promises not to vote for one election
+ *   timeout after it *received* it. The leader may therefore serve reads until (start of the latest
+ *   acknowledged round) + election timeout − margin, on its monotonic clock. If that clock may have
+ *   stopped since (a suspended machine), the round grants no lease, no matter when its responses
+ *   arrive.
  *
- * A leader that tells another replica to campaign gives up its lease for the rest of the term,
- * because such an election ignores the promises.
+ * A leader that sends `MsgTimeoutNow` forfeits its lease for the rest of the term, because the
+ * resulting election ignores these promises.
  */
 
 /** A batch of reads that may now be served, as soon as `index` is applied. */
 export interface ReadState {
-  /** The caller's name for the batch. */
+  /** The caller's identifier for the batch. */
   readonly context: number
   readonly index: number
 }
@@ -30,18 +31,18 @@ interface PendingRead extends ReadState {
 }
 
 /**
- * Begin times are kept for this many rounds. An answer to an older round proves liveness but
- * extends no lease.
+ * Number of rounds whose start times are kept. A response to an older round proves liveness but
+ * does not extend the lease.
  */
 const REMEMBERED_ROUNDS = 64
 
 export class HeartbeatRounds {
   /** Number of the newest round; 0 before the first of this term. */
   last = 0
-  /** Newest round that a quorum has answered. */
+  /** The latest round that a quorum has acknowledged. */
   private answered = 0
   private leaseForfeited = false
-  /** Rounds before this one extend no lease. */
+  /** Rounds before this one do not extend the lease. */
   private leaseFrom = 0
   private pending: PendingRead[] = []
   private readonly beganMs: number[] = []
@@ -55,7 +56,7 @@ export class HeartbeatRounds {
     if (this.pending.length > 0) this.pending = []
   }
 
-  /** Begins a round; its heartbeats leave after this. */
+  /** Starts a round. Its heartbeats must be sent after this call. */
   begin(nowMs: number): number {
     this.last++
     this.beganMs[this.last % REMEMBERED_ROUNDS] = nowMs
@@ -63,19 +64,20 @@ export class HeartbeatRounds {
   }
 
   /**
-   * A quorum of the *present* membership has answered `round`. The number may fall when the
-   * membership changes, because a lease that the old voters granted does not bind the new ones.
+   * Records that a quorum of the *current* membership has acknowledged `round`. The number may
+   * decrease when the membership changes, because a lease granted by the old voters does not bind
+   * the new ones.
    */
   setAnswered(round: number): void {
     this.answered = Math.min(round, this.last)
   }
 
-  /** Notes a read that waits for the answers to the newest round. */
+  /** Queues a read until the latest round is acknowledged. */
   addRead(context: number, index: number): void {
     this.pending.push({ context, index, round: this.last })
   }
 
-  /** Moves every read whose round is answered to `into`, in order of arrival. */
+  /** Moves every read whose round is acknowledged to `into`, in arrival order. */
   takeAnswered(into: ReadState[]): void {
     if (this.pending.length === 0) return
     let count = 0
@@ -87,19 +89,20 @@ export class HeartbeatRounds {
     return this.pending.length > 0
   }
 
-  /** There is no lease for the rest of this term. */
+  /** Gives up the lease for the rest of this term. */
   forfeitLease(): void {
     this.leaseForfeited = true
   }
 
-  /** There is no lease until a round that begins after this is answered. */
+  /** Invalidates the lease until a round that starts after this call is acknowledged. */
   dropLease(): void {
     this.leaseFrom = this.last + 1
   }
 
   /**
-   * Whether a lease of `durationMs` from the begin of the newest answered round holds at `nowMs`.
-   * @param clockStepMs rounds that began at or before this time do not count
+   * Whether a lease of `durationMs` from the start of the latest acknowledged round is valid at
+   * `nowMs`.
+   * @param clockStepMs rounds that started at or before this time do not count
    */
   leaseHolds(nowMs: number, durationMs: number, clockStepMs: number): boolean {
     if (this.leaseForfeited || this.answered < this.leaseFrom) return false
@@ -107,8 +110,8 @@ export class HeartbeatRounds {
   }
 
   /**
-   * Whether a quorum has answered a round that began less than `withinMs` before `nowMs`, and after
-   * `clockStepMs`.
+   * Whether a quorum has acknowledged a round that started less than `withinMs` before `nowMs`, and
+   * after `clockStepMs`.
    */
   isAnswered(nowMs: number, withinMs: number, clockStepMs: number): boolean {
     const round = this.answered

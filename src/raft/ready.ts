@@ -1,19 +1,19 @@
 /**
- * The work that a core hands to its caller. The caller
+ * `Ready`: the batch of work that the core gives its caller, as in etcd/raft. The caller
  *
- * 1. persists `hardState`, `snapshot` (in place of the whole log) and then `entries`, synced if
+ * 1. persists `hardState`, `snapshot` (replacing the whole log) and then `entries`, with a sync if
  *    `mustSync`,
- * 2. sends `messages`; with synchronous storage only after step 1. Only a leader's appends may
- *    leave before (thesis, section 10.2.1): its disk has the term already, so it cannot be elected
- *    in that term again,
+ * 2. sends `messages`; with synchronous storage only after step 1. Only a leader's appends may be
+ *    sent earlier (thesis, section 10.2.1): its term is already durable, so it cannot be elected in
+ *    that term again,
  * 3. applies `committedEntries` in order, calling `applyConfChange` for every membership change,
- * 4. with synchronous storage, calls `advance` before it asks for the next Ready.
+ * 4. with synchronous storage, calls `advance` before requesting the next Ready.
  *
- * With asynchronous storage steps 1 and 3 travel as `MsgStorageAppend` and `MsgStorageApply` in
- * `messages`, in order, to `APPEND_THREAD` and `APPLY_THREAD`. Each carries the messages to deliver
- * (or to step back into this core) when its work is durable or applied; the fields of the Ready
- * itself are then for information only. Any number of Readys may be outstanding. A
- * `MsgStorageAppend` names a hard state if its term, vote or commit is not zero. `LogWrites`
+ * With asynchronous storage, steps 1 and 3 are emitted in `messages`, in order, as
+ * `MsgStorageAppend` to `APPEND_THREAD` and `MsgStorageApply` to `APPLY_THREAD`. Each carries the
+ * messages to deliver (or to step back into this core) once its work is durable or applied; the
+ * Ready's own fields are then informational. Any number of Readys may be outstanding. A
+ * `MsgStorageAppend` carries a hard state if its term, vote or commit is nonzero. `LogWrites`
  * (log-writes.ts) decides what has to be written.
  */
 import { assert } from '../base/assert.ts'
@@ -67,10 +67,13 @@ export class ReadyAssembler {
   private reportedTerm: number
   private reportedVote: ReplicaId
   private reportedCommit: number
-  /** Synchronous storage only: what `advance` steps; undefined while no Ready is outstanding. */
+  /**
+   * The messages that `advance` will step; undefined while no Ready is outstanding. For synchronous
+   * storage only.
+   */
   private toAdvance: Message[] | undefined
 
-  /** The present values of `state` count as reported. */
+  /** The current values of `state` count as already reported. */
   constructor(state: RaftState) {
     this.state = state
     this.isAsync = state.config.asyncStorageWrites
@@ -124,7 +127,7 @@ export class ReadyAssembler {
     }
   }
 
-  /** The caller has done the outstanding Ready. Returns the messages to step, in order. */
+  /** Completes the outstanding Ready. Returns the messages to step, in order. */
   takeAdvance(): readonly Message[] {
     assert(!this.isAsync, 'advance with asynchronous storage')
     assert(this.toAdvance !== undefined, 'advance without a Ready')
@@ -202,13 +205,16 @@ export class ReadyAssembler {
     return { term, vote, commit: log.committed }
   }
 
-  /** The acknowledgement that everything handed out so far is durable, this Ready included. */
+  /**
+   * Builds the acknowledgment that all storage work emitted so far, including this Ready's, is
+   * durable.
+   */
   private storageAnswer(snapshot: Snapshot | undefined): Message | undefined {
     const { log, id, term } = this.state
     const hasEntries = log.unstable.length > 0
     if (!hasEntries && snapshot === undefined) return undefined
-    // The term lets the core recognise an answer that is older than another leader's entries (the
-    // ABA problem).
+    // The term lets the core recognize a response that predates another leader's entries (the ABA
+    // problem).
     return storageAppendAnswer(
       id,
       term,

@@ -1,7 +1,7 @@
 /**
- * Membership changes take effect when they are *applied*, as in etcd, not when they are appended,
- * as in the thesis. To stay safe, a replica does not campaign while a committed change is
- * unapplied.
+ * Applies membership changes. As in etcd/raft, they take effect when they are *applied*, not when
+ * they are appended as in the thesis. For safety, a replica does not campaign while a committed
+ * change is unapplied.
  */
 import { AssertionError } from '../base/assert.ts'
 import type { ConfChange } from './conf-change.ts'
@@ -16,8 +16,8 @@ import type { RaftState } from './state.ts'
 import { abortTransfer } from './transfer.ts'
 
 /**
- * Applies a committed change. If it does not fit, it was proposed without a check: a bug that hits
- * every replica alike.
+ * Applies a committed change. An invalid one must have been proposed without validation, which is a
+ * bug and fails identically on every replica.
  */
 export function applyConfChange(state: RaftState, change: ConfChange): ConfState {
   const result = changeMembership(state, change, (id) => state.newProgress(id))
@@ -28,7 +28,7 @@ export function applyConfChange(state: RaftState, change: ConfChange): ConfState
   return state.conf
 }
 
-/** Takes over the membership of a received snapshot. */
+/** Adopts the membership of a received snapshot. */
 export function restoreMembership(state: RaftState, conf: ConfState): void {
   switchMembership(
     state,
@@ -37,11 +37,11 @@ export function restoreMembership(state: RaftState, conf: ConfState): void {
 }
 
 /**
- * Everything up to `index` is applied. `bytes` is the size of the entries that had been handed out
- * for it.
+ * Records that everything up to `index` is applied. `bytes` is the size of the released entries
+ * that this covers.
  */
 export function appliedTo(state: RaftState, index: number, bytes: number): void {
-  // The apply thread may answer after a snapshot has raised the applied index further.
+  // The apply thread may respond after a snapshot has advanced the applied index further.
   state.log.appliedTo(Math.max(index, state.log.applied), bytes)
   leaveJointIfDue(state)
 }
@@ -50,12 +50,12 @@ function switchMembership(state: RaftState, membership: Membership): void {
   state.setMembership(membership)
   state.info(() => `${hexId(state.id)} switched to configuration ${describeConf(state.conf)}`)
   if (!state.isLeader) return
-  // Count the heartbeat answers anew: those of removed voters no longer count, and are no longer
+  // Recount the heartbeat responses: those of removed voters no longer count, and are no longer
   // needed.
   countAnswers(state)
   if (!isVoter(state.conf, state.id)) {
-    // A leader that is no voter may lead until the other replicas know the change, but no longer
-    // than needed (thesis, 4.2.2).
+    // A leader that is no longer a voter may lead until the other replicas know of the change, but
+    // no longer than necessary (thesis, section 4.2.2).
     if (state.config.stepDownOnRemoval) becomeFollower(state, state.term, NONE)
     return
   }

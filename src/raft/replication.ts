@@ -1,6 +1,6 @@
 /**
- * The leader's sending side: appends, heartbeats, snapshots for peers that need entries before the
- * log's start, and the commit rule. Peers are always visited in ascending order of id.
+ * The sending side of replication: appends, heartbeats, snapshots for peers that need compacted
+ * entries, and the commit rule. Peers are always visited in ascending order of id.
  */
 import { dataBytes } from './entry-size.ts'
 import { describeProgress, hexId } from './describe.ts'
@@ -9,7 +9,7 @@ import type { Entry, EntryType } from './messages.ts'
 import type { Progress } from './progress.ts'
 import type { RaftState } from './state.ts'
 
-/** An entry that has no place in a log yet. */
+/** An entry that has no index or term yet. */
 export interface Proposal {
   readonly type: EntryType
   readonly data: Uint8Array
@@ -35,13 +35,13 @@ export function appendOwn(state: RaftState, proposals: readonly Proposal[]): boo
   }
   state.uncommittedBytes += bytes
   log.append(entries)
-  // The leader's own acknowledgement counts once its own disk has the entries, not before (thesis,
-  // section 10.2.1).
+  // The leader's own acknowledgment counts only once the entries are on its disk (thesis, section
+  // 10.2.1).
   state.sendAfterAppend(appendAccepted(state.id, state.id, state.term, index))
   return true
 }
 
-/** Raises the commit index if a quorum holds more. Returns whether it did. */
+/** Advances the commit index to what a quorum has stored. Returns whether it advanced. */
 export function maybeCommit(state: RaftState): boolean {
   const { log } = state
   const index = state.quorumMatch()
@@ -68,7 +68,8 @@ export function sendPending(state: RaftState, peer: Progress): void {
 }
 
 /**
- * Sends one append, or a snapshot where the entries are gone. Returns whether something was sent.
+ * Sends one append, or a snapshot if the entries have been compacted. Returns whether anything was
+ * sent.
  */
 export function sendAppend(state: RaftState, peer: Progress, allowEmpty: boolean): boolean {
   if (peer.paused) return false
@@ -79,7 +80,7 @@ export function sendAppend(state: RaftState, peer: Progress, allowEmpty: boolean
   const windowFull = peer.state === 'replicate' && peer.inflights.full
   const entries = windowFull ? NO_ENTRIES : log.entriesFrom(peer.next, state.config.maxMessageBytes)
   if (entries === 'compacted') return sendSnapshot(state, peer)
-  // The next heartbeat answer tries again, or `entriesFetched` when the entries have been read.
+  // Retried on the next heartbeat response, or by `entriesFetched` once the entries are loaded.
   if (entries === 'fetching') return false
   if (entries.length === 0 && !allowEmpty) return false
   const { committed } = log
@@ -91,7 +92,7 @@ export function sendAppend(state: RaftState, peer: Progress, allowEmpty: boolean
   return true
 }
 
-/** Sends heartbeats of the newest round to every peer, learners too. */
+/** Sends the heartbeats of the latest round to all peers, including learners. */
 export function broadcastHeartbeat(state: RaftState, round: number): void {
   for (const peer of state.peers) {
     if (peer.id === state.id) continue
@@ -100,9 +101,9 @@ export function broadcastHeartbeat(state: RaftState, round: number): void {
   }
 }
 
-/** The commit index that a heartbeat to `peer` carries; it counts as sent. */
+/** Returns the commit index for a heartbeat to `peer`, and records it as sent. */
 export function heartbeatCommit(state: RaftState, peer: Progress): number {
-  // Never beyond what the peer is known to hold: a heartbeat does not check that the logs agree.
+  // Never exceed the peer's match index: a heartbeat does not check that the logs match.
   const commit = Math.min(peer.match, state.log.committed)
   peer.sentCommit = commit
   return commit

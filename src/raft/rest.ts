@@ -1,11 +1,11 @@
 /**
- * When the replicas of an idle group may rest, without ticks and heartbeats, and how they wake up
- * (docs/design/02-raft.md "Hibernation").
+ * Hibernation of idle Raft groups (like TiKV's hibernated regions or CockroachDB's quiescence):
+ * when replicas may stop ticking and exchanging heartbeats, and how they wake up.
  *
- * A resting replica gets no ticks. A follower wakes with the silent ticks that it had counted
- * before, or with more if its node noticed that the leader's node is silent. A resting leader has
- * no lease, and does not know whether it still leads. So a read needs a heartbeat round, and a
- * write needs a quorum as always.
+ * A hibernating replica receives no ticks. A follower wakes with the election ticks that it had
+ * already counted, or with more if its node has detected that the leader's node is unresponsive. A
+ * hibernating leader has no lease and does not know whether it is still the leader, so a read needs
+ * a heartbeat round, and a write needs a quorum as always.
  */
 import type { ReplicaId } from '../base/ids.ts'
 import { isJoint } from './membership.ts'
@@ -15,9 +15,9 @@ import { quorumVote } from './quorum.ts'
 import type { RaftState } from './state.ts'
 
 /**
- * Whether a leader's group may rest: every entry is applied here and known to be on every member,
- * and no read or transfer is pending. A minority that is away may lack entries: the caller must
- * wake the group when one of them is back.
+ * Whether a leader's group may hibernate: every entry is applied locally and replicated to every
+ * member, and no read or transfer is pending. An `unreachable` minority may lack entries; the
+ * caller must wake the group when one of those replicas returns.
  */
 export function leaderMayRest(state: RaftState, away: readonly ReplicaId[]): boolean {
   const { log, id } = state
@@ -31,7 +31,7 @@ export function leaderMayRest(state: RaftState, away: readonly ReplicaId[]): boo
   return away.length === 0 || quorumVote(state.conf, (voter) => !away.includes(voter)) === 'won'
 }
 
-/** Whether a follower of `leader` may rest. `commit` is the last index of the leader's log. */
+/** Whether a follower of `leader` may hibernate. `commit` is the last index of the leader's log. */
 export function followerMayRest(state: RaftState, leader: ReplicaId, commit: number): boolean {
   const { log } = state
   return (
@@ -47,7 +47,7 @@ export function fallAsleep(state: RaftState): void {
   state.rounds.dropLease()
 }
 
-/** The time asleep is no silence of the leader. */
+/** Resumes after hibernation. Time spent hibernating does not count toward any timeout. */
 export function wakeUp(state: RaftState): void {
   if (!state.isLeader) return
   // Give the leader a full election timeout to find out whether it has a quorum.
@@ -58,13 +58,14 @@ export function wakeUp(state: RaftState): void {
 }
 
 /**
- * Wakes a follower whose leader's node is dead. A node may lead thousands of groups: if their
- * replicas drew lots as usual, some would campaign at the same time again and again. So the heir
- * campaigns with the next tick, and the others only if nobody was elected in an election timeout.
+ * Wakes a follower whose leader's node is down. A node may lead thousands of groups, and with the
+ * usual randomized timeouts some of them would split the vote repeatedly. So the designated
+ * successor campaigns on the next tick, and the others only if no leader is elected within an
+ * election timeout.
  */
 export function succeed(state: RaftState, isHeir: boolean): void {
   const { electionTicks, random } = state.config
-  // It owes the dead leader nothing any more, and may vote for another one.
+  // Treat the failed leader's timeout as elapsed, so that this replica may vote for another.
   state.electionElapsed = Math.max(state.electionElapsed, electionTicks)
   state.randomizedElectionTicks = isHeir
     ? electionTicks
@@ -72,12 +73,12 @@ export function succeed(state: RaftState, isHeir: boolean): void {
 }
 
 /**
- * A candidate has a shorter log than this replica. If this one has left the first try to an heir,
- * it waits no longer: it may be the only one that can be elected.
+ * Called when a candidate's log is behind this replica's. If this replica was deferring to a
+ * designated successor, it stops waiting: it may be the only electable one.
  */
 export function passOverHeir(state: RaftState): void {
   const { electionTicks } = state.config
-  // Only `succeed` sets so long a timeout.
+  // Only `wakeForFailover` sets a timeout this long.
   const waitsForHeir = state.randomizedElectionTicks >= 2 * electionTicks
   if (waitsForHeir) state.randomizedElectionTicks = electionTicks
 }

@@ -1,13 +1,13 @@
-/** How a replica leaves one role for another, except for becoming leader (Raft, figure 4). */
+/** Role transitions (Raft, figure 4), except the transition to leader, which is in leader.ts. */
 import { assert } from '../base/assert.ts'
 import type { ReplicaId } from '../base/ids.ts'
 import { hexId } from './describe.ts'
 import { NONE } from './messages.ts'
 import type { RaftState } from './state.ts'
 
-/** Forgets everything that belongs to the role or, if `term` is new, to the term. */
+/** Clears all role-specific state, and the vote if `term` is new. */
 export function reset(state: RaftState, term: number): void {
-  assert(term >= state.term, () => `term falls from ${state.term} to ${term}`)
+  assert(term >= state.term, () => `term went backward from ${state.term} to ${term}`)
   if (term !== state.term) {
     state.term = term
     state.vote = NONE
@@ -37,16 +37,19 @@ export function becomeFollower(state: RaftState, term: number, lead: ReplicaId):
 }
 
 export function becomeCandidate(state: RaftState): void {
-  assert(state.role !== 'leader', 'a leader became candidate')
+  assert(state.role !== 'leader', 'invalid transition from leader to candidate')
   reset(state, state.term + 1)
   state.role = 'candidate'
   state.vote = state.id
   state.info(() => `${hexId(state.id)} became candidate at term ${state.term}`)
 }
 
-/** A pre-vote changes neither term nor vote, and the timers run on (thesis, section 9.6). */
+/**
+ * A pre-vote changes neither the term nor the vote, and the timers keep running (thesis, section
+ * 9.6).
+ */
 export function becomePreCandidate(state: RaftState): void {
-  assert(state.role !== 'leader', 'a leader became pre-candidate')
+  assert(state.role !== 'leader', 'invalid transition from leader to pre-candidate')
   state.votes.clear()
   state.lead = NONE
   state.role = 'pre-candidate'

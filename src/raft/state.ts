@@ -1,11 +1,12 @@
 /**
- * Everything one replica's core knows, and the two outgoing queues. The rules that change it are in
- * the files of the roles; this file only keeps the fields consistent with each other.
+ * The complete state of one replica's Raft core, including its two outgoing message queues. The
+ * transition rules are in the files of the roles; this file only keeps the fields consistent with
+ * each other.
  *
- * A message goes into `queueNow` if it may leave at once, and into `queueAfterAppend` if it
- * promises something that must be durable first: votes, requests for them and acknowledgements of
- * appends, also those to itself (Raft, figure 2: "persistent state … updated on stable storage
- * before responding").
+ * A message goes into `queueNow` if it may be sent immediately, and into `queueAfterAppend` if it
+ * depends on state that must be durable first: votes, vote requests and append acknowledgments,
+ * including those that a replica sends to itself (Raft, figure 2: "persistent state … updated on
+ * stable storage before responding").
  */
 import { RareMap } from '../base/rare-map.ts'
 import { assert } from '../base/assert.ts'
@@ -38,12 +39,12 @@ export class RaftState {
   vote: ReplicaId = NONE
   lead: ReplicaId = NONE
   role: Role = 'follower'
-  /** Answers to this candidate's (or pre-candidate's) requests. */
+  /** The vote responses that this candidate or pre-candidate has received. */
   readonly votes = new RareMap<ReplicaId, boolean>()
 
   conf: ConfState
   progress: ReadonlyMap<ReplicaId, Progress>
-  /** The values of `progress`, in ascending order of id: for loops without garbage. */
+  /** The values of `progress` in ascending order of id, for allocation-free iteration. */
   peers: readonly Progress[]
 
   electionElapsed = 0
@@ -51,13 +52,13 @@ export class RaftState {
   randomizedElectionTicks = 0
   /** Number of campaigns since this replica last knew a leader. */
   campaigns = 0
-  /** This replica should lead only where no other one can. */
+  /** Whether this replica should lead only if no other can. */
   reluctant = false
   /** Time of the newest event, in monotonic milliseconds. */
   nowMs = 0
   /**
-   * Until this time the replica elects no other one: it answered a heartbeat whose sender may hold
-   * a lease.
+   * Until this time the replica elects no other: it has acknowledged a heartbeat whose sender may
+   * hold a lease.
    */
   promisedUntilMs = -Infinity
 
@@ -69,15 +70,15 @@ export class RaftState {
   /** Data bytes of proposals of this term that are not applied yet. */
   uncommittedBytes = 0
 
-  /** A snapshot that must wait until the membership changes handed out before it are applied. */
+  /** A snapshot that waits until the membership changes released before it have been applied. */
   heldSnapshot: Message | undefined = undefined
 
   queueNow: Message[] = []
   queueAfterAppend: Message[] = []
   readStates: ReadState[] = []
   /**
-   * True while the heartbeats of a begun round are still in `queueNow`, or the caller has not taken
-   * them.
+   * True while the heartbeats of a started round are still in `queueNow`, or have not been taken by
+   * the caller.
    */
   roundQueued = false
 
@@ -101,8 +102,8 @@ export class RaftState {
   }
 
   /**
-   * The progress entry of a member that is added now. Its next index is the end of the leader's own
-   * log, as in etcd.
+   * Creates the progress entry of a newly added member. Its next index is the leader's last index,
+   * as in etcd/raft.
    */
   newProgress(id: ReplicaId): Progress {
     return new Progress(id, Math.max(this.log.lastIndex, 1), {
@@ -124,12 +125,12 @@ export class RaftState {
     return isVoter(this.conf, this.id) && this.log.unstable.snapshot === undefined
   }
 
-  /** The highest index that a quorum (of each half) holds, as far as the leader knows. */
+  /** The highest index that a quorum of each half is known to have stored. */
   quorumMatch(): number {
     return quorumReached(this.conf, this.matchOf)
   }
 
-  /** The newest heartbeat round that a quorum has answered. */
+  /** The latest heartbeat round that a quorum has acknowledged. */
   quorumRound(): number {
     return quorumReached(this.conf, this.answeredRoundOf)
   }
@@ -154,7 +155,7 @@ export class RaftState {
   }
 
   sendNow(outgoing: Message): void {
-    assert(outgoing.to !== this.id, () => `${outgoing.type} to oneself`)
+    assert(outgoing.to !== this.id, () => `${outgoing.type} addressed to its sender`)
     this.queueNow.push(outgoing)
   }
 

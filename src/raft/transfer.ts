@@ -1,4 +1,4 @@
-/** Handing leadership over on purpose (thesis, section 3.10). */
+/** Leadership transfer (thesis, section 3.10). */
 import type { ReplicaId } from '../base/ids.ts'
 import { hexId } from './describe.ts'
 import { isVoter } from './membership.ts'
@@ -56,16 +56,17 @@ export function transferLeader(state: RaftState, target: Progress): void {
 }
 
 /**
- * Accepts proposals again. If the election was already ordered, the leader does not get its lease
- * back.
+ * Accepts proposals again. If `MsgTimeoutNow` was already sent, the leader does not regain its
+ * lease.
  */
 export function abortTransfer(state: RaftState): void {
   state.leadTransferee = NONE
 }
 
 /**
- * Tells the voter with the longest known log to campaign at once. The leader cannot wait for it to
- * catch up, because no answers arrive here. If its log is too short, it is not elected.
+ * Tells the voter with the highest match index to campaign immediately. The leader cannot wait for
+ * it to catch up, because it is receiving no responses. If that voter's log is too short, it loses
+ * the election.
  */
 export function askForSuccessor(state: RaftState): void {
   let heir: Progress | undefined
@@ -76,7 +77,7 @@ export function askForSuccessor(state: RaftState): void {
   if (heir !== undefined) sendTimeoutNow(state, heir.id)
 }
 
-/** Tells a follower to campaign at once. */
+/** Tells a follower to campaign immediately. */
 export function sendTimeoutNow(state: RaftState, to: ReplicaId): void {
   state.rounds.forfeitLease()
   state.send('MsgTimeoutNow', { to })

@@ -1,11 +1,11 @@
 /**
- * The tail of the log that is not known to be durable yet, and a received snapshot that is not
- * installed yet.
+ * The unstable part of the log, as in etcd/raft: the entries that are not yet known to be durable,
+ * and a received snapshot that is not yet installed.
  *
- * Entries stay here until storage has acknowledged them, even after they were handed out for
- * writing: `inProgress` is the end (exclusive) of what was handed out. An acknowledgement names
- * index *and* term, because the entry at an index may have been replaced by another leader's while
- * the old one was being written.
+ * Entries stay here until storage has acknowledged them, even while they are being written;
+ * `inProgress` is the exclusive end of the entries passed to storage. An acknowledgment carries the
+ * index *and* the term, because another leader's entry may have replaced the one at that index
+ * during the write.
  */
 import { assert } from '../base/assert.ts'
 import type { TraceSink } from '../base/trace.ts'
@@ -53,7 +53,7 @@ export class Unstable {
     return this.snapshot?.index === index ? this.snapshot.term : undefined
   }
 
-  /** Copy of the entries in [low, high), which must lie here. */
+  /** A copy of the entries in [low, high), which must be within the unstable log. */
   slice(low: number, high: number): readonly Entry[] {
     assert(low >= this.offset && high <= this.end, 'slice outside the unstable log')
     return this.entries.slice(low - this.offset, high - this.offset)
@@ -64,7 +64,7 @@ export class Unstable {
     return this.hasEntriesToHandOut ? this.slice(this.inProgress, this.end) : NO_ENTRIES
   }
 
-  /** Storage has been asked to write everything here. */
+  /** Records that storage has been asked to write all current entries and the snapshot. */
   markHandedOut(): void {
     this.inProgress = this.end
     this.snapshotInProgress = this.snapshot !== undefined
@@ -84,12 +84,13 @@ export class Unstable {
       this.info(() => `truncate the unstable entries before index ${from}`)
       assert(from < this.end, () => `gap in the log before index ${from}`)
       this.entries = [...this.entries.slice(0, from - this.offset), ...entries]
-      // Storage is writing the replaced entries: hand out the new ones from `from` on.
+      // Storage is writing the replaced entries, so the new ones from `from` on must be written
+      // again.
       this.inProgress = Math.min(this.inProgress, from)
     }
   }
 
-  /** Storage holds everything up to the entry with this index and term. */
+  /** Records that storage has everything up to the entry with this index and term. */
   stableTo(index: number, term: number): void {
     const own = index >= this.offset ? this.entries[index - this.offset]?.term : undefined
     if (own === undefined) {
@@ -111,14 +112,14 @@ export class Unstable {
     this.inProgress = Math.max(this.inProgress, this.offset)
   }
 
-  /** Storage has installed the snapshot with this index. */
+  /** Records that storage has installed the snapshot with this index. */
   stableSnapshotTo(index: number): void {
     if (this.snapshot?.index !== index) return
     this.snapshot = undefined
     this.snapshotInProgress = false
   }
 
-  /** The log is now this snapshot and nothing else. */
+  /** Replaces the whole log with this snapshot. */
   restore(snapshot: Snapshot): void {
     this.offset = snapshot.index + 1
     this.inProgress = this.offset
