@@ -1,27 +1,26 @@
 /**
- * Actors make events (docs/design/04-versions-and-conflicts.md "Actors"). Ordinary writes are
- * events of one anonymous actor, the *store*. A client that edits offline has an actor of its own.
- * The store's actor is named after the shard's incarnation, so two histories of one shard have
- * different ones. No client can take its name, because the actors of clients must not begin with
- * `@`.
+ * Actors of version vectors. All ordinary writes are events of one anonymous actor, the *store*, so
+ * vectors stay small however many clients write. Only a client that edits offline has its own
+ * actor. The store's actor is named after the shard's incarnation, so two histories of a shard have
+ * different ones. It cannot collide with a client's actor, whose name must not start with `@`.
  */
 import { isWellFormedText } from './value.ts'
 
-/** Greatest size of an actor's name in bytes of UTF-8. */
+/** Maximum length of an actor name, in UTF-8 bytes. */
 const ACTOR_BYTES_MAX = 64
 
 const STORE_PREFIX = '@'
 
 /**
- * The cache is emptied when it has this number of incarnations. A node hosts thousands of shards,
+ * The cache is cleared when it reaches this many incarnations. A node hosts thousands of shards,
  * each with one incarnation.
  */
 const CACHED_INCARNATIONS_MAX = 16_384
 
-/** The store's actor of each incarnation, so that all clocks share one string. */
+/** The store's actor name for each incarnation, interned so that all clocks share one string. */
 const storeActors = new Map<string, string>()
 
-/** The actor of events made by the store itself in the history `incarnation`. */
+/** The store's actor in the shard history `incarnation`. */
 export function storeActor(incarnation: string): string {
   const cached = storeActors.get(incarnation)
   if (cached !== undefined) return cached
@@ -31,12 +30,15 @@ export function storeActor(incarnation: string): string {
   return actor
 }
 
-/** Whether `actor` is the store of some incarnation. */
+/** Whether `actor` is the store's actor of any incarnation. */
 export function isStoreActor(actor: string): boolean {
   return actor.startsWith(STORE_PREFIX)
 }
 
-/** What is wrong with the actor name of a client, as a phrase; undefined if nothing is. */
+/**
+ * Validates a client's actor name. Returns the problem as a phrase, or undefined if the name is
+ * valid. The phrases are stored in abort records and must not change (see txn/stored-messages.ts).
+ */
 export function actorProblem(actor: string): string | undefined {
   if (actor === '') return 'an offline edit must name its actor'
   if (isStoreActor(actor)) return `an actor's name must not begin with ${STORE_PREFIX}`
@@ -49,8 +51,7 @@ export function actorProblem(actor: string): string | undefined {
 }
 
 /**
- * Orders actor names by their bytes. This decides between two versions whose dots have the same
- * counter.
+ * Orders actor names by their bytes. This breaks the tie between two dots with the same counter.
  */
 export function compareActors(a: string, b: string): number {
   return a === b ? 0 : Buffer.compare(Buffer.from(a, 'utf8'), Buffer.from(b, 'utf8'))

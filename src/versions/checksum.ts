@@ -1,7 +1,7 @@
 /**
- * CRC-32 (IEEE 802.3, as in zlib) in JavaScript, for a few dozen bytes in several places. For a
- * usual key and context this is faster than a mere call into native code, which would also need
- * them copied into one buffer.
+ * Incremental CRC-32 (IEEE 802.3, as in zlib) in JavaScript, for a few dozen bytes spread over
+ * several buffers. For a typical key and context this is faster than a call into native code, which
+ * would also require copying them into one buffer.
  */
 const REVERSED_POLYNOMIAL = 0xedb88320
 
@@ -16,28 +16,28 @@ const TABLE = Int32Array.from({ length: 256 }, (_, byte) => {
 /** State before the first byte. */
 export const CHECKSUM_START = -1
 
-/** The state after four more bytes, big-endian. */
+/** Updates the state with a big-endian 32-bit integer. */
 export function sumU32(state: number, value: number): number {
   let next = state
   for (let shift = 24; shift >= 0; shift -= 8) next = sumByte(next, value >>> shift)
   return next
 }
 
-/** The state after the characters of `text` (each 0 … 255) as bytes. */
+/** Updates the state with the characters of `text`, each of which is one byte (0–255). */
 export function sumLatin1(state: number, text: string): number {
   let next = state
   for (let at = 0; at < text.length; at++) next = sumByte(next, text.charCodeAt(at))
   return next
 }
 
-/** The state after `bytes[0, end)`. */
+/** Updates the state with `bytes[0, end)`. */
 export function sumBytes(state: number, bytes: Uint8Array, end: number): number {
   let next = state
   for (let at = 0; at < end; at++) next = sumByte(next, bytes[at]!)
   return next
 }
 
-/** The checksum of all bytes that led to `state`, as an unsigned integer. */
+/** The final checksum for `state`, as an unsigned integer. */
 export function checksumOf(state: number): number {
   return ~state >>> 0
 }

@@ -1,35 +1,34 @@
 /**
- * Compares a write with the key's history (docs/design/04-versions-and-conflicts.md "Every write is
- * compared"): the events that the writer has seen (its context, and the dots that it made offline)
- * with those that the key's newest version has seen.
+ * Conflict detection with version vectors. It compares the events that the writer has seen (its
+ * causal context, plus the dots of its own offline edits) with the clock of the key's newest
+ * version, the head.
  *
- * Timestamps of one key's versions rise, and each version's clock includes the clocks of all
- * earlier ones. So a context with the head's timestamp has seen everything. One with a smaller
- * timestamp has missed something, unless it missed only the writer's own offline edits: then the
- * own dots contain them.
+ * The timestamps of a key's versions increase, and each version's clock dominates all earlier ones.
+ * A context with the head's timestamp has therefore seen everything. A context with a lower
+ * timestamp has missed a write, unless the only writes it missed are the writer's own offline
+ * edits, which its own dots then cover.
  *
- * Pruned clocks leave three questions open:
+ * Clock pruning leaves three questions open:
  *
- * - Has the key ever had an event that the context has and the head's clock lacks? An earlier life
- *   of the key, deleted and collected, may have had it instead. The caller finds out by looking for
- *   the context's version in history (`needsAncestor`).
- * - Was an own dot seen before?
- * - Has the actor made another event since the context?
+ * - Did the key ever have an event that is in the context but not in the head's clock? The event
+ *   may belong to a time before the key was deleted and garbage-collected. The caller decides by
+ *   looking up the context's version in history (`needsAncestor`).
+ * - Has an own dot been applied before?
+ * - Has the actor made another event since the context was read?
  *
- * The last two are answered `unknown`, which may refuse a harmless write, but never accepts a
- * harmful one.
+ * The last two yield `unknown`, which may reject a harmless write but never accepts a harmful one.
  */
 import type { Timestamp } from '../base/ids.ts'
 import type { Context, UnknownCause, Version } from './version.ts'
 import { clocksEqual, counterOf, greatestCounter } from './vector-clock.ts'
 
 export type Comparison =
-  /** Nothing was missed: the new version follows the head (or is the key's first). */
+  /** The writer has missed nothing: the new version succeeds the head, or is the key's first. */
   | { readonly kind: 'follows' }
   | MissedComparison
   | { readonly kind: 'unknown'; readonly cause: UnknownCause }
 
-/** The writer has missed an event: a conflict. */
+/** The writer has missed an event, so the write conflicts. */
 export interface MissedComparison {
   readonly kind: 'missed'
   readonly relation: 'STALE' | 'CONCURRENT'
@@ -38,7 +37,7 @@ export interface MissedComparison {
 }
 
 /**
- * What the writer has seen. Invariants: the own dots rise, and are above every counter of the
+ * The events that the writer has seen. The own dots are ascending and above every counter of the
  * context.
  */
 export interface Seen {
@@ -50,8 +49,8 @@ export interface Seen {
 const FOLLOWS: Comparison = { kind: 'follows' }
 
 /**
- * Whether the last own dot is the actor's newest event on the key. This is checked before anything
- * else.
+ * Whether the write was already applied: its last own dot is the actor's newest event on the key.
+ * This is checked before any comparison.
  */
 export function isDuplicate(
   head: Version | undefined,
@@ -62,9 +61,9 @@ export function isDuplicate(
 }
 
 /**
- * Compares with a key that has no version. If the writer has seen one, it was collected, or never
- * was on this key. An edit made before the GC point may have been applied, deleted and collected
- * since, so it is not accepted either.
+ * Compares a write with a key that has no version. If the writer has seen a version, it was either
+ * garbage-collected or never existed on this key. An edit made at or before the GC point is not
+ * accepted either, because it may have been applied, deleted and collected since.
  */
 export function compareWithNothing(seen: Seen, gcPoint: Timestamp): Comparison {
   const { context, ownDots } = seen
@@ -75,8 +74,8 @@ export function compareWithNothing(seen: Seen, gcPoint: Timestamp): Comparison {
 }
 
 /**
- * Compares with the key's newest version. The caller has excluded duplicates and contexts of other
- * incarnations.
+ * Compares a write with the key's newest version. The caller has already excluded duplicates and
+ * contexts of other incarnations.
  */
 export function compareWithHead(seen: Seen, head: Version): Comparison {
   const { context, ownDots } = seen
@@ -96,7 +95,7 @@ export function compareWithHead(seen: Seen, head: Version): Comparison {
     : { kind: 'missed', relation: 'CONCURRENT', needsAncestor: excess === 'possible' }
 }
 
-/** Why the own dots cannot be the next ones of their actor on this key; undefined if they can. */
+/** Why the own dots cannot be their actor's next events on this key, or undefined if they can. */
 function ownDotProblem(seen: Seen, head: Version): UnknownCause | undefined {
   const { context, actor, ownDots } = seen
   const { clock } = head
@@ -107,16 +106,15 @@ function ownDotProblem(seen: Seen, head: Version): UnknownCause | undefined {
     const contained = counterOf(context.clock, actor) >= newest || ownDots.includes(newest)
     return contained ? undefined : 'PREVIOUS_DOT_MISSING'
   }
-  // The actor's previous event may be among those dropped since the context was read.
+  // The actor's previous event may have been pruned since the context was read.
   return clock.dropped > context.clock.dropped ? 'PRUNED' : undefined
 }
 
-/** Whether the context has seen an event that the head has not. */
+/** Whether the context contains an event that the head's clock does not. */
 function excessOf(context: Context, head: Version): 'none' | 'possible' | 'certain' {
   const { actors, counters, dropped } = context.clock
   if (dropped > head.clock.dropped) return 'certain'
-  // The events that the context has dropped may have been collected with an earlier life of the
-  // key.
+  // Events pruned from the context may date from before the key was deleted and collected.
   let excess: 'none' | 'possible' = dropped > 0 ? 'possible' : 'none'
   for (let at = 0; at < actors.length; at++) {
     const known = counterOf(head.clock, actors[at]!)
@@ -127,7 +125,7 @@ function excessOf(context: Context, head: Version): 'none' | 'possible' | 'certa
   return excess
 }
 
-/** Whether context and own dots together have seen every event of the head. */
+/** Whether the context and the own dots together cover every event of the head. */
 function missesNothing(seen: Seen, head: Version): boolean {
   const { actors, counters, dropped } = head.clock
   if (dropped > seen.context.clock.dropped) return false

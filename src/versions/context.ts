@@ -1,5 +1,5 @@
 /**
- * Bytes of a context, opaque to clients (docs/design/04-versions-and-conflicts.md "A context"):
+ * The encoding of a causal context, which is opaque to clients:
  *
  * | part | form |
  * | --- | --- |
@@ -9,9 +9,9 @@
  * | clock | format 2 only, as in version-codec.ts; format 1 means one event of the store |
  * | checksum | CRC-32 of keyspace id (4 bytes), key, and all of the above; big-endian |
  *
- * The checksum covers the key, so a context of another key is refused. It finds accidents: bytes
- * that were cut, mixed up or converted as text. It does not stop a forged context, and need not: a
- * client that may write a key may also write it without a context.
+ * The checksum covers the key, so the context of another key is rejected. It detects accidents:
+ * bytes that were truncated, mixed up or converted as text. It does not prevent forgery and does
+ * not need to, because a client that may write a key may also write it without a context.
  */
 import { ByteReader, ByteWriter, MalformedBytes } from '../base/bytes.ts'
 import { timestamp, type Key, type KeyspaceId } from '../base/ids.ts'
@@ -23,10 +23,10 @@ const FORMAT_PLAIN = 1
 const FORMAT_ANY = 2
 const CHECKSUM_BYTES = 4
 
-/** Reused for every context. Empty between calls. */
+/** Scratch buffer, reused for every context. */
 const scratch = new ByteWriter(1024)
 
-/** The context's bytes for a reader of `key`. The caller owns them. */
+/** Encodes the context for a reader of `key`. The caller owns the returned buffer. */
 export function encodeContext(keyspace: KeyspaceId, key: Key, context: Context): Buffer {
   const { incarnation, timestamp: at, clock } = context
   const plain = isPlainClock(clock, at, incarnation)
@@ -42,7 +42,10 @@ export function encodeContext(keyspace: KeyspaceId, key: Key, context: Context):
   return bytes
 }
 
-/** The context in `bytes`; undefined if they are cut, damaged, or of another key. Never throws. */
+/**
+ * Decodes a context. Returns undefined if the bytes are truncated, corrupt or belong to another
+ * key. Never throws.
+ */
 export function decodeContext(
   keyspace: KeyspaceId,
   key: Key,
@@ -61,8 +64,8 @@ export function decodeContext(
 }
 
 /**
- * The context in `bytes` without a check of its key, to show it to people; undefined if the bytes
- * are no context at all.
+ * Decodes a context for display, without verifying its checksum or key. Returns undefined if the
+ * bytes are not a context.
  */
 export function peekContext(bytes: Uint8Array): Context | undefined {
   try {
@@ -76,7 +79,7 @@ export function peekContext(bytes: Uint8Array): Context | undefined {
 function readContext(reader: ByteReader): Context {
   const format = reader.u8()
   if (format !== FORMAT_PLAIN && format !== FORMAT_ANY) {
-    throw new MalformedBytes(`context format ${format}`)
+    throw new MalformedBytes(`unknown context format ${format}`)
   }
   const at = timestamp(reader.u64be())
   const incarnation = reader.utf8()

@@ -1,30 +1,36 @@
 /**
- * Shortens explanations to a limited size (docs/design/04-versions-and-conflicts.md "What the
- * client learns"). Enough of each value stays to understand the conflict. A client can fetch whole
- * values by the versions' timestamps. All explanations of one answer share a limit: a transaction
- * that conflicts on a thousand keys explains every conflict, but each one briefly.
+ * Truncates conflict explanations to a bounded size, keeping enough of each value to understand the
+ * conflict. A client can read the full values by their version timestamps. All explanations in one
+ * response share a budget, so a transaction that conflicts on a thousand keys explains every
+ * conflict, but each one briefly.
+ *
+ * The conflict log stores sides truncated to `SIDE_BOUNDS`, so changing those bounds or the
+ * truncation requires a new evaluation version.
  */
 import { typeOf } from './types/index.ts'
 import { valueBytes } from './value-codec.ts'
 import type { Value } from './value.ts'
 import type { ConflictExplanation, ConflictSide, VectorClock } from './version.ts'
 
-/** How much of each side is kept. */
+/** How much of each side of a conflict to keep. */
 export interface SideBounds {
   readonly valueBytes: number
   readonly clockActors: number
 }
 
-/** Limits for the only explanation of an answer. */
+/** The limits when a response has a single explanation. */
 export const SIDE_BOUNDS: SideBounds = { valueBytes: 4096, clockActors: 64 }
 
-/** Approximate limit for all values of one answer together, and also for all its clocks. */
+/**
+ * Approximate budget, in bytes, for all values in one response. The clocks have a second budget of
+ * the same size.
+ */
 const ANSWER_BYTES = 1024 * 1024
 const SIDES = 3
 const CLOCK_ENTRY_BYTES = 80
 const CLOCK_ACTORS_MIN = 4
 
-/** Limits for each of `count` explanations in one answer. */
+/** The limits for each of `count` explanations in one response. */
 export function sideBoundsOf(count: number): SideBounds {
   const share = Math.floor(ANSWER_BYTES / (SIDES * Math.max(1, count)))
   const actors = Math.max(CLOCK_ACTORS_MIN, Math.floor(share / CLOCK_ENTRY_BYTES))
@@ -56,7 +62,7 @@ export function cutSide(side: ConflictSide, bounds: SideBounds): ConflictSide {
     : { ...side, value, clock, truncated: true }
 }
 
-/** The newest events of a clock, at most `limit`. */
+/** Keeps the `limit` newest events of a clock. */
 function cutClock(clock: VectorClock, limit: number): VectorClock {
   const { actors, counters, dropped } = clock
   if (actors.length <= limit) return clock
@@ -72,7 +78,7 @@ function cutClock(clock: VectorClock, limit: number): VectorClock {
   }
 }
 
-/** Returns `value` itself if it is small, otherwise as much of its beginning as fits. */
+/** Returns `value` itself if it is small enough, otherwise the longest prefix that fits. */
 function cutValue(value: Value, limit: number): Value {
   return valueBytes(value) <= limit ? value : typeOf(value).cut(value, limit)
 }

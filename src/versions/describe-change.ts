@@ -1,16 +1,18 @@
-/** Describes for people how two sequences differ: `- "milk"`, `+ "oat milk"`. */
+/** Renders the difference between two sequences as diff lines: `- "milk"`, `+ "oat milk"`. */
 import { diffSequences, Interner } from './sequence-diff.ts'
 
-/** Greatest number of changed parts that are shown. */
+/** Maximum number of changed elements or lines shown. */
 const SHOWN_MAX = 12
 const PART_BYTES_MAX = 100
 /**
- * Steps that the search for the changes may take: far fewer than a merge may, since this is only a
- * text.
+ * Step budget of the diff. It is far below that of a merge, because the result is only displayed.
  */
 const STEPS_MAX = 200_000
 
-/** Returns one line per changed part. @param number returns the same number for equal parts */
+/**
+ * Returns one line per changed part.
+ * @param number maps equal parts to the same number
+ */
 export function describeSequenceChange<Part>(
   base: readonly Part[],
   side: readonly Part[],
@@ -21,7 +23,7 @@ export function describeSequenceChange<Part>(
   const numbers = (parts: readonly Part[]): number[] => parts.map((one) => number(interner, one))
   const hunks = diffSequences(numbers(base), numbers(side), { steps: STEPS_MAX })
   if (hunks === undefined) return ['(too many changes to show)']
-  if (hunks.length === 0) return ['(as in the base)']
+  if (hunks.length === 0) return ['(unchanged from the base)']
   const shown = (sign: string, parts: readonly Part[]): string[] =>
     parts.map((part) => `${sign} ${describe(part, PART_BYTES_MAX)}`)
   const lines = hunks.flatMap(({ start, end, from, to }) => [

@@ -1,10 +1,14 @@
 /**
- * Explains a conflict to a person (docs/design/04-versions-and-conflicts.md "What the client
- * learns"): the base and the change of each side, their authors and times, the events that each
- * side did not know of, why the conflict could not be resolved, and what to do next.
+ * Renders a conflict as text for users. The text shows the three sides of the merge (base, theirs
+ * and mine) with their authors, times and changes, the writes that each side had not seen, why the
+ * conflict could not be resolved, and what to do next.
+ *
+ * The text is generated from a `ConflictExplanation` when it is displayed and is never stored, so
+ * its wording may change between releases.
  */
 import { unreachable } from '../base/assert.ts'
 import { printable, quoted } from '../base/printable.ts'
+import { isStoreActor } from './actor.ts'
 import { describeActor, describeChange, describeTime, describeValue } from './describe.ts'
 import { typeOf } from './types/index.ts'
 import type { Parts } from './types/type.ts'
@@ -18,43 +22,51 @@ import type {
   VectorClock,
 } from './version.ts'
 
-/** Most bytes of text for a value: enough to recognise it on a terminal. */
+/** Maximum bytes of text per value: enough to recognize it in a terminal. */
 const VALUE_BYTES_MAX = 400
-/** Most elements or lines shown of a part that both sides changed. */
+/** Maximum number of elements or lines shown of a range that both sides changed. */
 const OVERLAP_SHOWN_MAX = 5
-/** Most actors listed whose events a side has not seen. */
+/** Maximum number of unseen writes listed per side. */
 const ACTORS_SHOWN_MAX = 4
 
 /**
- * The advice, in the words of the interface that the reader uses (the client library or `kvctl`).
- * Each is a sentence.
+ * The advice that a conflict explanation gives, phrased for one interface, such as the SDK or
+ * `kvctl`. Every field except `rest` is a complete sentence.
  */
 export interface ConflictWords {
+  /** How to read the key again and reapply the change. */
   readonly readAgain: string
+  /** How to overwrite the stored value unconditionally. */
   readonly overwrite: string
+  /** How to overwrite a key after an `ifAbsent` precondition has failed. */
   readonly overwriteExisting: string
+  /** How to select the last-write-wins policy. */
   readonly lastWins: string
+  /** How to select the policy that merges text line by line. */
   readonly byLines: string
+  /** How to select the policy that merges automatically where possible. */
   readonly merge: string
-  /** How to get the whole of a value that was cut: a phrase. */
+  /** How to retrieve a truncated value. A command or phrase that follows "full value:". */
   readonly rest: string
 }
 
-/** The words for users of the client library. */
+/** The advice for SDK users. */
 const SDK_WORDS: ConflictWords = {
   readAgain:
-    'Read the key again, make your change on top of what is there, and write it with the new context.',
-  overwrite: 'To keep mine whatever is there, write it without a context; theirs stays in history.',
+    'Read the key again, reapply your change to the current value, and write it with the new context.',
+  overwrite:
+    'To overwrite the current value, write without a context; the old value stays in history.',
   overwriteExisting: 'To overwrite it, write without ifAbsent.',
-  lastWins: 'To let the later edit win whole, write with onConflict "lww".',
-  byLines: 'If it is text, write with onConflict "text": changes of different lines then merge.',
-  merge: 'To have it merged where possible, write with onConflict "auto".',
-  rest: 'ask for the conflicts of the key',
+  lastWins: 'To let the later write replace the earlier one, write with onConflict "lww".',
+  byLines:
+    'If the value is text, write with onConflict "text" to merge changes to different lines.',
+  merge: 'To merge automatically where possible, write with onConflict "auto".',
+  rest: 'use conflicts() or history()',
 }
 
 /**
- * Returns several lines, without a line feed at the end. `keyText` is the key as `keyText` of
- * base/ids.ts returns it.
+ * Renders the explanation as several lines, without a trailing newline.
+ * @param keyText the key, formatted by `keyText` in base/ids.ts
  */
 export function describeConflict(
   explanation: ConflictExplanation,
@@ -82,10 +94,10 @@ export function describeConflict(
 }
 
 const HEADLINES: Record<ConflictRelation, string> = {
-  STALE: 'it was written again after its context was read',
-  CONCURRENT: 'an offline edit and what is stored do not know of each other',
-  EXISTS: 'it has a value, but the write has the precondition ifAbsent',
-  UNKNOWN: 'what the writer has seen cannot be placed in its history',
+  STALE: 'the key was modified after it was read',
+  CONCURRENT: 'an offline edit is concurrent with the stored version',
+  EXISTS: 'the key already exists, but the write requires it to be absent',
+  UNKNOWN: "the write's context cannot be matched to the key's history",
 }
 
 // ---- the sides ----------------------------------------------------------------------------------
@@ -98,13 +110,13 @@ function describeSides(
   const written = (side: ConflictSide): string =>
     `written ${describeTime(side.timestamp)}${by(side.author)}`
   const own = relation === 'CONCURRENT' ? newestEvent(mine.clock) : undefined
-  const arrived = `${reason === 'RESOLVED' ? 'came in' : 'refused'} ${describeTime(mine.timestamp)}`
+  const arrived = `${reason === 'RESOLVED' ? 'received' : 'rejected'} ${describeTime(mine.timestamp)}`
   const made =
     own === undefined
       ? `${arrived}${by(mine.author)}`
       : `edited offline ${describeTime(own.counter)} by ${describeActor(own.actor)}, ${arrived}`
   return [
-    ...describeSide('base', base, base && written(base), '(none known)', base, words),
+    ...describeSide('base', base, base && written(base), '(unknown)', base, words),
     ...describeSide('theirs', theirs, theirs && written(theirs), NO_VERSION, base, words),
     ...describeSide('mine', mine, made, '', base, words),
   ]
@@ -123,7 +135,7 @@ function describeSide(
   const label = `  ${name.padEnd(8)}`
   if (side === undefined) return [label + otherwise]
   const margin = ' '.repeat(label.length)
-  const cut = side.truncated === true ? ` (cut; for the whole, ${rest})` : ''
+  const cut = side.truncated === true ? ` (truncated; full value: ${rest})` : ''
   const changes = side === base ? [] : describeChange(base?.value, side.value)
   return [
     label + describeValue(side.value, VALUE_BYTES_MAX, side.truncated !== true) + cut,
@@ -138,21 +150,21 @@ function newestEvent({ actors, counters }: VectorClock) {
   return at < 0 ? undefined : { actor: actors[at]!, counter }
 }
 
-// ---- what they did not know ---------------------------------------------------------------------
+// ---- unseen writes ------------------------------------------------------------------------------
 
 function describeKnowledge({ relation, theirs, mine }: ConflictExplanation): string[] {
-  // Of an unknown context nothing is known, and a precondition does not depend on what the writer
-  // has seen.
+  // An unknown context shows nothing about what the writer has seen, and a failed precondition does
+  // not depend on it.
   if (theirs === undefined || relation === 'EXISTS' || relation === 'UNKNOWN') return []
   const lines: string[] = []
   const missedByMine = missedEvents(mine.clock, theirs.clock)
   const missedByTheirs = missedEvents(theirs.clock, mine.clock)
-  if (missedByMine !== '') lines.push(`  mine was made without knowing of: ${missedByMine}`)
-  if (missedByTheirs !== '') lines.push(`  theirs was made without knowing of: ${missedByTheirs}`)
+  if (missedByMine !== '') lines.push(`  mine had not seen: ${missedByMine}`)
+  if (missedByTheirs !== '') lines.push(`  theirs had not seen: ${missedByTheirs}`)
   return lines.length === 0 ? [] : [...lines, '']
 }
 
-/** The newest event of each actor that `other` has and `clock` lacks, newest first. */
+/** Lists the newest event of each actor that is in `other` but not in `clock`, newest first. */
 function missedEvents(clock: VectorClock, other: VectorClock): string {
   const missed = other.actors
     .map((actor, at) => ({ actor, counter: other.counters[at]! }))
@@ -160,55 +172,62 @@ function missedEvents(clock: VectorClock, other: VectorClock): string {
     .sort((a, b) => b.counter - a.counter)
   const shown = missed
     .slice(0, ACTORS_SHOWN_MAX)
-    .map(({ actor, counter }) => `${describeActor(actor)} at ${describeTime(counter)}`)
+    .map(({ actor, counter }) => `${describeWrite(actor)} at ${describeTime(counter)}`)
   const more = missed.length - shown.length
   return shown.join(', ') + (more > 0 ? ` and ${more} more` : '')
 }
 
-// ---- why ----------------------------------------------------------------------------------------
+function describeWrite(actor: string): string {
+  return isStoreActor(actor) ? 'the write' : `the offline edit by ${describeActor(actor)}`
+}
+
+// ---- the reason ---------------------------------------------------------------------------------
 
 function describeReason({ reason, theirs, mine, detail }: ConflictExplanation): string {
   switch (reason) {
     case 'EXISTS':
-      return 'the precondition ifAbsent does not hold'
+      return 'the ifAbsent precondition failed'
     case 'INCOMPATIBLE':
       return theirs?.value === undefined || mine.value === undefined
-        ? 'one side deleted what the other changed'
-        : `both sides changed a value of type ${mine.value.type}, and the two changes cannot be combined`
+        ? 'one side deleted the key while the other changed it'
+        : `both sides changed the ${mine.value.type} value, and the changes cannot be merged`
     case 'INCOMPATIBLE_TYPES':
       return 'base, theirs and mine do not all have the same type'
     case 'OVERLAPPING_EDITS':
       return 'both sides changed the same part in different ways'
     case 'OVERFLOW':
-      return 'the sum of both changes does not fit a signed 64-bit int'
+      return 'the sum of both changes overflows a signed 64-bit integer'
     case 'BASE_GONE':
-      return 'the value that this edit started from is not known for sure, so its change is not known either'
+      return 'the value that this edit was based on cannot be determined, so the edit cannot be merged'
     case 'UNKNOWN_CONTEXT':
-      return detail?.kind === 'unknown' ? CAUSES[detail.cause] : 'the context is not usable'
+      return detail?.kind === 'unknown' ? CAUSES[detail.cause] : 'the context cannot be used'
     case 'POLICY_ABORT':
-      return 'the policy in force resolves no conflicts'
+      return 'the conflict policy is "abort", which rejects every conflicting write'
     case 'WORK_BOUND':
-      return 'merging would take too long, or the result would be too large'
+      return 'the merge exceeds the work limit, or its result exceeds the value size limit'
     case 'RESOLVED':
-      return 'the policy in force resolved it'
+      return 'the conflict policy resolved it'
     default:
       return unreachable(reason)
   }
 }
 
 const CAUSES: Record<UnknownCause, string> = {
-  MALFORMED: 'the context is damaged, or belongs to another key',
-  OTHER_INCARNATION: 'the context is from before a restore or a quorum recovery',
-  AHEAD: 'the context has seen events that this key never had',
+  MALFORMED: 'the context is corrupt or belongs to another key',
+  OTHER_INCARNATION: 'the context was read before a restore or a quorum recovery',
+  AHEAD: "the context refers to writes that are not in this key's history",
   PREVIOUS_DOT_MISSING:
-    "an earlier edit of the writer's actor is stored, which this edit does not contain",
-  OWN_DOT_OLD: "a later edit of the writer's actor is stored already",
+    'an earlier edit by the same actor is stored, but this edit does not include it',
+  OWN_DOT_OLD: 'a later edit by the same actor is already stored',
   PRUNED:
-    'the clock of the key was shortened since, so it is unknown whether the writer missed something',
-  COLLECTED: 'the key is gone, and its history up to then was collected',
+    "the key's version vector has been pruned, so it is unknown whether the writer missed a write",
+  COLLECTED: 'the key does not exist, and its history from that time has been garbage-collected',
 }
 
-/** Describes the part of the base that both sides changed, and shows it if the base is known. */
+/**
+ * Describes the range of the base that both sides changed, and shows its content if the base is
+ * known.
+ */
 function describeOverlap({ base, detail }: ConflictExplanation): string[] {
   if (detail?.kind !== 'overlap') return []
   const { start, end } = detail
@@ -233,7 +252,7 @@ function partsOf(side: ConflictSide | undefined): Parts<Value> | undefined {
   return side?.value && typeOf(side.value).parts
 }
 
-// ---- what next ----------------------------------------------------------------------------------
+// ---- advice -------------------------------------------------------------------------------------
 
 function adviceOf({ reason, mine, detail }: ConflictExplanation, words: ConflictWords): string[] {
   const { readAgain, overwrite, lastWins } = words
@@ -248,11 +267,11 @@ function adviceOf({ reason, mine, detail }: ConflictExplanation, words: Conflict
     case 'OVERLAPPING_EDITS':
       return [readAgain, lastWins, overwrite]
     case 'OVERFLOW':
-      return ['Make one of the two changes smaller.', readAgain, overwrite]
+      return ['Reduce the change so that the sum fits.', readAgain, overwrite]
     case 'BASE_GONE':
       return [
         readAgain,
-        'If edits often come late, give the keyspace a longer retention; send the edits of one chain in order.',
+        "If edits often arrive late, increase the keyspace's retention. Send consecutive offline edits in order.",
         lastWins,
       ]
     case 'UNKNOWN_CONTEXT':
@@ -262,7 +281,10 @@ function adviceOf({ reason, mine, detail }: ConflictExplanation, words: Conflict
     case 'POLICY_ABORT':
       return [readAgain, words.merge, overwrite]
     case 'WORK_BOUND':
-      return [readAgain, 'Keep large lists and texts in several keys, so that each merge is small.']
+      return [
+        readAgain,
+        'Split large lists and texts across several keys to keep each merge small.',
+      ]
     case 'RESOLVED':
       return []
     default:
@@ -273,20 +295,17 @@ function adviceOf({ reason, mine, detail }: ConflictExplanation, words: Conflict
 function adviceOnUnknown(cause: UnknownCause, { readAgain, overwrite }: ConflictWords): string[] {
   switch (cause) {
     case 'MALFORMED':
-      return [
-        'Send the bytes of the context exactly as a read of this key returned them.',
-        readAgain,
-      ]
+      return ['Send the context bytes exactly as a read of this key returned them.', readAgain]
     case 'PREVIOUS_DOT_MISSING':
       return [
-        'Send the dots of all offline edits since the context, not only the last one.',
-        'If two devices use one actor name, give each its own.',
+        'Send the dots of all offline edits made since the context was read, not only the last one.',
+        'If two devices share an actor name, give each its own.',
         readAgain,
       ]
     case 'OWN_DOT_OLD':
       return [
-        'If you have sent a later edit already, there is nothing to do: the later one is stored.',
-        'If two devices use one actor name, give each its own.',
+        'If you have already sent a later edit, no action is needed: that edit is stored.',
+        'If two devices share an actor name, give each its own.',
       ]
     case 'OTHER_INCARNATION':
     case 'AHEAD':

@@ -1,6 +1,6 @@
 /**
- * Describes values, clocks and times for people, on one line of limited length. Text is quoted,
- * because other users wrote it. Characters that could control a terminal or change the reading
+ * Formats values, clocks and times for display, each on one line of bounded length. Text is quoted
+ * because other users wrote it, and characters that could control a terminal or change the text
  * direction are escaped.
  */
 import { quoted } from '../base/printable.ts'
@@ -10,9 +10,9 @@ import type { Value } from './value.ts'
 import type { VectorClock } from './version.ts'
 
 /**
- * Describes `value` in about `maxBytes` bytes of text at most, and says how much is missing: `42`,
- * `"Ada"`, `0x00ff`, `[1, "a"]`. `undefined` is a tombstone. `isWhole`: false if `value` is only
- * the beginning of the stored value.
+ * Formats `value` in at most about `maxBytes` bytes of text and indicates what was omitted: `42`,
+ * `"Ada"`, `0x00ff`, `[1, "a"]`. `undefined` is a tombstone. `isWhole` is false if `value` is only
+ * a prefix of the stored value.
  */
 export function describeValue(value: Value | undefined, maxBytes: number, isWhole = true): string {
   if (value === undefined) return '(deleted)'
@@ -20,9 +20,9 @@ export function describeValue(value: Value | undefined, maxBytes: number, isWhol
 }
 
 /**
- * Describes how `side` changed `base`, with one line per change: `- "milk"`, `+ "oat milk"` for the
- * elements of a list and the lines of a text, and the difference for an int. Empty if that would
- * say no more than the two values themselves.
+ * Describes how `side` differs from `base`, one line per change: `- "milk"` and `+ "oat milk"` for
+ * list elements and text lines, and the difference for an int. The result is empty if it would add
+ * nothing to the two values themselves.
  */
 export function describeChange(
   base: Value | undefined,
@@ -32,12 +32,12 @@ export function describeChange(
   return typeOf(base).describeChange(base, side)
 }
 
-/** `store 2026-07-04T12:00:00.000000Z, "tablet-7" 2026-…`, newest event first. */
+/** Formats a clock, newest event first: `store 2026-07-04T12:00:00.000000Z, "tablet-7" 2026-…`. */
 export function describeClock(clock: VectorClock): string {
   const { actors, counters, dropped } = clock
   const order = actors.map((_, at) => at).sort((a, b) => counters[b]! - counters[a]!)
   const entries = order.map((at) => `${describeActor(actors[at]!)} ${describeTime(counters[at]!)}`)
-  if (dropped > 0) entries.push(`nothing known up to ${describeTime(dropped)}`)
+  if (dropped > 0) entries.push(`pruned up to ${describeTime(dropped)}`)
   return entries.length === 0 ? '(no events)' : entries.join(', ')
 }
 
@@ -48,7 +48,7 @@ export function describeActor(actor: string): string {
 const MICROS_PER_SECOND = 1_000_000
 const SECONDS_PER_DAY = 86_400
 
-/** Hybrid time, microseconds since 1970, as ISO 8601 in UTC. */
+/** Formats a hybrid timestamp (microseconds since 1970) as ISO 8601 in UTC. */
 export function describeTime(micros: number): string {
   const seconds = Math.floor(micros / MICROS_PER_SECOND)
   const days = Math.floor(seconds / SECONDS_PER_DAY)
@@ -59,9 +59,9 @@ export function describeTime(micros: number): string {
 }
 
 /**
- * The Gregorian date of a day since 1970 (H. Hinnant, "chrono-Compatible Low-Level Date
- * Algorithms", `civil_from_days`). A core must not use `Date`. The calculation begins years in
- * March, so that the leap day comes last.
+ * The Gregorian date of a day count since 1970 (H. Hinnant, "chrono-Compatible Low-Level Date
+ * Algorithms", `civil_from_days`; an `era` is 400 years). Deterministic code must not use `Date`.
+ * The calculation starts years in March, so that the leap day comes last.
  */
 function civilDate(days: number): string {
   const shifted = days + 719_468

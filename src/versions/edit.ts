@@ -1,15 +1,13 @@
 /**
- * Increments and list edits as data, and their results. Each type in types/ says which edits it
- * allows.
+ * Read-modify-write operations (increments and list edits) and their results. Each value type in
+ * types/ defines the edits that it supports.
  */
 import type { Scalar, Value } from './value.ts'
 
 export type Edit =
   | { readonly op: 'increment'; readonly by: bigint }
   | {
-      /**
-       * Add at the end, add at the front (keeping the given order), or remove every equal element.
-       */
+      /** Append, prepend (keeping the given order), or remove all equal elements. */
       readonly op: 'append' | 'prepend' | 'remove'
       readonly elements: readonly Scalar[]
     }

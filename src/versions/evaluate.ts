@@ -1,11 +1,14 @@
 /**
- * Evaluates every write: compares it with the key's newest version, resolves a conflict by the
- * policy, and makes the new version (docs/design/04-versions-and-conflicts.md). Every replica
- * evaluates the write at apply, so the result depends on nothing but the input.
+ * Evaluates a put or delete: detects a conflict with the key's newest version, resolves it
+ * according to the policy, and creates the new version. Every replica evaluates the write at apply,
+ * so the result must depend only on the input.
  *
- * A write that meets a conflict needs the version from which it started. Then the answer is
- * `need-base`, and the caller reads that version from history and calls again. So a write without a
- * conflict does not read history.
+ * A conflicting write needs its merge base, the version that the writer had read. In that case the
+ * result is `need-base`, and the caller reads that version from history and calls again. Writes
+ * without a conflict therefore never read history.
+ *
+ * The rejection messages in this file are stored in abort records and must not change (see
+ * txn/stored-messages.ts).
  */
 import { assert, unreachable } from '../base/assert.ts'
 import { timestamp, type Timestamp } from '../base/ids.ts'
@@ -47,19 +50,21 @@ import type {
 export { restamp } from './store-version.ts'
 
 export type Evaluation =
-  /** Call again with the version of this timestamp as `base`. */
+  /** Call again with the version at this timestamp as `base`. */
   | { readonly kind: 'need-base'; readonly timestamp: Timestamp }
   | {
       readonly kind: 'write'
       readonly outcome: 'APPLIED' | 'MERGED' | 'WON' | 'LOST'
       /** The new head. */
       readonly version: Version
-      /** Whether the store made the dot. If so, a transaction's commit moves it (`restamp`). */
+      /**
+       * Whether the dot is the store's. If so, a transaction's commit moves it (`redateVersion`).
+       */
       readonly storeDot: boolean
-      /** For the conflict log, if a conflict was resolved. */
+      /** The explanation for the conflict log, if a conflict was resolved. */
       readonly conflict: ConflictExplanation | undefined
     }
-  /** The write was applied before. It has no effect now, and is answered as applied. */
+  /** The write was already applied. It has no effect and is reported as applied. */
   | { readonly kind: 'duplicate'; readonly version: Version }
   | { readonly kind: 'conflict'; readonly explanation: ConflictExplanation }
   | {
@@ -72,14 +77,13 @@ const NEVER = timestamp(0)
 const CONTEXT_OF_NOTHING: Context = { incarnation: '', timestamp: NEVER, clock: EMPTY_CLOCK }
 
 /**
- * Evaluates one put or delete. The checks have the order of the design's table, and the first that
- * applies decides.
+ * Evaluates one put or delete. The order of the checks matters: the first one that applies decides.
  */
 export function evaluateWrite(input: WriteInput): Evaluation {
   const { current, incoming } = input
   assert(
     current === undefined || input.stamp > current.timestamp,
-    () => `stamp ${input.stamp} is not above the head's ${current?.timestamp ?? 0}`,
+    () => `write timestamp ${input.stamp} is not above the head's ${current?.timestamp ?? 0}`,
   )
   const { context, ownDots } = incoming
   if (ownDots.length > 0) {
@@ -129,7 +133,7 @@ function actOnMissed(input: WriteInput, seen: Seen, comparison: MissedComparison
   const { incoming, policy } = input
   const { relation, needsAncestor } = comparison
   const head = input.current!
-  // With `lww` the higher version wins, whatever the base was. All other policies need the base, at
+  // With `lww` the higher dot wins regardless of the base. All other policies need the base, at
   // least for the explanation.
   const needsBase = needsAncestor || (policy !== 'lww' && !incoming.ifAbsent)
   const base = needsBase ? baseOf(input, seen, head) : 'gone'
@@ -139,24 +143,21 @@ function actOnMissed(input: WriteInput, seen: Seen, comparison: MissedComparison
   } else if (!clocksEqual(base.clock, seen.context.clock)) {
     return unknownContext(input, 'AHEAD')
   }
-  // The precondition holds, because the key is deleted.
+  // The key is deleted, so the precondition is satisfied.
   if (incoming.ifAbsent) return follow(input)
   return settle(input, seen, { head, relation, base: base === 'gone' ? undefined : base })
 }
 
-/**
- * The base that the caller has passed, perhaps `unfetched`; or `gone` if it is known that there is
- * none.
- */
+/** The base that the caller passed (possibly `unfetched`), or `gone` if there cannot be one. */
 function baseOf(input: WriteInput, seen: Seen, head: Version): WriteInput['base'] {
   const at = seen.context.timestamp
-  // The context is of a key without a version, or its version was superseded at or below the GC
-  // point (by the head at the latest).
+  // Either the context was read from a key without a version, or its version was superseded at or
+  // below the GC point (by the head at the latest).
   if (at === 0 || head.timestamp <= input.gcPoint) return 'gone'
   const { base } = input
   assert(
     typeof base === 'string' || base.timestamp === at,
-    () => `version ${at} is the base, another one was given`,
+    () => `the base must be version ${at}, but another version was passed`,
   )
   return base
 }
@@ -186,9 +187,9 @@ function settle(input: WriteInput, seen: Seen, missed: Missed): Evaluation {
 }
 
 /**
- * The base's value, or `gone` if this edit may have started from another one. It has if an earlier
- * edit of the same offline chain was applied, which a merge would count twice. It may have if the
- * base has expired, because the writer may have seen the key deleted.
+ * The base's value, or `gone` if the edit may have started from a different value. That is so if an
+ * earlier edit of the same offline chain was applied, which a merge would count twice. It may be so
+ * if the base has expired, because the writer may have seen the key as deleted.
  */
 function mergeBaseOf(input: WriteInput, seen: Seen, missed: Missed): MergeBase {
   const { base, head } = missed
@@ -199,7 +200,10 @@ function mergeBaseOf(input: WriteInput, seen: Seen, missed: Missed): MergeBase {
   return base.value
 }
 
-/** Whether `clock` has, or may have had before pruning, a later event of `actor` than `earlier`. */
+/**
+ * Whether `clock` has a later event of `actor` than `earlier` does, or may have had one before
+ * pruning.
+ */
 function mayHaveLaterDot(clock: VectorClock, earlier: VectorClock, actor: string): boolean {
   const newest = counterOf(clock, actor)
   return newest === 0 ? clock.dropped > earlier.dropped : newest > counterOf(earlier, actor)
@@ -207,7 +211,7 @@ function mayHaveLaterDot(clock: VectorClock, earlier: VectorClock, actor: string
 
 // ---- new versions -------------------------------------------------------------------------------
 
-/** The write as it came, on top of the head. */
+/** Applies the write unchanged, as the successor of the head. */
 function follow(input: WriteInput): Evaluation {
   const ownDot = ownDotOf(input.incoming)
   return {
@@ -220,9 +224,9 @@ function follow(input: WriteInput): Evaluation {
 }
 
 /**
- * The version of a write whose dot the store makes. A write without context, own dots and
- * precondition needs no other evaluation: it follows the head, whatever that is (the design's
- * table, first row). Most writes of a busy store are of this kind.
+ * Creates a version with a dot of the store. A blind write (no context, own dots or precondition)
+ * needs no other evaluation, because it overwrites the head unconditionally. This is the fast path
+ * for most writes.
  */
 export function blindVersion(
   current: Predecessor | undefined,
@@ -233,7 +237,7 @@ export function blindVersion(
   author: string,
 ): Version {
   const head = current?.timestamp ?? NEVER
-  assert(stamp > head, () => `stamp ${stamp} is not above the head's ${head}`)
+  assert(stamp > head, () => `write timestamp ${stamp} is not above the head's ${head}`)
   const until = value === undefined ? NEVER : expiry
   return storeVersion(current?.clock, stamp, incarnation, author, until, value)
 }
@@ -250,8 +254,8 @@ function newVersion(input: WriteInput, ownDot: Dot | undefined): Version {
 }
 
 /**
- * The head again, with the loser's dot in its clock, so that neither side meets this conflict
- * again.
+ * The head's value with the losing write's dot added to its clock, so that neither side hits this
+ * conflict again.
  */
 function keptVersion(input: WriteInput, head: Version): Version {
   const { dot, author, value } = head
@@ -267,8 +271,8 @@ function mergedVersion(input: WriteInput, head: Version, value: Value | undefine
 }
 
 /**
- * The key's clock with the last own dot. The context need not be joined in: it would have been
- * refused if it had an event that the key's clock lacks.
+ * The key's clock plus the last own dot. The context need not be merged in, because the write would
+ * have been rejected if the context had an event that the key's clock lacks.
  */
 function clockWithOwnDot(input: WriteInput): VectorClock {
   const { current, incoming, clockActors, incarnation } = input
@@ -277,7 +281,7 @@ function clockWithOwnDot(input: WriteInput): VectorClock {
   return pruneClock(advanced, clockActors, storeActor(incarnation))
 }
 
-// ---- checks of what came in ---------------------------------------------------------------------
+// ---- input validation ---------------------------------------------------------------------------
 
 function ownDotsProblem({ actor, ownDots }: IncomingWrite): string | undefined {
   const problem = actorProblem(actor)
@@ -293,8 +297,8 @@ function ownDotsProblem({ actor, ownDots }: IncomingWrite): string | undefined {
 }
 
 /**
- * What the writer has seen, or why that is unknown. With own dots but without a context, it has
- * seen only these dots.
+ * The events that the writer has seen, or why they are unknown. A writer with own dots but no
+ * context has seen only those dots.
  */
 function seenBy(incoming: IncomingWrite, incarnation: string): Seen | UnknownCause {
   const { context, actor, ownDots } = incoming
@@ -304,7 +308,7 @@ function seenBy(incoming: IncomingWrite, incarnation: string): Seen | UnknownCau
   return { context, actor, ownDots }
 }
 
-// ---- answers ------------------------------------------------------------------------------------
+// ---- results ------------------------------------------------------------------------------------
 
 function resolved(
   input: WriteInput,

@@ -1,7 +1,4 @@
-/**
- * The explanation of a conflict, for the client and the conflict log
- * (docs/design/04-versions-and-conflicts.md "What the client learns").
- */
+/** Builds the structured explanation of a conflict, for the client and the conflict log. */
 import type { IncomingWrite, WriteInput } from './write-input.ts'
 import { advanceClock, EMPTY_CLOCK, greatestCounter } from './vector-clock.ts'
 import type {
@@ -15,11 +12,11 @@ import type {
   Version,
 } from './version.ts'
 
-/** A conflict as the comparison found it. */
+/** A conflict as the comparison detected it. */
 export interface Missed {
   readonly head: Version
   readonly relation: ConflictRelation
-  /** The version that the writer started from, if history has it. */
+  /** The version that the writer had read, if history still has it. */
   readonly base: Version | undefined
 }
 
@@ -51,7 +48,7 @@ export function explainUnknown(input: WriteInput, cause: UnknownCause): Conflict
   }
 }
 
-/** The last own dot, which stands for this write; undefined if the write has none. */
+/** The last own dot, which identifies this write; undefined if the write has none. */
 export function ownDotOf({ actor, ownDots }: IncomingWrite): Dot | undefined {
   return ownDots.length === 0 ? undefined : { actor, counter: ownDots.at(-1)! }
 }

@@ -1,22 +1,21 @@
 /**
- * Three-way merge of lists: both sides' insertions and deletions are kept
- * (docs/design/04-versions-and-conflicts.md "Merging is three-way").
+ * Three-way merge of lists that preserves both sides' insertions and deletions.
  *
- * Each side's change is a list of hunks: "these elements of the base became those". Two hunks clash
- * if both touch one element of the base, unless both only delete, or both replace the same elements
- * by the same ones. All other hunks are applied in the order of the base. Elements that one side
- * inserts before an element come before the other side's replacement of that element. Where both
- * insert at one place, the higher version's elements come first.
+ * Each side's change is a list of hunks, each of which replaces a range of the base. Two hunks
+ * clash if they touch the same base element, unless both only delete, or both make the same
+ * replacement. All other hunks are applied in base order. An insertion before an element precedes
+ * the other side's replacement of that element. If both sides insert at the same position, the
+ * elements of the version with the higher dot come first.
  *
- * Elements that both sides inserted are kept twice, even if they are equal: two clients may have
- * queued the same job. The result does not depend on which side is *theirs* and which is *mine*,
- * only on which one is higher.
+ * Elements that both sides inserted are kept twice even if they are equal, because two clients may
+ * have enqueued the same job. The result depends only on which dot is higher, not on which side is
+ * *theirs* and which is *mine*.
  */
 import { merged, refused, type MergeResult } from './merge-result.ts'
 import { diffSequences, Interner, WORK_STEPS_MAX, type Hunk } from './sequence-diff.ts'
 import type { Scalar } from './value.ts'
 
-/** One side's list, also as numbers, and its changes. */
+/** One side's list, its interned numbers and its hunks. */
 interface Side {
   readonly elements: readonly Scalar[]
   readonly numbers: readonly number[]
@@ -66,7 +65,7 @@ function firstClash(a: Side, b: Side): { start: number; end: number } | undefine
   return undefined
 }
 
-/** Whether two hunks that touch the same elements do not clash. */
+/** Whether two hunks that touch the same elements are compatible. */
 function agree(a: Side, one: Hunk, b: Side, other: Hunk): boolean {
   const size = one.to - one.from
   if (size !== other.to - other.from) return false
@@ -78,7 +77,7 @@ function agree(a: Side, one: Hunk, b: Side, other: Hunk): boolean {
   return true
 }
 
-/** Both sides' hunks, which do not clash, applied to the base. */
+/** Applies both sides' hunks, which must not clash, to the base. */
 function weave(base: readonly Scalar[], higher: Side, lower: Side): readonly Scalar[] {
   const result: Scalar[] = []
   const insert = (side: Side, hunk: Hunk): void => {
@@ -87,7 +86,7 @@ function weave(base: readonly Scalar[], higher: Side, lower: Side): readonly Sca
   let high = 0
   let low = 0
   let at = 0
-  /** Elements of the base before this one are deleted by a hunk that was applied. */
+  /** Base elements before this index have been deleted by an applied hunk. */
   let deletedTo = 0
   for (;;) {
     const one = higher.hunks[high]
@@ -100,7 +99,7 @@ function weave(base: readonly Scalar[], higher: Side, lower: Side): readonly Sca
       insert(higher, one)
       deletedTo = Math.max(deletedTo, one.end)
       high++
-      // Both sides replaced the same elements by the same ones: insert them once.
+      // Both sides made the same replacement, so insert it once.
       if (other !== undefined && one.end > one.start && isSameRange(one, other)) low++
     } else {
       insert(lower, other!)
@@ -113,7 +112,7 @@ function weave(base: readonly Scalar[], higher: Side, lower: Side): readonly Sca
 /** Whether the higher version's next hunk is applied before the lower one's. */
 function goesFirst(higher: Hunk, lower: Hunk): boolean {
   if (higher.start !== lower.start) return higher.start < lower.start
-  // At one place, a mere insertion comes before a replacement of the element there.
+  // At the same position, a pure insertion precedes a replacement.
   const replaces = higher.end > higher.start
   const otherInserts = lower.end === lower.start
   return !(replaces && otherInserts)

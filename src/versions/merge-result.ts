@@ -1,6 +1,6 @@
 /**
  * The result of a merge: a value (`undefined` = deleted), or the reason why the two changes cannot
- * be combined.
+ * be merged.
  */
 import type { Value } from './value.ts'
 import type { ConflictDetail, ConflictReason } from './version.ts'

@@ -1,11 +1,11 @@
 /**
- * Three-way merge of texts by lines, as `diff3` does it (Khanna, Kunal, Pierce, "A Formal
- * Investigation of Diff3", 2007): lines that only one side changed are taken from that side. Where
- * both changed the same or neighbouring lines, their results must be equal.
+ * Line-based three-way merge of text, as in `diff3` (Khanna, Kunal, Pierce, "A Formal Investigation
+ * of Diff3", 2007). Lines that only one side changed are taken from that side. Where both sides
+ * changed the same or adjacent lines, their results must be equal.
  *
- * The library node-diff3 decides about neighbouring changes. Its time is quadratic in the number of
- * lines, so it gets only the stretches that both sides changed; the diffs alone decide the rest.
- * The library's output is part of evaluation, so a release that changes it needs a new evaluation
+ * The node-diff3 library handles adjacent changes. Its running time is quadratic in the number of
+ * lines, so it receives only the regions that both sides changed; the diffs alone decide the rest.
+ * Its output is part of evaluation, so an upgrade that changes the output requires a new evaluation
  * version.
  */
 import { diff3MergeRegions } from 'node-diff3'
@@ -18,7 +18,9 @@ import {
   type WorkBudget,
 } from './sequence-diff.ts'
 
-/** A stretch of the base that one or both sides changed, and its place on each side. */
+/**
+ * A region of the base that one or both sides changed, and the corresponding range on each side.
+ */
 interface Stretch {
   readonly base: Range
   readonly theirs: Range
@@ -34,7 +36,7 @@ export function mergeTexts(base: string, theirs: string, mine: string): MergeRes
   const interner = new Interner()
   const budget = { steps: WORK_STEPS_MAX }
   const number = (line: string): number => interner.text(line)
-  // A line keeps all characters but its line feed, so the joined lines are the text again.
+  // Splitting removes only the line feeds, so joining the lines restores the text exactly.
   const baseLines = base.split('\n')
   const theirLines = theirs.split('\n')
   const myLines = mine.split('\n')
@@ -62,8 +64,8 @@ export function mergeTexts(base: string, theirs: string, mine: string): MergeRes
 }
 
 /**
- * Appends the merged lines of the stretch at base line `start`. Returns a refusal if it cannot be
- * merged.
+ * Appends the merged lines of the region that starts at base line `start`. Returns a failure if it
+ * cannot be merged.
  */
 function mergeStretch(
   result: string[],
@@ -93,14 +95,14 @@ function mergeStretch(
 }
 
 /**
- * The base cut into stretches that at least one side changed; hunks that overlap or touch share a
- * stretch.
+ * The regions of the base that at least one side changed. Overlapping or adjacent hunks share a
+ * region.
  */
 function changedStretches(theirs: readonly Hunk[], mine: readonly Hunk[]): readonly Stretch[] {
   const stretches: Stretch[] = []
   let i = 0
   let j = 0
-  /** How many lines each side is ahead of the base so far. */
+  /** Each side's line offset from the base so far. */
   let theirShift = 0
   let myShift = 0
   while (i < theirs.length || j < mine.length) {
@@ -130,9 +132,9 @@ function changedStretches(theirs: readonly Hunk[], mine: readonly Hunk[]): reado
 }
 
 /**
- * An upper bound of the steps that the library's diff takes. For every line of the base and every
- * equal line of the side, it visits the candidates found so far. These are at most as many as the
- * shorter text has lines.
+ * An upper bound on the steps of the library's diff. For every pair of a base line and an equal
+ * line of the side, it visits the candidates found so far, of which there are at most as many as
+ * the shorter text has lines.
  */
 function libraryCost(base: readonly string[], side: readonly string[]): number {
   const occurrences = new Map<string, number>()

@@ -1,18 +1,17 @@
 /**
- * Three-way merge of values (docs/design/04-versions-and-conflicts.md "Merging is three-way"):
- * combines the changes that two sides made to the same base. The result does not depend on which
- * side is *mine* and which is *theirs*.
+ * Three-way merge of values: combines the changes that two sides made to the same base. The result
+ * does not depend on which side is *mine* and which is *theirs*.
  *
  * | values | result |
  * | --- | --- |
  * | both deleted | deleted |
- * | one deleted, the other as in the base | deleted |
+ * | one deleted, the other unchanged | deleted |
  * | equal strings or bytes | that value, even without a base |
- * | of one type, as is the base | what the type says (`merge` in types/) |
- * | anything else | refused, with the reason |
+ * | same type as each other and the base | decided by the type (`merge` in types/) |
+ * | anything else | not merged, with a reason |
  *
- * Without a base, or with a base that was deleted, ints and lists never merge: 5 set twice looks
- * like 5 added twice.
+ * Ints and lists never merge without a live base, because setting 5 twice cannot be distinguished
+ * from adding 5 twice.
  */
 import { merged, refused, type MergeResult } from './merge-result.ts'
 import { typeOf } from './types/index.ts'
@@ -21,8 +20,8 @@ import type { Value } from './value.ts'
 import { valueBytes, valuesEqual } from './value-codec.ts'
 
 /**
- * The value that the writer started from: `undefined` = deleted or never written, `gone` = not
- * known any more.
+ * The value that the writer had read: `undefined` = deleted or never written, `gone` = no longer
+ * known.
  */
 export type MergeBase = Value | undefined | 'gone'
 
@@ -47,7 +46,7 @@ export function mergeValues(
   return tooLarge ? refused('WORK_BOUND') : result
 }
 
-/** At least one side is deleted. `other` is the value of the other side, if it has one. */
+/** Merges when at least one side is deleted. `other` is the other side's value, if it has one. */
 function mergeDeletion(base: MergeBase, other: Value | undefined): MergeResult {
   if (other === undefined) return merged(undefined)
   if (base === 'gone') return refused('BASE_GONE')

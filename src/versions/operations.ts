@@ -1,7 +1,10 @@
 /**
- * Increments and list edits (docs/design/04-versions-and-conflicts.md): they change the newest
- * version, whatever it is, instead of overwriting it. So they need no context and never conflict.
- * They keep the value's expiry.
+ * Atomic read-modify-write operations: increments and list edits. They modify whichever version is
+ * newest instead of overwriting it, so they need no context and never conflict. They preserve the
+ * value's expiry.
+ *
+ * Their rejection messages, here and in types/, are stored in abort records and must not change
+ * (see txn/stored-messages.ts).
  */
 import { assert } from '../base/assert.ts'
 import { timestamp, type Timestamp } from '../base/ids.ts'
@@ -14,7 +17,7 @@ import type { Version } from './version.ts'
 const ZERO: Value = { type: 'int', value: 0n }
 const NO_ELEMENTS: Value = { type: 'list', value: [] }
 
-/** The value that an absent or deleted key counts as. */
+/** The value that each operation starts from if the key is absent or deleted. */
 const BEGINNINGS: { readonly [Op in Edit['op']]: Value } = {
   increment: ZERO,
   append: NO_ELEMENTS,
@@ -27,7 +30,7 @@ const NEVER = timestamp(0)
 /**
  * Applies `edit` to `before`.
  * @param before `undefined` = absent or deleted
- * @param valueByteLimit greatest encoded size of the result of an edit that adds elements
+ * @param valueByteLimit maximum encoded size of the result of an edit that adds elements
  */
 export function editValue(
   before: Value | undefined,
@@ -44,10 +47,10 @@ export function editValue(
 }
 
 /**
- * The new version after an edit, which is one event of the store.
+ * The new version after an edit. An edit is one event of the store.
  * @param current the head, as for `evaluateWrite`
  * @param value the result of `editValue` on the head's value
- * @param stamp must be above the head's timestamp
+ * @param writeTimestamp must be above the head's timestamp
  */
 export function editedVersion(
   current: Version | undefined,
@@ -58,7 +61,7 @@ export function editedVersion(
 ): Version {
   assert(
     current === undefined || stamp > current.timestamp,
-    () => `stamp ${stamp} is not above the head's ${current?.timestamp ?? 0}`,
+    () => `write timestamp ${stamp} is not above the head's ${current?.timestamp ?? 0}`,
   )
   const expiry = current?.value === undefined ? NEVER : current.expiry
   return storeVersion(current?.clock, stamp, incarnation, author, expiry, value)

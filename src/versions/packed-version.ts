@@ -1,12 +1,12 @@
 /**
- * A version as it waits in memory: the bytes of version-codec.ts, in a string with one character
- * for each (docs/decisions/0044).
+ * The compact in-memory form of a version: its encoding (version-codec.ts) as a Latin-1 string.
  *
- * A decoded version is ten objects. The garbage collector copies each of them twice, and each is a
- * miss in the processor's cache when the version is needed again. A string is one object without
- * pointers. It owns its bytes, so it keeps no request in memory, and it is ready for the engine.
+ * A decoded version consists of ten objects. V8's garbage collector copies each of them twice, and
+ * each is a CPU cache miss when the version is used again. A string is a single object without
+ * pointers. It owns its bytes, so it does not retain the request that it came from, and it can be
+ * written to the engine as is.
  *
- * A large version stays decoded, because every read would have to copy it.
+ * A large version stays decoded, because every read would otherwise have to copy it.
  */
 import { ByteReader, ByteWriter } from '../base/bytes.ts'
 import { timestamp, type Timestamp } from '../base/ids.ts'
@@ -22,16 +22,19 @@ import type { Version } from './version.ts'
 
 export type PackedVersion = string | Version
 
-/** A value with more encoded bytes is large, and so is a list with more elements. */
+/**
+ * A value is large if its encoding exceeds this many bytes, or if it is a list of more than
+ * `ELEMENTS_MAX` elements.
+ */
 const VALUE_BYTES_MAX = 2048
 const ELEMENTS_MAX = 16
-/** Estimated memory besides the bytes themselves: of a string, and of a decoded version. */
+/** Estimated memory overhead, in bytes, of a string and of a decoded version. */
 const STRING_BYTES = 16
 const DECODED_BYTES = 400
 
 const scratch = new ByteWriter(2 * VALUE_BYTES_MAX)
 
-/** The result does not keep a larger request or log entry in memory. */
+/** Packs a version. The result does not retain a larger request or log entry. */
 export function packVersion(version: Version, incarnation: string): PackedVersion {
   if (isLarge(version)) return ownVersion(version)
   writeVersion(scratch.reset(), version, incarnation)
@@ -44,7 +47,7 @@ function isLarge({ value }: Version): boolean {
   return valueBytes(value) > VALUE_BYTES_MAX
 }
 
-/** The version, for a holder that keeps it decoded: see `withOwnBytes`. */
+/** A copy of the version that is safe to keep decoded in memory; see `withOwnBytes`. */
 export function ownVersion({ timestamp: at, clock, dot, author, expiry, value }: Version): Version {
   return { timestamp: at, clock, dot, author, expiry, value: value && withOwnBytes(value) }
 }
@@ -68,24 +71,28 @@ export function timestampOf(packed: PackedVersion): Timestamp {
 }
 
 /**
- * True only of a version with a value that never expires, whose clock is one event of the store at
- * its timestamp. Most versions are such, and a write can replace them without unpacking them.
+ * Whether this is a *simple* version: it is packed as a string, has a value that never expires, and
+ * its clock is one event of the store at its timestamp. Most versions are simple, and a write can
+ * replace them without unpacking them.
  */
 export function isUsual(packed: PackedVersion): boolean {
   return typeof packed === 'string' && areUsualFlags(packed.charCodeAt(0))
 }
 
-/** Whether `isUsual` would say so of the packed version. */
+/** Whether the version would be simple once packed (see `isSimple`). */
 export function packsAsUsual(version: Version, incarnation: string): boolean {
   return areUsualFlags(flagsOf(version, incarnation)) && !isLarge(version)
 }
 
-/** Estimated bytes in memory of a packed version that is a string of this length. */
+/** Estimated memory, in bytes, of a version packed as a string of this length. */
 export function stringBytes(length: number): number {
   return STRING_BYTES + length
 }
 
-/** Estimated bytes in memory. @param ofValue encoded size of its value */
+/**
+ * Estimated memory of a packed version, in bytes.
+ * @param encodedValueBytes encoded size of its value
+ */
 export function packedBytes(packed: PackedVersion, ofValue: number): number {
   return typeof packed === 'string' ? stringBytes(packed.length) : DECODED_BYTES + ofValue
 }

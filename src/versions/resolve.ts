@@ -1,10 +1,10 @@
 /**
- * Resolves a conflict by a policy (docs/design/04-versions-and-conflicts.md "Resolution").
+ * Resolves a conflict according to a policy:
  *
- * - `auto`  merge where the types allow, else abort
- * - `text`  as `auto`, and strings that both sides changed merge by lines
- * - `lww`   the higher version wins whole
- * - `abort` never resolve
+ * - `auto`: three-way merge where the types allow it; otherwise the write is rejected.
+ * - `text`: like `auto`, but strings that both sides changed are merged line by line.
+ * - `lww`: last write wins; the version with the higher dot replaces the other.
+ * - `abort`: every conflicting write is rejected.
  */
 import { unreachable } from '../base/assert.ts'
 import { mergeValues, type MergeBase } from './merge.ts'

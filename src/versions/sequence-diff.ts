@@ -1,28 +1,28 @@
 /**
- * The differences between two sequences, as hunks: the shortest edit script of Myers ("An O(ND)
- * Difference Algorithm and Its Variations", 1986, the greedy algorithm). Elements are numbers.
- * `Interner` gives equal elements equal numbers, so that the inner loop does not compare long
- * texts.
+ * Computes the differences between two sequences as hunks, using Myers' greedy shortest-edit-script
+ * algorithm ("An O(ND) Difference Algorithm and Its Variations", 1986). Elements are numbers:
+ * `Interner` maps equal elements to the same number, so that the inner loop never compares long
+ * strings.
  *
- * The time is the number of elements times the number of edits, so a merge of values of a megabyte
- * could take minutes. Therefore every step is counted against a budget. The count depends only on
- * the input, so that all replicas give up at the same point.
+ * The running time is the number of elements times the number of edits, so merging megabyte-sized
+ * values could take minutes. Every step is therefore charged to a budget. The count depends only on
+ * the input, so all replicas give up at the same point.
  */
 import { assert } from '../base/assert.ts'
 import type { Scalar } from './value.ts'
 
 /**
- * Most steps of one merge. They take a few nanoseconds each, so about ten milliseconds in all, and
- * 8 MB for the trace.
+ * Step budget of one merge. A step takes a few nanoseconds, so this bounds a merge to about 10 ms
+ * and 8 MB of trace.
  */
 export const WORK_STEPS_MAX = 2_000_000
 
-/** Steps that a merge may still take; shared by all parts of one merge. */
+/** The steps that remain for a merge, shared by all of its parts. */
 export interface WorkBudget {
   steps: number
 }
 
-/** `base[start, end)` became `side[from, to)`. Hunks are in order and do not touch each other. */
+/** `base[start, end)` was replaced by `side[from, to)`. Hunks are ordered and never adjacent. */
 export interface Hunk {
   readonly start: number
   readonly end: number
@@ -30,7 +30,7 @@ export interface Hunk {
   readonly to: number
 }
 
-/** Gives each element a number; equal elements get the same one. */
+/** Maps elements to numbers, equal elements to the same one. */
 export class Interner {
   private readonly ints = new Map<bigint, number>()
   private readonly texts = new Map<string, number>()
@@ -64,8 +64,8 @@ export class Interner {
 }
 
 /**
- * The hunks that turn `base` into `side`; undefined if the budget is too small, which then is used
- * up.
+ * The hunks that turn `base` into `side`. Returns undefined, with the budget exhausted, if the
+ * budget is too small.
  */
 export function diffSequences(
   base: readonly number[],
@@ -83,7 +83,7 @@ export function diffSequences(
   return middle.diff(budget)
 }
 
-/** The part of both sequences between what they have in common at head and tail. */
+/** The two sequences without their common prefix and suffix. */
 class Middle {
   private readonly base: readonly number[]
   private readonly side: readonly number[]
@@ -116,13 +116,13 @@ class Middle {
   }
 
   /**
-   * Myers' search. `furthest[k]` is how far in the base the best path with the edits so far gets on
-   * diagonal k = base position − side position. Returns, for each number of edits, the furthest
-   * points *before* its round, every second diagonal, from −edits + 1 on.
+   * Myers' forward search. `furthest[k]` is the furthest base position that the edits so far reach
+   * on diagonal k = base position − side position. For each edit count, the result holds the
+   * furthest points *before* that round, for every second diagonal from −edits + 1.
    */
   private search(budget: WorkBudget): Int32Array[] | undefined {
     const { baseLength, sideLength } = this
-    // Round d takes d + 1 steps at least, so the budget allows no more rounds than this.
+    // Round d takes at least d + 1 steps, so the budget allows no more rounds than this.
     const affordable = Math.ceil(Math.sqrt(2 * Math.max(0, budget.steps))) + 1
     const rounds = Math.min(baseLength + sideLength, affordable)
     const center = rounds + 1
@@ -146,7 +146,7 @@ class Middle {
     return undefined
   }
 
-  /** Where the run of equal elements from (`x`, `y`) ends in the base. */
+  /** The base position at which the run of equal elements starting at (`x`, `y`) ends. */
   private slide(x: number, y: number): number {
     const { base, side, offset, baseLength, sideLength } = this
     let at = x
@@ -158,13 +158,11 @@ class Middle {
     return at
   }
 
-  /**
-   * Walks the trace back from the end; the gaps between the runs of equal elements are the hunks.
-   */
+  /** Backtracks through the trace. The gaps between runs of equal elements are the hunks. */
   private hunks(trace: readonly Int32Array[]): readonly Hunk[] {
     const { offset } = this
     const hunks: Hunk[] = []
-    // The end of the current hunk. A run of equal elements begins here.
+    // The end of the current hunk, where a run of equal elements starts.
     let end = this.baseLength
     let to = this.sideLength
     let x = end
@@ -190,8 +188,7 @@ class Middle {
     }
     assert(x === y, () => `the first run of equal elements is off by ${x - y}`)
     addHunk(hunks, offset, x, end, y, to)
-    // The run before the first hunk is empty, because `diffSequences` has cut off the common
-    // beginning.
+    // The run before the first hunk is empty, because `diffSequences` removed the common prefix.
     return hunks.reverse()
   }
 }
@@ -209,8 +206,8 @@ function addHunk(
 }
 
 /**
- * Where the path with `edits` edits enters `diagonal`: one insertion down or one deletion right of
- * a former path.
+ * Where the path with `edits` edits enters `diagonal`: one insertion down or one deletion right
+ * from a previous path.
  */
 function startOn(furthest: Int32Array, center: number, diagonal: number, edits: number): number {
   if (edits === 0) return 0
@@ -219,7 +216,7 @@ function startOn(furthest: Int32Array, center: number, diagonal: number, edits: 
   return diagonal === -edits || (diagonal !== edits && left < above) ? above : left + 1
 }
 
-/** `count` entries of `all` from `start` on, every second one. */
+/** Copies `count` entries of `all`: every second one, starting at `start`. */
 function everySecond(all: Int32Array, start: number, count: number): Int32Array {
   const taken = new Int32Array(count)
   for (let i = 0; i < count; i++) taken[i] = all[start + 2 * i]!

@@ -1,12 +1,13 @@
 /**
- * One event of the store. In nearly every version it is both the dot and the only event in the
- * clock, so one object serves as both. Memory holds hundreds of thousands of heads, and a dot and a
- * clock with its arrays would be four objects for one number.
+ * A single event of the store's actor. In nearly every version it is both the dot and the only
+ * event in the clock, so one object implements both interfaces. This saves memory: the cache holds
+ * hundreds of thousands of heads, and a separate dot and clock would take four objects for one
+ * number.
  */
 import type { Dot, VectorClock } from './version.ts'
 
 export class StoreEvent implements VectorClock, Dot {
-  /** The store's actor of some incarnation. */
+  /** The store's actor for the shard's incarnation. */
   readonly actor: string
   readonly counter: number
   readonly dropped = 0

@@ -1,7 +1,8 @@
 /**
- * Versions whose dot the store makes (docs/design/04-versions-and-conflicts.md "Counters never
- * restart"): the counter is the stamp. If an offline edit has put a higher counter into the key's
- * clock (perhaps pruned since), it is one above the greatest counter there.
+ * Creates versions whose dot belongs to the store's actor. The dot's counter is the write
+ * timestamp, so counters never restart, even after a key is deleted and collected. If an offline
+ * edit has put a higher counter into the key's clock (even one that has since been pruned), the
+ * counter is one above the clock's greatest.
  */
 import { assert } from '../base/assert.ts'
 import type { Timestamp } from '../base/ids.ts'
@@ -18,8 +19,8 @@ export function nextStoreDot(clock: VectorClock, stamp: Timestamp, incarnation: 
 }
 
 /**
- * The version that adds one event of the store to `clock`. `clock` undefined = the key has no
- * version yet.
+ * Creates the version that adds one event of the store to `clock`, which is undefined if the key
+ * has no version yet.
  */
 export function storeVersion(
   clock: VectorClock | undefined,
@@ -41,10 +42,9 @@ export function storeVersion(
 }
 
 /**
- * A transaction's version at commit. It was made at the prepare stamp, and counts as written at the
- * commit timestamp `at` (docs/design/05-transactions.md, step 3). A dot that the store made for it
- * moves to `at` too. Other dots stay.
- * @param at not below the version's timestamp
+ * Moves a transaction's version from its prepare timestamp to the commit timestamp `at`. If the
+ * version's dot is the store's, the dot moves to `at` too. Other dots stay unchanged.
+ * @param at must not be below the version's timestamp
  */
 export function restamp(
   version: Version,
@@ -53,9 +53,12 @@ export function restamp(
   incarnation: string,
 ): Version {
   const { clock, dot, author, expiry, value } = version
-  assert(at >= version.timestamp, () => `commit at ${at} of a version of ${version.timestamp}`)
-  // The dot is above everything else in the clock. So a dot made now would have the greater of its
-  // counter and `at`.
+  assert(
+    at >= version.timestamp,
+    () => `commit timestamp ${at} is below the version's timestamp ${version.timestamp}`,
+  )
+  // The dot is above every other counter in the clock, so a dot created now would have the greater
+  // of its counter and `at`.
   if (!storeDot || at <= dot.counter) return { timestamp: at, clock, dot, author, expiry, value }
   assert(dot.actor === storeActor(incarnation), () => `dot of ${dot.actor} is not the store's`)
   if (clock instanceof StoreEvent) {

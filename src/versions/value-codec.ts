@@ -1,9 +1,10 @@
 /**
- * The bytes of a value, in heads, history, log entries and everywhere else inside RingKV: a tag,
- * and the bytes that the value's type writes (types/index.ts). A value has exactly one encoding.
+ * The binary encoding of a value, used in heads, history, log entries and everywhere else inside
+ * RingKV: a tag followed by the bytes that the value's type writes (types/index.ts). The encoding
+ * is canonical.
  *
- * Byte strings are views of the reader's buffer, so the buffer must never be overwritten. A value
- * that stays in memory needs `withOwnBytes`.
+ * Decoded byte strings are views of the reader's buffer, so the buffer must never be overwritten.
+ * Pass a value through `withOwnBytes` before keeping it in memory.
  */
 import type { ByteReader, ByteWriter } from '../base/bytes.ts'
 import { readTagged } from './types/encoding.ts'
@@ -16,12 +17,12 @@ export function writeValue(writer: ByteWriter, value: Value): void {
   typeOf(value).write(writer, value)
 }
 
-/** @throws MalformedBytes when the bytes are no value */
+/** @throws MalformedBytes if the bytes are not a value */
 export function readValue(reader: ByteReader): Value {
   return readTagged(TYPES_BY_TAG, reader)
 }
 
-/** @throws MalformedBytes if the bytes are no value, or if they are a list */
+/** @throws MalformedBytes if the bytes are not a value, or are a list */
 export function readScalar(reader: ByteReader): Scalar {
   return readTagged(SCALARS_BY_TAG, reader)
 }
@@ -32,17 +33,18 @@ export function valueBytes(value: Value): number {
 }
 
 /**
- * Whether every text in `value` is well-formed Unicode and every int fits 64 bits. RingKV refuses
- * other values from clients with `INVALID_ARGUMENT`, because a read would return them changed.
+ * Whether every string in `value` is well-formed Unicode and every int fits in 64 bits. RingKV
+ * rejects other values from clients with `INVALID_ARGUMENT`, because a read would return them
+ * changed.
  */
 export function isWellFormedValue(value: Value): boolean {
   return typeOf(value).isWellFormed(value)
 }
 
 /**
- * The same value with bytes of its own, for a value that stays in memory. A value may be a view of
- * the request, log entry or pool from which it was read, and keep all of it in memory. Returns
- * `value` itself if a copy would save nothing.
+ * Returns an equal value that owns its bytes, for keeping in memory. A decoded value may be a view
+ * that retains the whole request, log entry or buffer pool it was read from. Returns `value` itself
+ * if a copy would save nothing.
  */
 export function withOwnBytes(value: Value): Value {
   return typeOf(value).withOwnBytes(value)
@@ -57,7 +59,7 @@ export function isOrdered(value: Value): boolean {
   return typeOf(value).order !== undefined
 }
 
-/** Below 0 where `a` comes first; `undefined` = the two cannot be ordered. */
+/** Negative if `a` sorts first; `undefined` if the two cannot be ordered. */
 export function valueOrder(a: Value, b: Value): number | undefined {
   return a.type === b.type ? typeOf(a).order?.(a, b) : undefined
 }

@@ -1,42 +1,47 @@
 /**
- * What a key can hold (docs/design/04-versions-and-conflicts.md "Values"): a signed 64-bit integer,
- * text, bytes, or a list of those. Values are immutable: nothing changes a value's bytes or list
- * after it was made, so they are shared freely between versions, caches and replies.
+ * The values that a key can hold: a signed 64-bit integer, a string, bytes, or a list of those.
+ * Values are immutable, so versions, caches and replies share them freely.
  *
- * This file has only the shapes of values. Their functions are in types/, one file per type. Call
- * them through value-codec.ts, merge.ts, operations.ts and describe.ts.
+ * This file defines only their shapes. Their functions are in types/, one file per type, and are
+ * called through value-codec.ts, merge.ts, operations.ts and describe.ts.
  */
+/** A signed 64-bit integer. Concurrent changes to it merge by adding up. */
 export interface IntValue {
   readonly type: 'int'
   readonly value: bigint
 }
 
+/** A Unicode string, stored as UTF-8. It must not contain lone surrogates. */
 export interface StringValue {
   readonly type: 'string'
   readonly value: string
 }
 
+/** An arbitrary byte string. */
 export interface BytesValue {
   readonly type: 'bytes'
   readonly value: Uint8Array
 }
 
+/** An ordered list of scalars, which may have different types. Lists cannot be nested. */
 export interface ListValue {
   readonly type: 'list'
   readonly value: readonly Scalar[]
 }
 
+/** A value that can be an element of a list. */
 export type Scalar = IntValue | StringValue | BytesValue
 
+/** A stored value, tagged with its `type`. */
 export type Value = Scalar | ListValue
 
 export const INT_MIN = -(2n ** 63n)
 export const INT_MAX = 2n ** 63n - 1n
 
 /**
- * Whether `text` is well-formed Unicode, which means without lone surrogates. This calls the
- * platform's own check, because a regular expression takes fifty times as long. The cast is needed
- * because that check is newer than the language level for which we compile.
+ * Whether `text` is well-formed Unicode, that is, has no lone surrogates. This calls the platform's
+ * check, because a regular expression takes fifty times as long. The cast is needed because that
+ * method is newer than the compile target.
  */
 export function isWellFormedText(text: string): boolean {
   return (text as unknown as { isWellFormed(): boolean }).isWellFormed()

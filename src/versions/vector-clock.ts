@@ -1,14 +1,14 @@
 /**
- * Version vectors (docs/design/04-versions-and-conflicts.md "A version"): the events that a version
- * has seen, as the greatest counter of each actor.
+ * Version vectors with pruning. A clock records the events that a version has seen, as the greatest
+ * counter of each actor.
  *
- * Counters are hybrid timestamps and never restart. A clock has a limited number of entries. Beyond
- * it the entries with the smallest counters are removed, and `dropped` is the greatest counter
- * among them. So a clock with `dropped` = d knows everything about events above d, and nothing
- * about those at or below it. Invariants: actors are unique and sorted, and every counter is above
- * `dropped`. `clockProblem` checks them on bytes that came from outside.
+ * Counters are hybrid timestamps and never restart. A clock has a bounded number of entries. Beyond
+ * the bound, the entries with the smallest counters are pruned, and `dropped` is the greatest
+ * counter among them. A clock therefore has complete information about events above `dropped` and
+ * none about the rest. Invariants: actors are unique and sorted, and every counter is above
+ * `dropped`. `clockProblem` checks them on decoded input.
  *
- * All functions are pure. Clocks share arrays that are equal.
+ * All functions are pure, and clocks share unchanged arrays.
  */
 import { assert } from '../base/assert.ts'
 import type { Dot, VectorClock } from './version.ts'
@@ -51,12 +51,11 @@ export function advanceClock(clock: VectorClock, actor: string, counter: number)
 }
 
 /**
- * The clock with at most `limit` (≥ 2) entries. One of them is reserved for the store, so that its
- * next event always has room. Drops the entries with the smallest counters, and all others that are
- * not above them.
+ * Prunes the clock to at most `limit` (≥ 2) entries. One entry is reserved for the store, so that
+ * its next event always fits. Drops the entries with the smallest counters, including all ties.
  */
 export function pruneClock(clock: VectorClock, limit: number, store: string): VectorClock {
-  assert(limit >= 2, () => `a clock needs room for two actors, not ${limit}`)
+  assert(limit >= 2, () => `the clock limit must be at least two actors, not ${limit}`)
   const { actors, counters } = clock
   if (actors.length < limit) return clock
   const named = counters.filter((_, at) => actors[at] !== store).sort((a, b) => a - b)
@@ -64,7 +63,10 @@ export function pruneClock(clock: VectorClock, limit: number, store: string): Ve
   return excess <= 0 ? clock : dropThrough(clock, named[excess - 1]!)
 }
 
-/** The clock without its entries up to `counter`, which must be the counter of one of them. */
+/**
+ * The clock without the entries at or below `counter`, which must be the counter of one of its
+ * entries.
+ */
 function dropThrough(clock: VectorClock, counter: number): VectorClock {
   const kept = (_: unknown, at: number): boolean => clock.counters[at]! > counter
   return {
@@ -84,14 +86,14 @@ export function clocksEqual(a: VectorClock, b: VectorClock): boolean {
 }
 
 /**
- * Total order of events: by counter, then by the actor's bytes. The greater one is the *higher*
- * version's.
+ * The total order of events: by counter, then by the actor's bytes. The version with the greater
+ * dot is called the *higher* version.
  */
 export function compareDots(a: Dot, b: Dot): number {
   return a.counter - b.counter || compareActors(a.actor, b.actor)
 }
 
-/** The invariant that a clock breaks, as a phrase; undefined if it breaks none. */
+/** The invariant that a clock violates, as a phrase, or undefined if it is valid. */
 export function clockProblem(clock: VectorClock): string | undefined {
   const { actors, counters, dropped } = clock
   for (let at = 0; at < actors.length; at++) {

@@ -1,5 +1,6 @@
 /**
- * The bytes of a version, in the rows of heads and history and in the intents of prepare records:
+ * The binary encoding of a version, used in head and history rows and in the intents of prepare
+ * records:
  *
  * | part | when | form |
  * | --- | --- | --- |
@@ -8,17 +9,18 @@
  * | expiry | flag 2 | varint |
  * | author | flag 4 | varint length, UTF-8 |
  * | clock | not flag 8 | see below |
- * | dot | not flag 8 | varint place in the clock + 1, or 0 and the actor; varint counter |
+ * | dot | not flag 8 | varint index in the clock + 1, or 0 and the actor; varint counter |
  * | value | not flag 1 | value-codec.ts |
  *
- * Clock: varint count, per entry the actor (varint length, UTF-8; empty = the store) and a varint
- * counter, then varint `dropped`. *Plain* is the usual case, a key that only the store has written:
- * the clock has only the store's entry, which equals the timestamp, so clock and dot take no bytes.
+ * A clock is a varint count, then for each entry the actor (varint length, UTF-8; empty = the
+ * store) and a varint counter, then `dropped` as a varint. *Plain* is the common case of a key that
+ * has never had an offline edit: the clock has only the store's entry, which equals the timestamp,
+ * so the clock and the dot take no bytes.
  *
- * Rows do not hold the name of the store's actor: the reader passes the shard's present
- * incarnation. So after a restore or a quorum recovery the events of the earlier history count as
- * events of the new one, which has inherited them. A context of the earlier history is recognised
- * by the incarnation in it (context.ts).
+ * Rows do not contain the name of the store's actor; the reader passes the shard's current
+ * incarnation. After a restore or a quorum recovery, events of the earlier history therefore count
+ * as events of the new one. A context from the earlier history is recognized by the incarnation
+ * that it contains (context.ts).
  */
 import { MalformedBytes, type ByteReader, type ByteWriter } from '../base/bytes.ts'
 import { timestamp, type Timestamp } from '../base/ids.ts'
@@ -34,12 +36,12 @@ const FLAG_AUTHOR = 4
 const FLAG_PLAIN = 8
 const FLAGS_ALL = 15
 
-/** Flags and timestamp take so many bytes. */
+/** Offset of the first byte after the flags and the timestamp. */
 export const TIMESTAMP_END = 9
 
 const NEVER = timestamp(0)
 
-/** Whether a version with this first byte is plain, has a value, and never expires. */
+/** Whether a version with these flags is plain, has a value and never expires. */
 export function areUsualFlags(flags: number): boolean {
   return (flags & ~FLAG_AUTHOR) === FLAG_PLAIN
 }
@@ -54,7 +56,7 @@ export function flagsOf(version: Version, incarnation: string): number {
   )
 }
 
-/** Appends `version`, of a shard whose history is `incarnation`. */
+/** Appends `version`. `incarnation` is that of the version's shard. */
 export function writeVersion(writer: ByteWriter, version: Version, incarnation: string): void {
   const { clock, dot, author, expiry, value } = version
   const flags = flagsOf(version, incarnation)
@@ -69,13 +71,12 @@ export function writeVersion(writer: ByteWriter, version: Version, incarnation: 
 }
 
 /**
- * Reads what `writeVersion` wrote. Byte strings are views of the reader's buffer
- * (value-codec.ts).
- * @throws MalformedBytes when the bytes are no version
+ * Reads what `writeVersion` wrote. Byte strings are views of the reader's buffer (value-codec.ts).
+ * @throws MalformedBytes if the bytes are not a version
  */
 export function readVersion(reader: ByteReader, incarnation: string): Version {
   const flags = reader.u8()
-  if (flags > FLAGS_ALL) throw new MalformedBytes(`version flags ${flags}`)
+  if (flags > FLAGS_ALL) throw new MalformedBytes(`invalid version flags ${flags}`)
   const at = timestamp(reader.u64be())
   const expiry = (flags & FLAG_EXPIRY) === 0 ? NEVER : timestamp(reader.varint())
   const author = (flags & FLAG_AUTHOR) === 0 ? '' : reader.utf8()
@@ -88,8 +89,8 @@ export function readVersion(reader: ByteReader, incarnation: string): Version {
 }
 
 /**
- * Whether clock and dot are those of a key that only the store has written, so that the timestamp
- * is enough to know them.
+ * Whether the clock and the dot are a single event of the store, so that the timestamp alone
+ * determines them.
  */
 function isPlain(version: Version, incarnation: string): boolean {
   const { clock, dot, timestamp: at } = version
@@ -129,10 +130,11 @@ export function writeClock(writer: ByteWriter, clock: VectorClock, incarnation: 
   writer.varint(dropped)
 }
 
-/** @throws MalformedBytes if the bytes are no clock, or one that breaks a clock's invariants */
+/** @throws MalformedBytes if the bytes are not a clock, or the clock violates an invariant */
 export function readClock(reader: ByteReader, incarnation: string): VectorClock {
   const count = reader.varint()
-  if (count > reader.remaining) throw new MalformedBytes(`clock of ${count} actors`)
+  if (count > reader.remaining)
+    throw new MalformedBytes(`a clock of ${count} actors does not fit in the remaining bytes`)
   const actors: string[] = []
   const counters: number[] = []
   for (let i = 0; i < count; i++) {
@@ -148,7 +150,7 @@ export function readClock(reader: ByteReader, incarnation: string): VectorClock 
 }
 
 function writeDot(writer: ByteWriter, dot: Dot, clock: VectorClock, incarnation: string): void {
-  // The clock may lack the dot, because pruning may have dropped it at once.
+  // The clock may lack the dot, because pruning may have removed it immediately.
   const place = clock.actors.indexOf(dot.actor) + 1
   writer.varint(place)
   if (place === 0) writer.utf8(dot.actor === storeActor(incarnation) ? '' : dot.actor)
@@ -157,7 +159,8 @@ function writeDot(writer: ByteWriter, dot: Dot, clock: VectorClock, incarnation:
 
 function readDot(reader: ByteReader, clock: VectorClock, incarnation: string): Dot {
   const place = reader.varint()
-  if (place > clock.actors.length) throw new MalformedBytes(`dot of actor ${place}`)
+  if (place > clock.actors.length)
+    throw new MalformedBytes(`the dot refers to actor ${place}, which is not in the clock`)
   const actor = place === 0 ? reader.utf8() || storeActor(incarnation) : clock.actors[place - 1]!
   const counter = reader.varint()
   const isClock = clock instanceof StoreEvent && clock.actor === actor && clock.counter === counter

@@ -1,19 +1,23 @@
 /**
- * One version of one key, the context that a read returns, and the parts of a conflict
- * (docs/design/04-versions-and-conflicts.md "A version", "A context").
+ * The data types of versioning: a key's versions with their dotted version vectors, the causal
+ * context that a read returns, and the parts of a conflict explanation.
  */
 import type { Timestamp } from '../base/ids.ts'
 import type { Value } from './value.ts'
 
-/** One event of `actor`, named by `counter`. Counters are hybrid timestamps and never restart. */
+/**
+ * One event (a write) of `actor`, identified by `counter`. Counters are hybrid timestamps and never
+ * restart.
+ */
 export interface Dot {
   readonly actor: string
   readonly counter: number
 }
 
 /**
- * A version vector, actor → greatest counter seen, as two parallel arrays sorted by actor (most
- * clocks have one entry). `dropped` is the greatest counter that pruning removed, 0 if none.
+ * A version vector, mapping each actor to the greatest counter seen. It is stored as two parallel
+ * arrays sorted by actor, because most clocks have one entry. `dropped` is the greatest counter
+ * that pruning has removed, or 0.
  */
 export interface VectorClock {
   readonly actors: readonly string[]
@@ -22,16 +26,19 @@ export interface VectorClock {
 }
 
 /**
- * One version. Every place that makes one must set the fields in this order, so that all versions
- * share one hidden class.
+ * One version of a key. All code that creates one must set the fields in this order, so that all
+ * versions share one V8 hidden class.
  */
 export interface Version {
   /** Identifies the version: no two versions of a key share one. */
   readonly timestamp: Timestamp
   readonly clock: VectorClock
-  /** The event that made this version. */
+  /** The event that created this version. */
   readonly dot: Dot
-  /** Name of the client that wrote it, for people; empty if it gave none. Not part of the clock. */
+  /**
+   * Name of the client that wrote it, for display; empty if it gave none. It is not part of the
+   * clock.
+   */
   readonly author: string
   /**
    * Absolute expiry in hybrid time; 0 = never. From then on the version is a tombstone with the
@@ -43,8 +50,8 @@ export interface Version {
 }
 
 /**
- * A read returns it, and a later write brings it back. Clients see opaque bytes. Valid for one key
- * only.
+ * A causal context. A read returns it and a later write sends it back, as opaque bytes. It is valid
+ * for one key only.
  */
 export interface Context {
   readonly incarnation: string
@@ -52,27 +59,55 @@ export interface Context {
   readonly clock: VectorClock
 }
 
+/**
+ * How to resolve a write that conflicts with the stored version.
+ *
+ * - `auto`: three-way merge where the value type allows it; otherwise the write fails with
+ *   `CONFLICT`. Ints add up both changes, and lists keep both sides' insertions and deletions.
+ * - `text`: like `auto`, but strings that both sides changed are merged line by line.
+ * - `lww`: last write wins. An offline edit counts from when it was made, not when it arrived.
+ * - `abort`: every conflicting write fails with `CONFLICT`.
+ */
 export type Policy = 'auto' | 'lww' | 'abort' | 'text'
 
 export const POLICIES: readonly Policy[] = ['auto', 'lww', 'abort', 'text']
 
-/** What a write did (docs/design/04-versions-and-conflicts.md "What the client learns"). */
+/**
+ * The result of a successful write.
+ *
+ * - `APPLIED`: there was no conflict, and the value was stored as sent.
+ * - `MERGED`: the write conflicted and was merged with the stored value.
+ * - `WON`: the write conflicted and replaced the stored value under the `lww` policy.
+ * - `LOST`: the write conflicted, and the stored value was kept under the `lww` policy.
+ */
 export type WriteOutcome = 'APPLIED' | 'MERGED' | 'WON' | 'LOST'
 
+/**
+ * How a conflicting write relates to the stored version.
+ *
+ * - `STALE`: the key was modified after the write's context was read.
+ * - `CONCURRENT`: the write is an offline edit, and neither it nor the stored version has seen the
+ *   other.
+ * - `EXISTS`: the write has `ifAbsent`, but the key has a value.
+ * - `UNKNOWN`: the write's context cannot be matched to the key's history.
+ */
 export type ConflictRelation = 'STALE' | 'CONCURRENT' | 'EXISTS' | 'UNKNOWN'
 
 /**
  * Why a conflict could not be resolved.
- * - `EXISTS`              the key has a value, but the write has `ifAbsent`
- * - `INCOMPATIBLE`        both sides changed it, and values of this type are not merged
- * - `INCOMPATIBLE_TYPES`  a side changed the type of the value
- * - `OVERLAPPING_EDITS`   both sides changed the same elements or lines, in different ways
- * - `OVERFLOW`            the sum of both changes does not fit an int
- * - `BASE_GONE`           the base's value is unknown, or the edit may have another base
- * - `UNKNOWN_CONTEXT`     the context does not fit into this key's history
- * - `POLICY_ABORT`        the policy forbids resolving
- * - `WORK_BOUND`          the merge, or its result, would exceed a limit
- * - `RESOLVED`            it was resolved (in the conflict log only; the outcome says how)
+ *
+ * - `EXISTS`: the key has a value, but the write has `ifAbsent`.
+ * - `INCOMPATIBLE`: both sides changed the value, or one deleted it, and the changes cannot be
+ *   merged.
+ * - `INCOMPATIBLE_TYPES`: one side changed the type of the value.
+ * - `OVERLAPPING_EDITS`: both sides changed the same elements or lines in different ways.
+ * - `OVERFLOW`: the sum of both changes overflows a signed 64-bit integer.
+ * - `BASE_GONE`: the value that the write was based on is no longer available or is ambiguous.
+ * - `UNKNOWN_CONTEXT`: the context cannot be matched to the key's history.
+ * - `POLICY_ABORT`: the policy is `abort`.
+ * - `WORK_BOUND`: the merge exceeds the work limit, or its result exceeds the value size limit.
+ * - `RESOLVED`: the conflict was resolved. This appears only in the conflict log, whose outcome
+ *   shows how.
  */
 export type ConflictReason =
   | 'EXISTS'
@@ -86,55 +121,62 @@ export type ConflictReason =
   | 'WORK_BOUND'
   | 'RESOLVED'
 
-/** What exactly is wrong with an `UNKNOWN_CONTEXT`. */
+/** The specific cause of an `UNKNOWN_CONTEXT` conflict. */
 export type UnknownCause =
-  /** The bytes are no context of this key: damaged, or of another key. */
+  /** The context is corrupt or belongs to another key. */
   | 'MALFORMED'
-  /** The context is of another history: before a restore or a quorum recovery. */
+  /** The context was read before a restore or a quorum recovery. */
   | 'OTHER_INCARNATION'
-  /** The context has seen events that this key never had. */
+  /** The context contains events that this key never had. */
   | 'AHEAD'
   /**
    * The writer's actor has an event on the key that neither the context nor the own dots contain.
    */
   | 'PREVIOUS_DOT_MISSING'
-  /** An own dot is not above the actor's newest event, hence an old edit that comes late. */
+  /** An own dot is not above the actor's newest event: an old edit has arrived late. */
   | 'OWN_DOT_OLD'
-  /** The clock was pruned since, so it is unknown whether the writer missed an event. */
+  /** The clock has been pruned, so it is unknown whether the writer missed an event. */
   | 'PRUNED'
-  /** The key has no version, and history up to the context's (or own dot's) time was collected. */
+  /**
+   * The key has no version, and its history up to the time of the context or own dot was
+   * garbage-collected.
+   */
   | 'COLLECTED'
 
 /**
- * Details of a conflict as data, not as text. The conflict log replicates them, and so the wording
- * can change at any time.
+ * Further details of a conflict: the cause of an `UNKNOWN_CONTEXT`, or the range of
+ * `OVERLAPPING_EDITS`. They are data rather than text, so that the wording can change without
+ * changing the replicated conflict log.
  */
 export type ConflictDetail =
   | { readonly kind: 'unknown'; readonly cause: UnknownCause }
   /**
-   * Elements (of a list) or lines (of a text) `[start, end)` of the base that both sides changed.
+   * The list elements or text lines `[start, end)` of the base that both sides changed, counted
+   * from 0.
    */
   | { readonly kind: 'overlap'; readonly start: number; readonly end: number }
 
-/** One side of a conflict: a version without the parts that people do not need. */
+/** One side of a conflict: the parts of a version that an explanation shows. */
 export interface ConflictSide {
-  /** When the version was written; of a refused write: when it was refused. */
+  /** When the version was written or, for a rejected write, when it was rejected. */
   readonly timestamp: Timestamp
   readonly clock: VectorClock
-  /** `undefined` = deleted, or a base that is not known any more. */
+  /** `undefined` = deleted, or a base that is no longer known. */
   readonly value: Value | undefined
   readonly author: string
-  /** The value or the clock was cut to fit into an answer; absent or false = whole. */
+  /** True if the value or the clock was truncated to fit in a response. */
   readonly truncated?: boolean
 }
 
-/** The full explanation that a refused write gives back for one key. */
+/**
+ * The full explanation of a conflict on one key. `theirs` is the stored version and `mine` is the
+ * incoming write.
+ */
 export interface ConflictExplanation {
   readonly relation: ConflictRelation
   readonly reason: ConflictReason
   /**
-   * The version that the writer started from; undefined if history no longer has it or there was
-   * none.
+   * The version that the writer had read; undefined if there was none or history no longer has it.
    */
   readonly base: ConflictSide | undefined
   readonly theirs: ConflictSide | undefined
@@ -142,5 +184,5 @@ export interface ConflictExplanation {
   readonly detail?: ConflictDetail
 }
 
-/** All that a blind write takes from the version before it. */
+/** The fields of the previous version that a blind write needs. */
 export type Predecessor = Pick<Version, 'timestamp' | 'clock'>

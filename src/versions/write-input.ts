@@ -1,23 +1,22 @@
-/** The input of a write's evaluation. */
+/** The input to the evaluation of a write (evaluate.ts). */
 import type { Timestamp } from '../base/ids.ts'
 import type { Value } from './value.ts'
 import type { Context, Policy, Version } from './version.ts'
 
-/** A put or delete as its command holds it. */
+/** A put or delete, as decoded from its command. */
 export interface IncomingWrite {
   /** `undefined` = delete. */
   readonly value: Value | undefined
   /** Absolute expiry, 0 = never. */
   readonly expiry: Timestamp
-  /**
-   * `none` = the command has no context; `invalid` = it has bytes that are no context of this key.
-   */
+  /** `none` = the command has no context; `invalid` = its bytes are not a context of this key. */
   readonly context: Context | 'none' | 'invalid'
   /**
-   * Counters of `actor`'s offline edits on top of the context, rising; the last one is this write.
+   * Counters of `actor`'s offline edits since the context was read, ascending. The last one is this
+   * write.
    */
   readonly ownDots: readonly number[]
-  /** The actor of the own dots. Without own dots it may be any text, or empty. */
+  /** The actor of the own dots. Without own dots it may be any string, including the empty one. */
   readonly actor: string
   readonly ifAbsent: boolean
   readonly author: string
@@ -25,27 +24,27 @@ export interface IncomingWrite {
 
 export interface WriteInput {
   /**
-   * The head; the caller turns an expired one into a tombstone and a collected one into
+   * The head. The caller converts an expired head to a tombstone and a collected one to
    * `undefined`.
    */
   readonly current: Version | undefined
   readonly incoming: IncomingWrite
   readonly policy: Policy
-  /** Timestamp of the new version; above the head's. */
+  /** Timestamp of the new version. It must be above the head's. */
   readonly stamp: Timestamp
   /** The shard's incarnation. */
   readonly incarnation: string
-  /** Greatest number of entries of a clock, ≥ 2. */
+  /** Maximum number of entries in a clock; at least 2. */
   readonly clockActors: number
   readonly clockMaxAheadMicros: number
-  /** Greatest encoded size of a merged value in bytes. */
+  /** Maximum encoded size of a merged value, in bytes. */
   readonly valueByteLimit: number
   /** The keyspace's GC point on this shard, 0 = none. */
   readonly gcPoint: Timestamp
   /**
-   * The version with the timestamp that `need-base` named. `gone` if there is none, or if it was
-   * superseded at or below the GC point. That holds even if this replica still has its bytes,
-   * because all replicas must agree.
+   * The version whose timestamp `need-base` requested. It is `gone` if it does not exist or was
+   * superseded at or below the GC point, even if this replica still has its row, because all
+   * replicas must agree.
    */
   readonly base: Version | 'gone' | 'unfetched'
 }

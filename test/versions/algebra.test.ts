@@ -9,7 +9,7 @@ import { contextOf, holds, int, KeyLife, list, printable, text } from './support
 
 const arbitrarySeed = fc.integer({ min: 1, max: 2 ** 31 })
 
-/** A random write of one of three clients, who hold contexts of any age. */
+/** A random write by one of three clients, whose contexts may be of any age. */
 function randomWrite(random: SeededRandom, life: KeyLife, held: readonly (Context | 'none')[]) {
   const pick = <One>(all: readonly One[]): One => all[random.integer(0, all.length - 1)]!
   const context = pick(held)
@@ -30,7 +30,7 @@ function randomWrite(random: SeededRandom, life: KeyLife, held: readonly (Contex
   }
 }
 
-/** Leads a random life and shows every step: the head before, what was written, what came of it. */
+/** Runs a random history and reports every step: the previous head, the write and its result. */
 function leadLife(
   seed: number,
   show: (life: KeyLife, write: ReturnType<typeof randomWrite>, evaluation: Evaluation) => void,
@@ -53,7 +53,7 @@ function dominates(a: VectorClock, b: VectorClock): boolean {
   return b.actors.every((actor, at) => counterOf(a, actor) >= b.counters[at]!)
 }
 
-/** All orders of `all`. */
+/** All permutations of `all`. */
 function orders<One>(all: readonly One[]): One[][] {
   if (all.length === 0) return [[]]
   return all.flatMap((one, at) => orders(all.toSpliced(at, 1)).map((rest) => [one, ...rest]))
@@ -71,7 +71,7 @@ describe('comparison and resolution', () => {
     )
   })
 
-  it('make clocks that dominate the head, the context and the own dots', () => {
+  it('produce clocks that dominate the head, the context and the own dots', () => {
     const seen: Record<string, number> = {}
     holds(
       fc.property(arbitrarySeed, (seed) => {
@@ -92,7 +92,7 @@ describe('comparison and resolution', () => {
     }
   })
 
-  it('rule a conflict once: neither ancestor conflicts again with what was resolved', () => {
+  it('resolve a conflict once: neither ancestor conflicts with the result again', () => {
     holds(
       fc.property(arbitrarySeed, (seed) => {
         leadLife(seed, (life, write, evaluation) => {
@@ -131,7 +131,7 @@ describe('comparison and resolution', () => {
     )
   })
 
-  it('add both sides of a counter, in whichever order they come', () => {
+  it('add both changes of a counter, in either order', () => {
     const amount = fc.bigInt({ min: -(2n ** 62n), max: 2n ** 62n })
     holds(
       fc.property(amount, amount, amount, (base, one, other) => {
@@ -166,7 +166,8 @@ describe('comparison and resolution', () => {
           const context = held[random.integer(0, held.length - 1)]!
           const by = BigInt(random.integer(-3, 3))
           const value = int(values.get(context.timestamp)! + by)
-          // Every edit by another actor: a second edit of one chain is refused, not merged.
+          // Each edit has a different actor, because a second edit of one chain is rejected rather
+          // than merged.
           const floor = Math.max(...context.clock.counters)
           const offline = { actor: `tablet-${step}`, ownDots: [floor + 1 + random.integer(0, 3)] }
           const part = random.integer(0, 1) === 0 ? offline : {}
@@ -181,7 +182,7 @@ describe('comparison and resolution', () => {
     )
   })
 
-  it('let the last write win, in whatever order the edits come', () => {
+  it('let the last write win, in whatever order the edits arrive', () => {
     const edit = fc.record({ dot: fc.integer({ min: 1011, max: 1014 }), actor: fc.nat(3) })
     const edits = fc.uniqueArray(edit, { selector: ({ actor }) => actor, maxLength: 4 })
     holds(

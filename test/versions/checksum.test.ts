@@ -11,7 +11,7 @@ import {
 import { holds } from './support.ts'
 
 describe('the checksum', () => {
-  it('is CRC-32 of all parts in a row', () => {
+  it('is the CRC-32 of the concatenated parts', () => {
     const part = fc.uint8Array({ maxLength: 300 })
     holds(
       fc.property(fc.integer({ min: 0, max: 2 ** 32 - 1 }), part, part, fc.nat(300), (...all) => {

@@ -25,7 +25,7 @@ const arbitraryContext: fc.Arbitrary<Context> = fc.record(
 
 const arbitraryKey = fc.uint8Array({ minLength: 1, maxLength: 64 }).map(keyOfBytes)
 
-/** The usual context: a key that only the store wrote. */
+/** The common case: the context of a key without offline edits. */
 const plain: Context = {
   incarnation: '0123456789abcdef0123456789abcdef',
   timestamp: timestamp(1.7e15),
@@ -33,7 +33,7 @@ const plain: Context = {
 }
 
 describe('a context', () => {
-  it('comes back as it went out, for its key', () => {
+  it('round-trips for its key', () => {
     holds(
       fc.property(arbitraryContext, arbitraryKey, fc.integer({ min: 1, max: 1e6 }), (...all) => {
         const [context, key, keyspace] = all
@@ -44,13 +44,13 @@ describe('a context', () => {
     )
   })
 
-  it('of a key that only the store wrote says nothing twice', () => {
+  it('uses the short format for a key that only the store has written', () => {
     const bytes = encodeContext(KEYSPACE, KEY, plain)
     assert.equal(bytes.length, 1 + 8 + 1 + 32 + 4)
     assertSame(decodeContext(KEYSPACE, KEY, bytes), plain)
   })
 
-  it('is refused for another key and for another keyspace', () => {
+  it('is rejected for another key and for another keyspace', () => {
     holds(
       fc.property(arbitraryContext, arbitraryKey, arbitraryKey, (context, key, other) => {
         fc.pre(key !== other)
@@ -61,7 +61,7 @@ describe('a context', () => {
     )
   })
 
-  it('is refused with any bit flipped', () => {
+  it('is rejected with any bit flipped', () => {
     const bytes = encodeContext(KEYSPACE, KEY, { ...plain, clock: clockOf({ tablet: 7, b: 3 }) })
     for (let bit = 0; bit < bytes.length * 8; bit++) {
       const flipped = Buffer.from(bytes)
@@ -70,7 +70,7 @@ describe('a context', () => {
     }
   })
 
-  it('is refused when cut or lengthened anywhere', () => {
+  it('is rejected when truncated or extended', () => {
     const bytes = encodeContext(KEYSPACE, KEY, plain)
     for (let size = 0; size < bytes.length; size++) {
       assert.equal(decodeContext(KEYSPACE, KEY, bytes.subarray(0, size)), undefined, `${size}`)
@@ -82,7 +82,7 @@ describe('a context', () => {
     }
   })
 
-  it('is refused, and never an exception, whatever the bytes', () => {
+  it('is rejected without an exception for arbitrary bytes', () => {
     holds(
       fc.property(fc.uint8Array({ maxLength: 80 }), (bytes) => {
         assert.equal(decodeContext(KEYSPACE, KEY, bytes), undefined)
@@ -91,7 +91,7 @@ describe('a context', () => {
     )
   })
 
-  it('is refused also when the checksum of nonsense is right', () => {
+  it('is rejected if it is malformed but has a valid checksum', () => {
     holds(
       fc.property(fc.uint8Array({ maxLength: 60 }), (content) => {
         const covered = Buffer.concat([
@@ -102,8 +102,8 @@ describe('a context', () => {
         const sum = Buffer.alloc(4)
         sum.writeUInt32BE(crc32(covered))
         const context = decodeContext(KEYSPACE, KEY, Buffer.concat([content, sum]))
-        // What passes for a context is one: it has the same bytes again, or is a longer form of
-        // them.
+        // Anything that decodes must re-encode to the same bytes, or be a longer encoding of the
+        // same context.
         if (context !== undefined) assert.ok(Number.isSafeInteger(context.timestamp))
       }),
       5000,

@@ -23,8 +23,8 @@ import {
 
 const NOON = 1_783_425_600_000_000
 
-describe('a time for people', () => {
-  it('is what the calendar says, to the microsecond', () => {
+describe('describeTime', () => {
+  it('matches the calendar to the microsecond', () => {
     const lastDay = Date.UTC(2200, 0, 1) * 1000
     holds(
       fc.property(fc.integer({ min: 0, max: lastDay }), (micros) => {
@@ -36,15 +36,15 @@ describe('a time for people', () => {
     )
   })
 
-  it('knows leap years', () => {
+  it('handles leap years', () => {
     for (const day of ['2000-02-29', '2024-02-29', '2024-12-31', '2100-02-28', '2100-03-01']) {
       assert.equal(describeTime(Date.parse(day) * 1000), `${day}T00:00:00.000000Z`)
     }
   })
 })
 
-describe('a value for people', () => {
-  it('is short and plain', () => {
+describe('describeValue', () => {
+  it('formats small values concisely', () => {
     assert.equal(describeValue(int(-42), 100), '-42')
     assert.equal(describeValue(text('Ada "the"\n1st'), 100), '"Ada \\"the\\"\\n1st"')
     assert.equal(describeValue(binary(0, 171), 100), '0x00ab')
@@ -53,13 +53,13 @@ describe('a value for people', () => {
     assert.equal(describeValue(undefined, 100), '(deleted)')
   })
 
-  it('is cut where it is long, and says how much there is', () => {
-    assert.equal(describeValue(text('ä'.repeat(50)), 5), '"ää…" (100 bytes in all)')
-    assert.equal(describeValue(binary(1, 2, 3, 4), 4), '0x0102… (4 bytes in all)')
+  it('truncates a long value and reports its full size', () => {
+    assert.equal(describeValue(text('ä'.repeat(50)), 5), '"ää…" (100 bytes total)')
+    assert.equal(describeValue(binary(1, 2, 3, 4), 4), '0x0102… (4 bytes total)')
     assert.equal(describeValue(list(1, 2, 3, 4), 6), '[1, 2, … 2 more of 4]')
   })
 
-  it('that is only a beginning says so, and not how much there is', () => {
+  it('marks a prefix as truncated without reporting a size', () => {
     assert.equal(describeValue(text('abc'), 5, false), '"abc…"')
     assert.equal(describeValue(text('abcdefg'), 5, false), '"abcde…"')
     assert.equal(describeValue(binary(1, 2, 3), 2, false), '0x01…')
@@ -67,7 +67,7 @@ describe('a value for people', () => {
     assert.equal(describeValue(list(1, 2, 3, 4), 6, false), '[1, 2, …]')
   })
 
-  it('is one safe line of bounded length, whatever it holds', () => {
+  it('returns one terminal-safe line of bounded length for any value', () => {
     holds(
       fc.property(arbitraryValue, fc.integer({ min: 1, max: 100 }), (value, maxBytes) => {
         const shown = describeValue(value, maxBytes)
@@ -81,20 +81,20 @@ describe('a value for people', () => {
   })
 })
 
-describe('a clock for people', () => {
-  it('names its events, newest first, and the store by its role', () => {
+describe('describeClock', () => {
+  it("lists the events newest first, and calls the store's actor store", () => {
     const clock = clockOf({ '@f00d': NOON, 'tablet-7': NOON + 1 }, NOON - 1_000_000)
     assert.equal(
       describeClock(clock),
       '"tablet-7" 2026-07-07T12:00:00.000001Z, store 2026-07-07T12:00:00.000000Z, ' +
-        'nothing known up to 2026-07-07T11:59:59.000000Z',
+        'pruned up to 2026-07-07T11:59:59.000000Z',
     )
     assert.equal(describeClock(EMPTY_CLOCK), '(no events)')
   })
 })
 
-describe('a conflict for people', () => {
-  it('tells what both started from, who did what when, why it stands, and what to do', () => {
+describe('describeConflict', () => {
+  it('shows the base, both changes with author and time, the reason and advice', () => {
     const life = new KeyLife({ policy: 'text' })
     life.now = NOON
     life.written({ value: text('a\nb\nc'), author: 'ada' })
@@ -103,7 +103,7 @@ describe('a conflict for people', () => {
     const edit = { value: text('a\nY\nc'), context, actor: 'tablet-7', ownDots: [NOON + 12] }
     const shown = describeConflict(explanationOf(life.write(edit)), 'doc:9')
     assert.deepEqual(shown.split('\n'), [
-      'CONFLICT on "doc:9": an offline edit and what is stored do not know of each other.',
+      'CONFLICT on "doc:9": an offline edit is concurrent with the stored version.',
       '',
       '  base    "a\\nb\\nc"',
       '          written 2026-07-07T12:00:00.000010Z by "ada"',
@@ -112,12 +112,12 @@ describe('a conflict for people', () => {
       '            - "b"',
       '            + "X"',
       '  mine    "a\\nY\\nc"',
-      '          edited offline 2026-07-07T12:00:00.000012Z by "tablet-7", refused 2026-07-07T12:00:00.000030Z',
+      '          edited offline 2026-07-07T12:00:00.000012Z by "tablet-7", rejected 2026-07-07T12:00:00.000030Z',
       '            - "b"',
       '            + "Y"',
       '',
-      '  mine was made without knowing of: store at 2026-07-07T12:00:00.000020Z',
-      '  theirs was made without knowing of: "tablet-7" at 2026-07-07T12:00:00.000012Z',
+      '  mine had not seen: the write at 2026-07-07T12:00:00.000020Z',
+      '  theirs had not seen: the offline edit by "tablet-7" at 2026-07-07T12:00:00.000012Z',
       '',
       '  relation  CONCURRENT',
       '  reason    OVERLAPPING_EDITS: both sides changed the same part in different ways',
@@ -125,13 +125,13 @@ describe('a conflict for people', () => {
       '            | "b"',
       '',
       'What you can do:',
-      '  - Read the key again, make your change on top of what is there, and write it with the new context.',
-      '  - To let the later edit win whole, write with onConflict "lww".',
-      '  - To keep mine whatever is there, write it without a context; theirs stays in history.',
+      '  - Read the key again, reapply your change to the current value, and write it with the new context.',
+      '  - To let the later write replace the earlier one, write with onConflict "lww".',
+      '  - To overwrite the current value, write without a context; the old value stays in history.',
     ])
   })
 
-  it('says of a resolved one that nothing is left to do', () => {
+  it('gives no advice for a resolved conflict', () => {
     const life = new KeyLife()
     life.now = NOON
     life.written({ value: int(1) })
@@ -140,7 +140,7 @@ describe('a conflict for people', () => {
     const { conflict } = life.written({ value: int(2), context })
     const shown = describeConflict(conflict!, 'hits')
     assert.match(shown, /^Resolved conflict on "hits"/)
-    assert.match(shown, /came in 2026/)
+    assert.match(shown, /received 2026/)
     assert.doesNotMatch(shown, /What you can do|refused/)
   })
 
@@ -151,7 +151,7 @@ describe('a conflict for people', () => {
     author: '',
   }
 
-  it('has a reason and advice for every way to be refused', () => {
+  it('has an explanation and advice for every reason and cause', () => {
     const reasons: ConflictReason[] = [
       'EXISTS',
       'INCOMPATIBLE',
@@ -201,7 +201,7 @@ describe('a conflict for people', () => {
     }
   })
 
-  it('shows the elements over which both stumbled, but not too many', () => {
+  it('shows a limited number of the elements that both sides changed', () => {
     const base = { ...side, value: list(0, 1, 2, 3, 4, 5, 6, 7) }
     const detail = { kind: 'overlap', start: 1, end: 8 } as const
     const shown = describeConflict(
@@ -212,7 +212,7 @@ describe('a conflict for people', () => {
     assert.match(shown, /\| 5\n +\| … 2 more\n/)
   })
 
-  it('shows an insertion of both at one place, and a base that is not there', () => {
+  it('shows insertions at the same position, and a missing base', () => {
     const detail = { kind: 'overlap', start: 1, end: 1 } as const
     const shown = describeConflict(
       {
@@ -230,28 +230,28 @@ describe('a conflict for people', () => {
       { relation: 'STALE', reason: 'BASE_GONE', base: undefined, theirs: side, mine: side },
       'k',
     )
-    assert.match(without, /base {4}\(none known\)/)
+    assert.match(without, /base {4}\(unknown\)/)
   })
 
-  it('says what is cut, and never breaks a line or a terminal', () => {
+  it('marks truncated values, and escapes line breaks and terminal controls', () => {
     const nasty = '\u001b[2J\nx'
     const cut = { ...side, author: nasty, truncated: true, value: text('y'.repeat(5000)) }
     const shown = describeConflict(
       { relation: 'STALE', reason: 'INCOMPATIBLE', base: cut, theirs: cut, mine: cut },
       nasty,
     )
-    assert.match(shown, /yyy…" \(cut; for the whole, ask for the conflicts of the key\)/)
+    assert.match(shown, /yyy…" \(truncated; full value: use conflicts\(\) or history\(\)\)/)
     assert.ok(!shown.includes('\u001b') && !shown.includes('\nx'))
     assert.ok(shown.split('\n').every((line) => line.length < 600))
   })
 
-  it('names only a few of many actors', () => {
+  it('lists only a few of many actors', () => {
     const counters = Object.fromEntries(Array.from({ length: 30 }, (_, i) => [`a${i}`, NOON + i]))
     const theirs = { ...side, clock: clockOf(counters) }
     const shown = describeConflict(
       { relation: 'STALE', reason: 'INCOMPATIBLE', base: side, theirs, mine: side },
       'k',
     )
-    assert.match(shown, /without knowing of: "a29" at .*"a26" at \S+ and 26 more/)
+    assert.match(shown, /had not seen: the offline edit by "a29" at .*"a26" at \S+ and 26 more/)
   })
 })

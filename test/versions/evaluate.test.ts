@@ -16,7 +16,7 @@ import {
 
 const STORE = '@f00d'
 
-/** A key that was written once, and what a client read then. */
+/** A key that was written once, and the context that a client then read. */
 function readOnce(value = text('base'), options = {}) {
   const life = new KeyLife(options)
   life.written({ value, author: 'ada' })
@@ -40,7 +40,7 @@ describe('a write without a context', () => {
     assert.equal(version.author, 'ada')
   })
 
-  it('overwrites whatever is there and keeps the clock of the key', () => {
+  it('overwrites the current value and keeps the clock of the key', () => {
     const { life } = readOnce()
     life.written({
       value: text('offline'),
@@ -58,7 +58,7 @@ describe('a write without a context', () => {
     assertSame(life.head!.clock, clockOf({ [STORE]: life.now }))
   })
 
-  it('gets a counter above everything in the clock, also above an edit dated ahead', () => {
+  it('gets a counter above everything in the clock, including a future-dated edit', () => {
     const { life } = readOnce()
     const ahead = life.now + 400
     life.written({ value: text('a'), context: life.context(), actor: 'tablet', ownDots: [ahead] })
@@ -67,12 +67,12 @@ describe('a write without a context', () => {
     assert.equal(version.timestamp, life.now)
   })
 
-  it('ignores the policy, having nothing to conflict with', () => {
+  it('ignores the policy, because it cannot conflict', () => {
     const { life } = readOnce(text('x'), { policy: 'abort' })
     assert.equal(life.written({ value: text('y') }).outcome, 'APPLIED')
   })
 
-  it('deletes by a tombstone, on which the clock continues', () => {
+  it('deletes with a tombstone that continues the clock', () => {
     const { life } = readOnce()
     const before = counterOf(life.head!.clock, STORE)
     const deleted = life.written({ expiry: timestamp(99) }).version
@@ -82,7 +82,7 @@ describe('a write without a context', () => {
     assert.ok(counterOf(deleted.clock, STORE) > before)
   })
 
-  it('refuses to be stamped at or below the head, which would be a bug', () => {
+  it("fails an assertion for a write timestamp at or below the head's", () => {
     const { life } = readOnce()
     assert.throws(() => life.evaluate({ value: int(1) }, life.now), /not above the head/)
   })
@@ -95,7 +95,7 @@ describe('a write with the newest context', () => {
     assert.equal(outcome, 'APPLIED')
     assert.equal(conflict, undefined)
     assertSame(version.clock, clockOf({ [STORE]: life.now }))
-    assert.deepEqual(life.fetched, [], 'without a look into history')
+    assert.deepEqual(life.fetched, [], 'history is not read')
   })
 
   it('is applied under every policy', () => {
@@ -122,14 +122,14 @@ describe('an offline edit on the newest context', () => {
     assert.deepEqual(version.clock, clockOf({ [STORE]: 1010, tablet: 1011 }))
   })
 
-  it('is answered as applied when it comes again, without an effect', () => {
+  it('is reported as applied, without effect, when it is retried', () => {
     const { life, context } = readOnce()
     const edit = { value: text('edit'), context, actor: 'tablet', ownDots: [1011] }
     const { version } = life.written(edit)
     assert.deepEqual(life.write(edit), { kind: 'duplicate', version })
   })
 
-  it('is a duplicate before it is anything else: a failed precondition, another history', () => {
+  it('is recognized as a duplicate before a failed precondition or another incarnation', () => {
     const life = new KeyLife()
     const create = { value: text('edit'), actor: 'tablet', ownDots: [900], ifAbsent: true }
     life.written(create)
@@ -138,7 +138,7 @@ describe('an offline edit on the newest context', () => {
     assert.equal(life.write({ ...create, context }).kind, 'duplicate')
   })
 
-  it('is a duplicate also after others have written on top', () => {
+  it('is still a duplicate after later writes by others', () => {
     const { life, context } = readOnce()
     const edit = { value: text('edit'), context, actor: 'tablet', ownDots: [1011] }
     life.written(edit)
@@ -155,32 +155,32 @@ describe('an offline edit on the newest context', () => {
     assert.deepEqual(life.head!.dot, { actor, counter: 1012 })
   })
 
-  it('may bring a whole chain of which nothing came in before', () => {
+  it('may carry a whole chain of which no edit has arrived before', () => {
     const { life, context } = readOnce()
     life.written({ value: text('3'), context, actor: 'tablet', ownDots: [1011, 1012, 1013] })
     assert.equal(counterOf(life.head!.clock, 'tablet'), 1013)
   })
 
-  it('creates a key that nobody else has', () => {
+  it('creates a key that does not exist', () => {
     const life = new KeyLife()
     life.written({ value: text('new'), actor: 'tablet', ownDots: [5] })
     assert.deepEqual(life.head!.clock, clockOf({ tablet: 5 }))
   })
 })
 
-describe('a context that cannot be placed in the history of the key', () => {
-  it('is one that is damaged, or of another key', () => {
+describe("a context that cannot be matched to the key's history", () => {
+  it('is reported if it is corrupt or belongs to another key', () => {
     const { life } = readOnce()
     assertUnknown(life.write({ value: text('x'), context: 'invalid' }), 'MALFORMED')
   })
 
-  it('is one of another incarnation', () => {
+  it('is reported if it belongs to another incarnation', () => {
     const { life } = readOnce()
     const context = { ...contextOf(life.head!), incarnation: 'before-restore' }
     assertUnknown(life.write({ value: text('x'), context }), 'OTHER_INCARNATION')
   })
 
-  it('is one that has seen what the key never had', () => {
+  it('is reported if it has events that the key never had', () => {
     const { life } = readOnce()
     const { head } = life
     const ahead = contextOf({ ...head!, timestamp: timestamp(head!.timestamp + 5) })
@@ -191,21 +191,21 @@ describe('a context that cannot be placed in the history of the key', () => {
     assertUnknown(life.write({ value: text('x'), context: foreign }), 'AHEAD')
   })
 
-  it('is one that is ahead by an actor other than the writer, own dots or not', () => {
+  it('is reported if it is ahead for another actor, with or without own dots', () => {
     const { life } = readOnce()
     const context = contextOf({ ...life.head!, clock: clockOf({ [STORE]: 1010, phone: 1 }) })
     const edit = { value: text('x'), context, actor: 'tablet', ownDots: [1011] }
     assertUnknown(life.write(edit), 'AHEAD')
   })
 
-  it('is one whose clock is not that of the version it names', () => {
+  it('is reported if its clock differs from that of its version', () => {
     const { life } = readOnce()
     const forged = contextOf({ ...life.head!, clock: clockOf({ [STORE]: 1009 }) })
     life.written({ value: text('later') })
     assertUnknown(life.write({ value: text('x'), context: forged }), 'AHEAD')
   })
 
-  it('is one without a previous dot of its actor', () => {
+  it('is reported if it lacks a previous dot of its actor', () => {
     const { life, context } = readOnce()
     life.written({ value: text('1'), context, actor: 'tablet', ownDots: [1011] })
     const lost = { value: text('2'), context, actor: 'tablet', ownDots: [1012] }
@@ -215,14 +215,14 @@ describe('a context that cannot be placed in the history of the key', () => {
     }
   })
 
-  it('is one whose own dot is lower than the newest of its actor', () => {
+  it("is reported if its own dot is below the actor's newest", () => {
     const { life, context } = readOnce()
     life.written({ value: text('2'), context, actor: 'tablet', ownDots: [1013] })
     const late = { value: text('1'), context, actor: 'tablet', ownDots: [1012] }
     assertUnknown(life.write(late), 'OWN_DOT_OLD')
   })
 
-  it('is one at or below the GC point of a key without a version', () => {
+  it('is reported if it is at or below the GC point of a key without a version', () => {
     const { life, context } = readOnce()
     life.written({})
     life.collect()
@@ -233,19 +233,19 @@ describe('a context that cannot be placed in the history of the key', () => {
     life.written({ ...edit, ownDots: [life.gcPoint + 1] })
   })
 
-  it('is any context of a version on a key that has none', () => {
+  it('is reported if it refers to a version but the key has none', () => {
     const { context } = readOnce()
     assertUnknown(new KeyLife().write({ value: text('x'), context }), 'AHEAD')
   })
 
-  it('is refused under every policy, and never merged', () => {
+  it('is rejected under every policy, and never merged', () => {
     for (const policy of ['auto', 'lww', 'abort', 'text'] as const) {
       const { life } = readOnce(int(1), { policy })
       assertUnknown(life.write({ value: int(2), context: 'invalid' }), 'MALFORMED')
     }
   })
 
-  it('is one with an own dot at or below the greatest that was pruned', () => {
+  it('is reported if an own dot is at or below the greatest pruned counter', () => {
     const life = new KeyLife({ clockActors: 2 })
     const first = life.context()
     for (const [actor, dot] of [
@@ -260,7 +260,7 @@ describe('a context that cannot be placed in the history of the key', () => {
     assertUnknown(life.write(old), 'PRUNED')
   })
 
-  it('is one with a chain of which a part is at or below the greatest that was pruned', () => {
+  it('is reported if part of its chain is at or below the greatest pruned counter', () => {
     const life = new KeyLife({ clockActors: 2 })
     const chain = { actor: 'b', ownDots: [1001, 1005] }
     life.written({ value: text('b'), ...chain })
@@ -272,7 +272,7 @@ describe('a context that cannot be placed in the history of the key', () => {
   })
 })
 
-describe('own dots that no client of this design sends', () => {
+describe('invalid own dots', () => {
   const refused: [string, object, RegExp][] = [
     ['no actor', { actor: '', ownDots: [1011] }, /must name its actor/],
     ['the name of the store', { actor: STORE, ownDots: [1011] }, /must not begin with @/],
@@ -285,7 +285,7 @@ describe('own dots that no client of this design sends', () => {
     ['a dot not above its context', { actor: 'a', ownDots: [1010] }, /above every counter/],
   ]
   for (const [what, part, message] of refused) {
-    it(`are refused as malformed: ${what}`, () => {
+    it(`are rejected as malformed: ${what}`, () => {
       const { life, context } = readOnce()
       const evaluation = life.write({ value: text('x'), context, ...part })
       assert.equal(evaluation.kind, 'refuse')
@@ -294,7 +294,7 @@ describe('own dots that no client of this design sends', () => {
     })
   }
 
-  it('are refused when dated further ahead than the limit, and taken just below it', () => {
+  it('are rejected if dated further ahead than the limit, and accepted just below it', () => {
     const { life, context } = readOnce()
     const edit = (ahead: number) => ({
       value: text('x'),
@@ -309,7 +309,7 @@ describe('own dots that no client of this design sends', () => {
 })
 
 describe('a stale or concurrent write', () => {
-  it('is told apart: stale without own dots, concurrent with', () => {
+  it('is STALE without own dots and CONCURRENT with them', () => {
     const { life, context } = readOnce()
     life.written({ value: text('theirs'), author: 'bob' })
     const stale = explanationOf(life.write({ value: text('mine'), context, author: 'ada' }))
@@ -335,14 +335,14 @@ describe('a stale or concurrent write', () => {
     assert.deepEqual([mine.value, mine.author, mine.timestamp], [text('mine'), 'tablet', life.now])
   })
 
-  it('looks for its base once, by the timestamp of the context', () => {
+  it('requests its base once, by the timestamp of the context', () => {
     const { life, context } = readOnce(int(1))
     life.written({ value: int(5) })
     life.written({ value: int(2), context })
     assert.deepEqual(life.fetched, [1010])
   })
 
-  it('merges, under one clock that has seen both', () => {
+  it('merges into a version whose clock covers both sides', () => {
     const { life, context } = readOnce(int(10))
     life.written({ value: int(15) })
     const edit = { value: int(12), context, actor: 'tablet', ownDots: [1011] }
@@ -356,7 +356,7 @@ describe('a stale or concurrent write', () => {
     assert.equal(life.write(edit).kind, 'duplicate')
   })
 
-  it('takes the expiry that came in when it merges', () => {
+  it('takes the incoming expiry when it merges', () => {
     const { life, context } = readOnce(int(10))
     life.written({ value: int(15), expiry: timestamp(5000) })
     const merge = { value: int(12), context, expiry: timestamp(7000) }
@@ -371,7 +371,7 @@ describe('a stale or concurrent write', () => {
     assert.deepEqual(base?.value, text('base'))
   })
 
-  it('deletes if the other side left the base alone, and else aborts', () => {
+  it('merges to a deletion if the other side is unchanged, and aborts otherwise', () => {
     const { life, context } = readOnce()
     life.written({ value: text('base') })
     assert.equal(life.evaluate({ context }).kind, 'write')
@@ -396,7 +396,7 @@ describe('a stale or concurrent write', () => {
     assert.equal(explanationOf(life.write({ value: int(1), context })).reason, 'OVERFLOW')
   })
 
-  it('aborts when both changed the same elements, and says which', () => {
+  it('aborts when both changed the same elements, and reports which', () => {
     const { life, context } = readOnce(list('a', 'b', 'c'))
     life.written({ value: list('a', 'x', 'c') })
     const { reason, detail } = explanationOf(life.write({ value: list('a', 'y', 'c'), context }))
@@ -431,14 +431,14 @@ describe('a stale or concurrent write', () => {
     }
   })
 
-  it('whose base history has lost is not merged', () => {
+  it('is not merged if its base is missing from history', () => {
     const { life, context } = readOnce(int(1))
     life.written({ value: int(5) })
     life.history.length = 0
     assert.equal(explanationOf(life.write({ value: int(2), context })).reason, 'BASE_GONE')
   })
 
-  it('is not merged where an earlier edit of its chain is counted already', () => {
+  it('is not merged if an earlier edit of its chain was already applied', () => {
     const { life, context } = readOnce(int(10))
     const actor = 'tablet'
     life.written({ value: int(11), context, actor, ownDots: [1011] })
@@ -474,7 +474,7 @@ describe('a stale or concurrent write', () => {
 })
 
 describe('last write wins', () => {
-  it('lets the later edit win by when it was made, not by when it came', () => {
+  it('picks the later edit by when it was made, not when it arrived', () => {
     const { life, context } = readOnce(text('base'), { policy: 'lww' })
     life.written({ value: text('phone'), context, actor: 'phone', ownDots: [1015] })
     const early = { value: text('tablet'), context, actor: 'tablet', ownDots: [1012] }
@@ -500,7 +500,7 @@ describe('last write wins', () => {
     assert.equal(storeDot, false)
   })
 
-  it('decides between equal counters by the bytes of the actor', () => {
+  it("breaks ties between equal counters by the actor's bytes", () => {
     // In UTF-16 the emoji sorts below U+FF5E, in UTF-8 above it.
     for (const [first, second] of [
       ['a', 'b'],
@@ -513,7 +513,7 @@ describe('last write wins', () => {
     }
   })
 
-  it('lets a stale online write win, for it is made now', () => {
+  it('lets a stale online write win, because it is made now', () => {
     const { life, context } = readOnce(text('base'), { policy: 'lww' })
     life.written({ value: text('theirs') })
     const { outcome, version, storeDot } = life.written({ value: text('mine'), context })
@@ -528,7 +528,7 @@ describe('last write wins', () => {
 })
 
 describe('ifAbsent', () => {
-  it('refuses a live key under every policy', () => {
+  it('rejects a live key under every policy', () => {
     for (const policy of ['auto', 'lww', 'abort', 'text'] as const) {
       const { life, context } = readOnce(text('x'), { policy })
       for (const part of [{}, { context }]) {
@@ -561,7 +561,7 @@ describe('ifAbsent', () => {
     assert.deepEqual(version.clock, clockOf({ [STORE]: 1020, tablet: 900 }))
   })
 
-  it('still refuses a context that cannot be placed', () => {
+  it('still rejects an unknown context', () => {
     const { life } = readOnce()
     life.written({})
     const create = { value: int(2), ifAbsent: true, context: 'invalid' as const }
@@ -572,7 +572,7 @@ describe('ifAbsent', () => {
 describe('the version of a transaction at commit', () => {
   const at = timestamp(2000)
 
-  it('moves the dot of the store along', () => {
+  it("moves the store's dot to the commit timestamp", () => {
     const { life } = readOnce()
     const { version, storeDot } = life.written({ value: int(1), author: 'ada' })
     const moved = restamp(version, at, storeDot, 'f00d')
@@ -584,7 +584,7 @@ describe('the version of a transaction at commit', () => {
     })
   })
 
-  it('is the version that would have been made at that time', () => {
+  it('equals the version that would have been created at that timestamp', () => {
     const { life, context } = readOnce()
     life.written({ value: int(1), context, actor: 'tablet', ownDots: [1400] })
     for (const commit of [1300, 1500]) {
@@ -596,21 +596,21 @@ describe('the version of a transaction at commit', () => {
     }
   })
 
-  it('keeps a dot that the writer brought', () => {
+  it('keeps a dot that the writer supplied', () => {
     const { life, context } = readOnce()
     const edit = { value: int(1), context, actor: 'tablet', ownDots: [1011] }
     const { version, storeDot } = life.written(edit)
     assert.deepEqual(restamp(version, at, storeDot, 'f00d'), { ...version, timestamp: at })
   })
 
-  it('never goes back', () => {
+  it('never moves to an earlier timestamp', () => {
     const { life } = readOnce()
-    assert.throws(() => restamp(life.head!, timestamp(5), true, 'f00d'), /commit at 5/)
+    assert.throws(() => restamp(life.head!, timestamp(5), true, 'f00d'), /commit timestamp 5 /)
   })
 })
 
 describe('evaluation', () => {
-  it('refuses a base of another version than it asked for', () => {
+  it('throws if the base is not the version that was requested', () => {
     const { life, context } = readOnce(int(1))
     life.written({ value: int(5) })
     const input = {
@@ -635,6 +635,6 @@ describe('evaluation', () => {
     }
     assert.deepEqual(evaluateWrite(input), { kind: 'need-base', timestamp: 1010 })
     const wrong = { ...input, base: life.head! }
-    assert.throws(() => evaluateWrite(wrong), /another one was given/)
+    assert.throws(() => evaluateWrite(wrong), /another version was passed/)
   })
 })

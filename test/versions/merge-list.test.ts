@@ -20,8 +20,8 @@ function merge(base: Letters, theirs: Letters, mine: Letters, mineIsHigher = tru
 }
 
 /**
- * What one side did: which base elements it deleted, and what it inserted before each (and at the
- * end).
+ * One side's edit script: the base elements that it deleted, and what it inserted before each and
+ * at the end.
  */
 interface Script {
   readonly deleted: readonly boolean[]
@@ -36,8 +36,7 @@ interface Change {
 }
 
 /**
- * Base elements are unique capital letters; what is inserted never is one, so there is one way to
- * see the change.
+ * Base elements are unique capital letters and inserted ones never are, so the diff is unambiguous.
  */
 const BASE = 'ABCDEF'
 
@@ -80,10 +79,7 @@ function changesOf({ deleted, inserted }: Script): Change[] {
   return changes
 }
 
-/**
- * The rules of the design, applied to known changes instead of to diffs. Undefined = overlapping
- * edits.
- */
+/** The merge rules, applied to known changes instead of diffs. Undefined = overlapping edits. */
 function reference(higher: Script, lower: Script): string | undefined {
   const [high, low] = [changesOf(higher), changesOf(lower)]
   for (const one of high) {
@@ -110,7 +106,7 @@ function reference(higher: Script, lower: Script): string | undefined {
 }
 
 describe('the merge of lists', () => {
-  it('does what its rules say of the changes that were made', () => {
+  it('matches the merge rules applied to the known changes', () => {
     let [merged, refused] = [0, 0]
     holds(
       // The two alphabets share a letter, so both sides sometimes make the same change.
@@ -123,7 +119,7 @@ describe('the merge of lists', () => {
       }),
       5000,
     )
-    assert.ok(merged > 500 && refused > 500, `${merged} merged, ${refused} refused`)
+    assert.ok(merged > 500 && refused > 500, `${merged} merged, ${refused} rejected`)
   })
 
   it('does not depend on which side is called mine', () => {
@@ -138,7 +134,7 @@ describe('the merge of lists', () => {
     )
   })
 
-  it('takes the other side whole where one side changed nothing', () => {
+  it('takes the other side if one side changed nothing', () => {
     const side = fc.array(fc.constantFrom('a', 'b', 'c'), { maxLength: 10 })
     holds(
       fc.property(side, side, (base, changed) => {
@@ -160,8 +156,8 @@ describe('the merge of lists', () => {
     ['keeps a change beside an insertion', 'ab', 'yb', 'axb', 'yxb'],
     ['keeps changes of neighbours', 'ab', 'xb', 'ay', 'xy'],
     ['applies the same change once', 'abc', 'axc', 'axc', 'axc'],
-    ['refuses two changes of one element', 'abc', 'axc', 'ayc', undefined],
-    ['refuses a change of what the other deleted', 'abc', 'ac', 'axc', undefined],
+    ['rejects two changes of one element', 'abc', 'axc', 'ayc', undefined],
+    ['rejects a change of an element that the other side deleted', 'abc', 'ac', 'axc', undefined],
     ['works from an empty list', '', 'x', 'y', 'yx'],
     ['works to an empty list', 'ab', '', 'ab', ''],
   ]
@@ -169,13 +165,13 @@ describe('the merge of lists', () => {
     it(rule, () => assert.equal(letters(merge(base, theirs, mine)), expected))
   }
 
-  it('names the elements of the base over which it stumbled', () => {
+  it('reports the base elements that both sides changed', () => {
     const result = merge('abcdef', 'abxyef', 'abczef')
     assert.ok(result.kind === 'refused')
     assert.deepEqual(result.detail, { kind: 'overlap', start: 2, end: 4 })
   })
 
-  it('tells elements of different types apart', () => {
+  it('distinguishes elements of different types', () => {
     const base = list(1, '1')
     const mine = list('1')
     assert.ok(base.type === 'list' && mine.type === 'list')
@@ -196,7 +192,7 @@ describe('the merge of lists', () => {
     assert.deepEqual(result.value.value, elements(expected))
   })
 
-  it('gives up on large lists with many edits, both sides counted', () => {
+  it('gives up on large lists with many edits, charging both sides to one budget', () => {
     const base = Array.from({ length: 3000 }, (_, i) => `a${i}`)
     const other = base.map((_, i) => `b${i}`)
     assert.deepEqual(merge(base, other, base), {

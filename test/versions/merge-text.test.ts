@@ -30,11 +30,11 @@ describe('the merge of texts', () => {
     it(rule, () => assert.equal(merge(base, theirs, mine), expected))
   }
 
-  it('refuses different changes of one line, and says which', () => {
+  it('rejects different changes of one line, and reports which', () => {
     assert.deepEqual(merge('abcde', 'abxde', 'abyde'), overlap(2, 3))
   })
 
-  it('refuses changes of neighbouring lines, and different insertions at one place', () => {
+  it('rejects changes of adjacent lines, and different insertions at one position', () => {
     assert.deepEqual(merge('abcd', 'axcd', 'abyd'), overlap(1, 3))
     assert.deepEqual(merge('ab', 'axb', 'ayb'), overlap(1, 1))
   })
@@ -44,7 +44,7 @@ describe('the merge of texts', () => {
     assert.deepEqual(result, { kind: 'merged', value: { type: 'string', value: 'A\r\nb\r\nc\n' } })
   })
 
-  it('takes the other side whole where one side changed nothing', () => {
+  it('takes the other side if one side changed nothing', () => {
     const text = fc.string({ unit: fc.constantFrom('a', 'b', '\n'), maxLength: 20 })
     holds(
       fc.property(text, text, (base, changed) => {
@@ -56,7 +56,7 @@ describe('the merge of texts', () => {
     )
   })
 
-  it('decides as diff3 does on the whole text', () => {
+  it('agrees with diff3 on the whole text', () => {
     // Lines of the base are unique, so there is one way to align the sides with it.
     const base = Array.from('ABCDEFGH')
     // Per line: leave it, change it, or (every second one) insert something before it.
@@ -88,7 +88,7 @@ describe('the merge of texts', () => {
       }),
       2000,
     )
-    assert.ok(merged > 200 && refused > 200, `${merged} merged, ${refused} refused`)
+    assert.ok(merged > 200 && refused > 200, `${merged} merged, ${refused} rejected`)
   })
 
   it('merges a text of a megabyte that was changed at both ends', () => {
@@ -100,14 +100,14 @@ describe('the merge of texts', () => {
     assert.deepEqual(result, { kind: 'merged', value: { type: 'string', value } })
   })
 
-  it('gives up on texts that would take the library long', () => {
+  it('gives up on texts that would exceed the work budget in the library', () => {
     const blank = '\n'.repeat(3000)
     const text = (mark: string): string => `${mark}${blank.replaceAll('\n', `\n${mark}\n`)}`
     const result = mergeTexts(blank, text('x'), text('y'))
     assert.ok(result.kind === 'refused' && result.reason === 'WORK_BOUND')
   })
 
-  it('is not confused by lines called like members of objects', () => {
+  it('handles lines that equal the names of Object properties', () => {
     const base = '__proto__\nconstructor\ntoString'
     const result = mergeTexts(base, `x\n${base}`, base.replace('constructor', 'valueOf'))
     const value = 'x\n__proto__\nvalueOf\ntoString'

@@ -22,7 +22,7 @@ function elements(value: Value): readonly Scalar[] {
 
 const VALUE_BYTE_LIMIT = 40
 
-/** As apply does it. */
+/** Evaluates an edit as apply does. */
 function evaluate(current: Version | undefined, change: Edit) {
   const result = editValue(current?.value, change, VALUE_BYTE_LIMIT)
   if (result.kind === 'refused') return result
@@ -63,7 +63,7 @@ describe('an increment', () => {
     assert.equal(versionOf(increment(expired, 1n)).expiry, 0)
   })
 
-  it('is refused on another type', () => {
+  it('is rejected for another type', () => {
     for (const value of [text('1'), binary(1), list(1)]) {
       const refusal = increment(holding(value), 1n)
       assert.ok(refusal.kind === 'refused' && refusal.code === 'TYPE_MISMATCH')
@@ -74,7 +74,7 @@ describe('an increment', () => {
     }
   })
 
-  it('is refused where it would overflow, and exact up to there', () => {
+  it('is rejected on overflow, and exact up to the limit', () => {
     assert.deepEqual(versionOf(increment(holding(int(INT_MAX - 1n)), 1n)).value, int(INT_MAX))
     for (const [from, by] of [
       [INT_MAX, 1n],
@@ -86,7 +86,7 @@ describe('an increment', () => {
     }
   })
 
-  it('never is stamped at or below the head', () => {
+  it("fails an assertion for a write timestamp at or below the head's", () => {
     const head = { ...holding(int(1)), timestamp: STAMP }
     assert.throws(() => increment(head, 1n), /not above the head/)
   })
@@ -112,13 +112,13 @@ describe('a list edit', () => {
     assert.deepEqual(versionOf(edit(head, 'remove', list('a', 1))).value, list('b', '1'))
   })
 
-  it('is refused on another type', () => {
+  it('is rejected for another type', () => {
     const refusal = edit(holding(text('x')), 'prepend', list('a'))
     assert.ok(refusal.kind === 'refused' && refusal.code === 'TYPE_MISMATCH')
     assert.match(refusal.message, /prepend needs a list/)
   })
 
-  it('is refused beyond the limit of a value, in encoded bytes, and fills it exactly', () => {
+  it('is rejected beyond the encoded value size limit, and may reach it exactly', () => {
     const full = list('x'.repeat(36))
     assert.equal(valueBytes(full), 40)
     assert.deepEqual(versionOf(edit(undefined, 'append', full)).value, full)
@@ -127,7 +127,7 @@ describe('a list edit', () => {
     assert.match(refusal.message, /42 bytes, the limit is 40/)
   })
 
-  it('may always remove, also from a list that a former limit allowed', () => {
+  it('may always remove, even from a list that exceeds a lowered limit', () => {
     const head = holding(list('x'.repeat(50), 'y'))
     const { value } = versionOf(edit(head, 'remove', list('y')))
     assert.deepEqual(value, list('x'.repeat(50)))

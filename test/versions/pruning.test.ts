@@ -9,18 +9,18 @@ import { holds, int, KeyLife, list, printable, text } from './support.ts'
 const ACTORS = ['a', 'b', 'c', 'd', 'e', 'f']
 const POLICIES: Policy[] = ['auto', 'lww', 'abort', 'text']
 
-/** What one reader holds: the same moment of the key in the pruned and in the unpruned life. */
+/** One reader's contexts, read at the same moment from the pruned and the unpruned history. */
 interface Held {
   readonly pruned: Context | 'none'
   readonly reference: Context | 'none'
-  /** The actor's offline edits since. */
+  /** Each actor's offline edits since that read. */
   readonly chains: Map<string, number[]>
 }
 
 /**
- * Leads two lives of one key side by side, with and without room in the clocks, under clients that
- * behave well and badly. A write that the pruned life refuses is left out of both, so they differ
- * in nothing but their clocks.
+ * Runs two histories of one key side by side, with and without clock pruning, under correct and
+ * faulty clients. A write that the pruned history rejects is omitted from both, so they differ only
+ * in their clocks.
  */
 function leadTwoLives(seed: number, steps: number): Record<string, number> {
   const random = new SeededRandom(seed)
@@ -68,7 +68,7 @@ function leadTwoLives(seed: number, steps: number): Record<string, number> {
 }
 
 /**
- * Own dots of a client that lists all its edits since the context, or forgets some, or repeats
+ * The own dots of a client that lists all its edits since the context, omits some, or repeats
  * itself.
  */
 function ownDotsOf(random: SeededRandom, from: Held, actor: string, now: number): number[] {
@@ -93,7 +93,7 @@ function compareLives(mine: Evaluation, theirs: Evaluation, seed: number, step: 
   if (mine.kind === 'conflict') return
   assert.equal(mine.kind, theirs.kind, where())
   if (mine.kind !== 'write' || theirs.kind !== 'write') return
-  // A false conflict may have been resolved, but only to what the write asked for anyway.
+  // A false conflict may have been resolved, but only to the value that the write requested anyway.
   if (mine.outcome === 'APPLIED' || theirs.outcome !== 'APPLIED') {
     assert.equal(mine.outcome, theirs.outcome, where())
   }
@@ -106,7 +106,7 @@ function nameOf(evaluation: Evaluation): string {
 }
 
 describe('pruned clocks', () => {
-  it('may make a false conflict, and never hide a real one', function () {
+  it('may cause a false conflict, but never hide a real one', function () {
     this.timeout(60_000)
     const total: Record<string, number> = {}
     holds(

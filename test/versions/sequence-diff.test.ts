@@ -5,7 +5,7 @@ import { holds } from './support.ts'
 
 const sequence = fc.array(fc.nat(3), { maxLength: 14 })
 
-/** Length of the longest common subsequence, by the textbook's table. */
+/** Length of the longest common subsequence, by textbook dynamic programming. */
 function commonLength(a: readonly number[], b: readonly number[]): number {
   let row = new Array<number>(b.length + 1).fill(0)
   for (const one of a) {
@@ -84,7 +84,7 @@ describe('the difference of two sequences', () => {
     assert.ok(1_000_000 - budget.steps >= (200 * 200) / 2)
   })
 
-  it('costs nothing where only one stretch was inserted or deleted', () => {
+  it('costs nothing if only one contiguous range was inserted or deleted', () => {
     const base = Array.from({ length: 100_000 }, (_, at) => at)
     const side = base.toSpliced(50_000, 10_000)
     const budget = { steps: 0 }

@@ -1,4 +1,4 @@
-/** Shared by the tests of versions: generators, and one key's life as a shard would lead it. */
+/** Shared support for the version tests: generators, and a model of one key on a shard. */
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { ByteReader, ByteWriter } from '../../src/base/bytes.ts'
@@ -13,14 +13,14 @@ import { readVersion, writeVersion } from '../../src/versions/version-codec.ts'
 import type { Context, Policy, VectorClock, Version } from '../../src/versions/version.ts'
 
 /**
- * Runs a property with a fixed seed, so that a run of the tests is one run; fast-check prints it
- * with a failure.
+ * Runs a property with a fixed seed, so that test runs are reproducible. fast-check prints the seed
+ * on failure.
  */
 export function holds<Input>(property: fc.IProperty<Input>, numRuns = 500): void {
   fc.assert(property, { seed: 20_260_704, numRuns })
 }
 
-/** Compares what clocks and dots say, in whichever form they are kept. */
+/** Compares clocks and dots by content, regardless of their representation. */
 export function assertSame(actual: unknown, expected: unknown): void {
   assert.deepEqual(spelledOut(actual), spelledOut(expected))
 }
@@ -70,7 +70,7 @@ export const arbitraryValue: fc.Arbitrary<Value> = fc.oneof(
 
 export const arbitraryTimestamp = fc.integer({ min: 1, max: 2 ** 51 }).map(timestamp)
 
-/** Clocks of up to five actors, the store of `INCARNATION` often among them. */
+/** Clocks of up to five actors, which often include the store of `INCARNATION`. */
 export const arbitraryClock: fc.Arbitrary<VectorClock> = fc
   .record({
     dropped: fc.oneof(fc.constant(0), fc.integer({ min: 1, max: 1000 })),
@@ -97,15 +97,15 @@ export interface KeyOptions {
 type WritePart = Partial<IncomingWrite> & { readonly policy?: Policy }
 
 /**
- * One key on one shard: evaluates writes as apply would, with history at hand, and keeps what they
- * leave behind. Every version and context goes through its bytes on the way.
+ * One key on one shard. It evaluates writes as apply would, with the history in memory, and stores
+ * the results. Every version and context makes a round trip through its encoding.
  */
 export class KeyLife {
   head: Version | undefined
   readonly history: Version[] = []
   now = 1000
   gcPoint = 0
-  /** Timestamps of bases that evaluation asked for. */
+  /** Timestamps of the bases that evaluation requested. */
   readonly fetched: number[] = []
   private readonly options: KeyOptions
 
@@ -113,12 +113,12 @@ export class KeyLife {
     this.options = options
   }
 
-  /** What a reader of the newest version takes away; `none` if there is no version. */
+  /** The context of the newest version; `none` if there is no version. */
   context(): Context | 'none' {
     return this.head === undefined ? 'none' : contextOf(this.head)
   }
 
-  /** Evaluates without keeping anything. */
+  /** Evaluates a write without storing the result. */
   evaluate(part: WritePart, stamp = this.now + 1): Evaluation {
     const input = this.input(part, stamp)
     const first = evaluateWrite(input)
@@ -129,7 +129,7 @@ export class KeyLife {
     return second
   }
 
-  /** Evaluates at the next moment and keeps the result. */
+  /** Evaluates a write at the next timestamp and stores the result. */
   write(part: WritePart): Evaluation {
     this.now += 10
     const evaluation = this.evaluate(part, this.now)
@@ -137,14 +137,14 @@ export class KeyLife {
     return evaluation
   }
 
-  /** `write`, which must succeed. */
+  /** Like `write`, but asserts that it succeeds. */
   written(part: WritePart): Extract<Evaluation, { kind: 'write' }> {
     const evaluation = this.write(part)
     assert.equal(evaluation.kind, 'write', JSON.stringify(evaluation, printable))
     return evaluation
   }
 
-  /** Makes everything superseded or deleted by now unavailable. */
+  /** Garbage-collects everything that has been superseded or deleted so far. */
   collect(): void {
     this.gcPoint = this.now
     this.history.length = 0
@@ -186,7 +186,7 @@ export class KeyLife {
   }
 }
 
-/** The context of `version`, through its bytes. */
+/** The context of `version`, after a round trip through its encoding. */
 export function contextOf(version: Version): Context {
   const { clock } = version
   const context: Context = { incarnation: INCARNATION, timestamp: version.timestamp, clock }
@@ -205,7 +205,7 @@ export function throughBytes(version: Version): Version {
   return decoded
 }
 
-/** The explanation of a refused write. */
+/** The explanation of a rejected write. */
 export function explanationOf(evaluation: Evaluation) {
   assert.equal(evaluation.kind, 'conflict', JSON.stringify(evaluation, printable))
   return evaluation.explanation

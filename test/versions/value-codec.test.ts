@@ -25,12 +25,12 @@ function decode(bytes: Uint8Array): Value {
   return value
 }
 
-describe('the bytes of a value', () => {
-  it('give the value back', () => {
+describe('the encoding of a value', () => {
+  it('round-trips', () => {
     holds(fc.property(arbitraryValue, (value) => assert.deepEqual(decode(encode(value)), value)))
   })
 
-  it('are as many as valueBytes says', () => {
+  it('has the size that valueBytes reports', () => {
     holds(
       fc.property(arbitraryValue, (value) => {
         assert.equal(valueBytes(value), encode(value).length)
@@ -42,7 +42,7 @@ describe('the bytes of a value', () => {
     }
   })
 
-  it('are the same only for equal values', () => {
+  it('is the same only for equal values', () => {
     holds(
       fc.property(arbitraryValue, arbitraryValue, (a, b) => {
         assert.equal(encode(a).equals(encode(b)), valuesEqual(a, b))
@@ -52,7 +52,7 @@ describe('the bytes of a value', () => {
     holds(fc.property(arbitraryValue, (a) => assert.ok(valuesEqual(a, decode(encode(a))))))
   })
 
-  it('have a fixed form', () => {
+  it('matches its golden bytes', () => {
     const forms: [Value, string][] = [
       [int(-2), '00fffffffffffffffe'],
       [text('az'), '0102617a'],
@@ -63,13 +63,13 @@ describe('the bytes of a value', () => {
     for (const [value, hex] of forms) assert.equal(encode(value).toString('hex'), hex)
   })
 
-  it('hold the whole range of ints', () => {
+  it('covers the whole range of ints', () => {
     for (const extreme of [INT_MIN, INT_MAX]) {
       assert.deepEqual(decode(encode(int(extreme))), int(extreme))
     }
   })
 
-  it('are refused when cut anywhere', () => {
+  it('is rejected when truncated anywhere', () => {
     holds(
       fc.property(arbitraryValue, fc.nat(), (value, cut) => {
         const bytes = encode(value)
@@ -78,7 +78,7 @@ describe('the bytes of a value', () => {
     )
   })
 
-  it('throw nothing but MalformedBytes, whatever they are', () => {
+  it('throws only MalformedBytes for arbitrary bytes', () => {
     holds(
       fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
         try {
@@ -94,7 +94,7 @@ describe('the bytes of a value', () => {
     }
   })
 
-  it('are shared by a byte string that is read from them', () => {
+  it('is shared by a byte string that is decoded from it', () => {
     const shares = (size: number): boolean => {
       const bytes = encode({ type: 'bytes', value: Buffer.alloc(size, 7) })
       const value = decode(bytes)
@@ -108,7 +108,7 @@ describe('the bytes of a value', () => {
 })
 
 describe('a well-formed value', () => {
-  it('has only text that UTF-8 can carry', () => {
+  it('contains only text that UTF-8 can encode', () => {
     holds(
       fc.property(fc.array(fc.integer({ min: 0, max: 0xffff })), (units) => {
         const value = String.fromCharCode(...units)
@@ -124,7 +124,7 @@ describe('a well-formed value', () => {
     assert.equal(isWellFormedValue(text('\ud83d\ude00')), true)
   })
 
-  it('has only ints of 64 bits', () => {
+  it('contains only 64-bit ints', () => {
     assert.equal(isWellFormedValue(int(INT_MAX)), true)
     assert.equal(isWellFormedValue(int(INT_MAX + 1n)), false)
     assert.equal(isWellFormedValue(int(INT_MIN - 1n)), false)
@@ -136,30 +136,30 @@ const large = Buffer.alloc(1_000, 'y')
 const part: Scalar = { type: 'bytes', value: large.subarray(5, 8) }
 const most: Scalar = { type: 'bytes', value: large.subarray(0, 500) }
 
-/** Bytes of memory that the value's byte strings keep. */
+/** Bytes of memory that the value's byte strings retain. */
 function heldBy(value: Value): number {
   const scalars = value.type === 'list' ? value.value : [value]
   const buffers = scalars.flatMap((one) => (one.type === 'bytes' ? [one.value.buffer] : []))
   return [...new Set(buffers)].reduce((sum, { byteLength }) => sum + byteLength, 0)
 }
 
-describe('a value with bytes of its own', () => {
-  it('holds no more memory than it needs', () => {
+describe('withOwnBytes', () => {
+  it('retains no more memory than the value needs', () => {
     assert.deepEqual(withOwnBytes(part), part)
     assert.equal(heldBy(withOwnBytes(part)), 3)
   })
 
-  it('is the same where it holds most of what it is a view of', () => {
+  it('returns the same value if it covers most of its underlying buffer', () => {
     assert.equal(withOwnBytes(most), most)
   })
 
-  it('is the same where it has no bytes', () => {
+  it('returns the same value if it contains no byte strings', () => {
     const text: Scalar = { type: 'string', value: 'text' }
     const list = { type: 'list', value: [text, most] } as const
     for (const value of [text, list]) assert.equal(withOwnBytes(value), value)
   })
 
-  it('has elements that share one buffer of their size', () => {
+  it('puts the elements of a list into one buffer of their size', () => {
     const list = { type: 'list', value: [part, { type: 'int', value: 1n }, part] } as const
     const own = withOwnBytes(list)
     assert.deepEqual(own, list)

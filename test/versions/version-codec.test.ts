@@ -48,7 +48,7 @@ const arbitraryVersion: fc.Arbitrary<Version> = fc
     return { timestamp: at, clock, dot: { actor, counter }, author, expiry, value }
   })
 
-/** A usual version: one actor, the store; written by somebody without a name. */
+/** A simple version: its only actor is the store, and it has no author. */
 function plain(at: number): Version {
   return {
     timestamp: timestamp(at),
@@ -66,8 +66,8 @@ function encode(version: Version, incarnation = INCARNATION): Buffer {
   return writer.finish()
 }
 
-describe('the bytes of a version', () => {
-  it('give the version back', () => {
+describe('the encoding of a version', () => {
+  it('round-trips', () => {
     holds(
       fc.property(arbitraryVersion, (version) => void throughBytes(version)),
       1000,
@@ -75,11 +75,11 @@ describe('the bytes of a version', () => {
     holds(fc.property(arbitraryTimestamp, (at) => void throughBytes(plain(at))))
   })
 
-  it('are nine beside the value where only the store ever wrote', () => {
+  it('adds nine bytes to the value if only the store has written the key', () => {
     assert.equal(encode(plain(1.7e15)).toString('hex'), '08' + '00060a24181e4000' + '010176')
   })
 
-  it('are not the short form when anything about clock or dot differs', () => {
+  it('does not use the short form if the clock or the dot differs in any way', () => {
     const at = 1000
     const unusual: Partial<Version>[] = [
       { clock: clockOf({ [STORE]: at }, 1) },
@@ -97,7 +97,7 @@ describe('the bytes of a version', () => {
     }
   })
 
-  it('say "the store" and not its name, so a new incarnation inherits them', () => {
+  it("omits the store's name, so that a new incarnation inherits the version", () => {
     const versions = [plain(1000), { ...plain(1000), clock: clockOf({ [STORE]: 1000, b: 7 }) }]
     for (const version of versions) {
       const read = readVersion(new ByteReader(encode(version)), 'next')
@@ -109,13 +109,13 @@ describe('the bytes of a version', () => {
     }
   })
 
-  it('make one object of clock and dot where both are one event of the store', () => {
+  it('decodes the clock and the dot to one object if both are one event of the store', () => {
     const { clock, dot } = throughBytes(plain(1))
     assert.ok(clock instanceof StoreEvent)
     assert.equal(dot, clock)
   })
 
-  it('are refused when cut anywhere', () => {
+  it('is rejected when truncated anywhere', () => {
     holds(
       fc.property(arbitraryVersion, fc.nat(), (version, cut) => {
         const bytes = encode(version)
@@ -125,7 +125,7 @@ describe('the bytes of a version', () => {
     )
   })
 
-  it('throw nothing but MalformedBytes, whatever they are', () => {
+  it('throws only MalformedBytes for arbitrary bytes', () => {
     holds(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
         try {
@@ -139,8 +139,8 @@ describe('the bytes of a version', () => {
   })
 })
 
-describe('the bytes of a clock', () => {
-  it('give the clock back', () => {
+describe('the encoding of a clock', () => {
+  it('round-trips', () => {
     holds(
       fc.property(arbitraryClock, (clock) => {
         const writer = new ByteWriter()
@@ -152,7 +152,7 @@ describe('the bytes of a clock', () => {
     )
   })
 
-  it('are refused when the clock breaks an invariant', () => {
+  it('is rejected if the clock violates an invariant', () => {
     const broken: [string, [string, number][], number][] = [
       [
         'unsorted',
@@ -204,7 +204,7 @@ describe('a packed version', () => {
     assert.equal(unpackVersion(packed, 'x').value, unpackVersion(packed, 'x').value)
   })
 
-  it('is usual only if its timestamp tells all that a blind write needs', () => {
+  it('is simple only if its timestamp determines all that a blind write needs', () => {
     const isWith = (change: Partial<Version>): boolean =>
       isUsual(packVersion({ ...plain(7), ...change }, INCARNATION))
     assert.ok(isWith({}) && isWith({ author: 'ada' }))

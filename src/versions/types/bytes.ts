@@ -1,6 +1,6 @@
 /**
- * Bytes of any meaning. They are often views of the request, log entry or pool from which they were
- * read, and keep all of it in memory.
+ * The `bytes` value type. A byte string is often a view of the request, log entry or buffer pool
+ * that it was read from, and then retains all of that memory.
  */
 import { merged, refused } from '../merge-result.ts'
 import type { BytesValue } from '../value.ts'
@@ -9,7 +9,7 @@ import type { Type } from './type.ts'
 
 const TAG = 3
 
-/** Bytes are copied if the memory that they keep is larger than their own size times this. */
+/** A byte string is copied if it retains more than this multiple of its own size. */
 export const HELD_TIMES_MAX = 2
 
 export const BYTES: Type<BytesValue> = {
@@ -56,13 +56,13 @@ export const BYTES: Type<BytesValue> = {
     const shown = Buffer.from(value.subarray(0, Math.ceil(maxBytes / 2))).toString('hex')
     if (!isWhole) return `0x${shown}…`
     const isCut = shown.length < value.length * 2
-    return isCut ? `0x${shown}… (${value.length} bytes in all)` : `0x${shown}`
+    return isCut ? `0x${shown}… (${value.length} bytes total)` : `0x${shown}`
   },
   describeChange() {
     return []
   },
   parts: undefined,
-  /** Copies the beginning, so that it does not keep the whole value in memory. */
+  /** Copies the prefix, so that it does not retain the whole value. */
   cut({ value }, maxBytes) {
     return { type: 'bytes', value: Buffer.from(value.subarray(0, maxBytes)) }
   },

@@ -1,10 +1,10 @@
-/** The common parts of all value encodings: a tag, and sizes as varints. */
+/** The parts that all value encodings share: a tag byte, and lengths as varints. */
 import { assert } from '../../base/assert.ts'
 import { MalformedBytes, type ByteReader } from '../../base/bytes.ts'
 import type { Value } from '../value.ts'
 import type { Type } from './type.ts'
 
-/** An array with each type at the places of its tags. */
+/** Builds a lookup array from tag to type. */
 export function byTag<V extends Value>(types: readonly Type<V>[]): readonly Type<V>[] {
   const all: Type<V>[] = []
   for (const type of types) {
@@ -17,19 +17,19 @@ export function byTag<V extends Value>(types: readonly Type<V>[]): readonly Type
 }
 
 /**
- * Reads a value of one of `types`, an array made by `byTag`.
- * @throws MalformedBytes if the bytes are no such value
+ * Reads a value of one of `types`, an array built by `byTag`.
+ * @throws MalformedBytes if the bytes are not such a value
  */
 export function readTagged<V extends Value>(types: readonly Type<V>[], reader: ByteReader): V {
   const tag = reader.u8()
   const type = types[tag]
   if (type === undefined) {
-    throw new MalformedBytes(`value tag ${tag} at offset ${reader.offset - 1}`)
+    throw new MalformedBytes(`unknown value tag ${tag} at offset ${reader.offset - 1}`)
   }
   return type.read(reader, tag)
 }
 
-/** Size of a tag, a length and that many bytes. */
+/** Encoded size of a tag, a varint length and `length` bytes. */
 export function taggedBytes(length: number): number {
   return 1 + varintBytes(length) + length
 }

@@ -1,7 +1,7 @@
 /**
- * The table of value types, and of their bytes:
+ * The table of value types and their encodings:
  *
- * | tag | type | then |
+ * | tag | type | payload |
  * | --- | --- | --- |
  * | 0 | int | 8 bytes, big-endian two's complement |
  * | 1 | string, ASCII only | varint length, characters |
@@ -9,8 +9,8 @@
  * | 3 | bytes | varint length, bytes |
  * | 4 | list | varint count, elements (tags 0–3) |
  *
- * A new type needs a file here, a line in this table and one in `Value` (value.ts), and the places
- * that convert values for clients: docs/CONTRIBUTING.md has the list.
+ * A new type needs a file in this directory, an entry in this table and in `Value` (value.ts), and
+ * a case wherever values are converted for clients. See docs/CONTRIBUTING.md.
  */
 import type { Value } from '../value.ts'
 import { byTag } from './encoding.ts'
@@ -23,10 +23,10 @@ const TYPES: { readonly [Name in Value['type']]: Type<Extract<Value, { type: Nam
   list: LIST,
 }
 
-/** By tag, for `readTagged`. */
+/** The types indexed by tag, for `readTagged`. */
 export const TYPES_BY_TAG = byTag(Object.values(TYPES) as Type<Value>[])
 
-/** The type of `value`. Its functions may only get values of the same type. */
+/** The type of `value`. Pass only values of that type to its functions. */
 export function typeOf(value: Value): Type<Value> {
   return TYPES[value.type] as Type<Value>
 }

@@ -1,4 +1,9 @@
-/** A signed 64-bit integer. Concurrent changes add up, so it serves as a counter. */
+/**
+ * The `int` value type, a signed 64-bit integer. A merge adds up concurrent changes, so it can
+ * serve as a counter.
+ *
+ * The overflow message is stored in abort records and must not change (see txn/stored-messages.ts).
+ */
 import { merged, refused } from '../merge-result.ts'
 import { INT_MAX, INT_MIN, type IntValue } from '../value.ts'
 import type { Type } from './type.ts'

@@ -1,5 +1,9 @@
 /**
- * A list of scalars, which may have different types. Concurrent insertions and deletions are kept.
+ * The `list` value type: a sequence of scalars, which may have different types. A merge preserves
+ * concurrent insertions and deletions.
+ *
+ * The size-limit message is stored in abort records and must not change (see
+ * txn/stored-messages.ts).
  */
 import { MalformedBytes } from '../../base/bytes.ts'
 import { describeSequenceChange } from '../describe-change.ts'
@@ -23,10 +27,12 @@ export const LIST: Type<ListValue> = {
   },
   read(reader) {
     const count = reader.varint()
-    // Every element takes at least two bytes, so a larger count is damaged. Without this check it
-    // could cause a giant array.
+    // Every element takes at least two bytes, so a larger count means corruption. Without this
+    // check it could allocate a huge array.
     if (count > reader.remaining) {
-      throw new MalformedBytes(`list of ${count} in ${reader.remaining} bytes`)
+      throw new MalformedBytes(
+        `a list of ${count} elements does not fit in ${reader.remaining} bytes`,
+      )
     }
     const elements: Scalar[] = []
     for (let i = 0; i < count; i++) elements.push(readTagged(SCALARS_BY_TAG, reader))
@@ -40,7 +46,9 @@ export const LIST: Type<ListValue> = {
   isWellFormed({ value: elements }) {
     return elements.every((element) => typeOfScalar(element).isWellFormed(element))
   },
-  /** All elements share one buffer: a buffer for each would cost more than their bytes. */
+  /**
+   * All elements share one buffer, because a buffer for each would cost more than their contents.
+   */
   withOwnBytes(list) {
     const buffers = new Set<ArrayBufferLike>()
     let bytes = 0
@@ -74,8 +82,7 @@ export const LIST: Type<ListValue> = {
     if (elements === undefined) return undefined
     const value: ListValue = { type: 'list', value: elements }
     const size = LIST.encodedBytes(value)
-    // The list may be longer than the limit, if the limit was greater before. Removing must still
-    // be possible.
+    // The list may already exceed a limit that was lowered, and removing elements must still work.
     if (edit.op !== 'remove' && size > valueByteLimit) {
       const message = `the list would take ${size} bytes, the limit is ${valueByteLimit}`
       return { kind: 'refused', code: 'VALUE_TOO_LARGE', message }
@@ -114,7 +121,7 @@ export const LIST: Type<ListValue> = {
       return elements.slice(start, end).map((element) => describeElement(element, maxBytes))
     },
   },
-  /** Keeps as many of the first elements as fit. */
+  /** Keeps as many leading elements as fit. */
   cut({ value: elements }, maxBytes) {
     const kept: Scalar[] = []
     let size = 0

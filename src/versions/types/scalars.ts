@@ -1,4 +1,4 @@
-/** The types that an element of a list can have. */
+/** The scalar value types, which are the types that a list element can have. */
 import type { Scalar } from '../value.ts'
 import { BYTES } from './bytes.ts'
 import { byTag } from './encoding.ts'
@@ -10,10 +10,10 @@ export const SCALARS = { int: INT, string: STRING, bytes: BYTES } satisfies {
   readonly [Name in Scalar['type']]: Type<Extract<Scalar, { type: Name }>>
 }
 
-/** By tag, for `readTagged`. */
+/** The scalar types indexed by tag, for `readTagged`. */
 export const SCALARS_BY_TAG = byTag(Object.values(SCALARS) as Type<Scalar>[])
 
-/** The type of `scalar`. Its functions may only get values of the same type. */
+/** The type of `scalar`. Pass only values of that type to its functions. */
 export function typeOfScalar(scalar: Scalar): Type<Scalar> {
   return SCALARS[scalar.type] as Type<Scalar>
 }

@@ -1,6 +1,6 @@
 /**
- * Text, encoded as UTF-8. ASCII text has its own tag, because it decodes several times faster and
- * nearly all text in a key-value store is ASCII.
+ * The `string` value type, encoded as UTF-8. ASCII has its own tag, because it decodes several
+ * times faster and nearly all text in a key-value store is ASCII.
  */
 import { quoted } from '../../base/printable.ts'
 import { describeSequenceChange } from '../describe-change.ts'
@@ -37,7 +37,7 @@ export const STRING: Type<StringValue> = {
   isEqual(a, b) {
     return a.value === b.value
   },
-  /** Compares the UTF-8 bytes, whose order is that of the characters. */
+  /** Compares the UTF-8 bytes, which sort in code point order. */
   order(a, b) {
     return Buffer.compare(Buffer.from(a.value, 'utf8'), Buffer.from(b.value, 'utf8'))
   },
@@ -55,10 +55,7 @@ export const STRING: Type<StringValue> = {
   describe({ value }, maxBytes, isWhole) {
     return describeText(value, maxBytes, isWhole)
   },
-  /**
-   * Describes the changed lines. Texts of one line are shown whole anyway, so they need no
-   * description.
-   */
+  /** Describes the changed lines. Single-line texts are already shown in full and need no diff. */
   describeChange(base, side) {
     if (!base.value.includes('\n') || !side.value.includes('\n')) return []
     return describeSequenceChange(
@@ -92,7 +89,7 @@ function describeText(text: string, maxBytes: number, isWhole: boolean): string 
     const safe = quoted(character).slice(1, -1)
     used += Buffer.byteLength(safe, 'utf8')
     if (used > maxBytes) {
-      return `"${shown}…"${isWhole ? ` (${Buffer.byteLength(text, 'utf8')} bytes in all)` : ''}`
+      return `"${shown}…"${isWhole ? ` (${Buffer.byteLength(text, 'utf8')} bytes total)` : ''}`
     }
     shown += safe
   }
