@@ -1,9 +1,10 @@
+/** The error codes that an abort record can carry. */
 import type { ErrorCode } from '../base/errors.ts'
 
 /**
- * The codes with which a transaction can be refused for good. An `Abort` records the code that the
- * client got, so that every participant gives the same answer later. The log stores a code as its
- * position in this list: add new ones at the end.
+ * The codes with which a transaction can be aborted. An `Abort` records the code that the client
+ * received, so that every participant gives the same response later. The log stores a code as its
+ * index in this list, so only append to it.
  */
 export const ABORT_CODES = [
   'RETRY',

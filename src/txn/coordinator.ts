@@ -1,25 +1,28 @@
 /**
- * The gateway's part of a transaction over several shards: parallel two-phase commit
- * (docs/design/05-transactions.md "Commit"). It sends every participant its prepare at once; when
- * all have voted yes the transaction *is* committed, and the client is answered after one round of
- * consensus; then the commit is delivered.
+ * The gateway's coordinator for a cross-shard transaction: two-phase commit with parallel commits.
+ * It sends all prepares at once. When every participant has durably voted yes, the transaction *is*
+ * committed, so the client gets its response after one round of consensus and the commit is
+ * delivered afterward.
  *
- * The coordinator keeps nothing durable and guesses nothing. If the answers are neither "all voted
- * yes" nor "one has a logged no", a recovery (recovery.ts) decides from the participants' records.
- * Such cases are a late vote, a refusal that was not logged (full queue, wait-die, stale route),
- * and an id whose outcome is no longer kept. Others are a record under another list, and keys of
- * one participant that a split has separated. Votes that arrive during the recovery still count,
- * because they are records too.
+ * The coordinator has no durable state and never guesses. Unless all participants voted yes or one
+ * logged a no, recovery (recovery.ts) decides from the participants' records. That covers:
  *
- * A request may be sent twice, and then has two coordinators, which need not know of each other.
- * They may have read at different moments and have chosen different branches, so their lists and
- * plans may differ. Some participants belong to every list. There the second coordinator meets a
- * record of the first, and recovers by it. If each coordinator has prepared some participants,
- * neither can get all votes. A prepare may be repeated: the participant answers with its recorded
- * vote.
+ * - a late vote;
+ * - a rejection that was not logged (full queue, wait-die, stale route);
+ * - an id whose outcome is no longer retained;
+ * - a record under a different participant list;
+ * - a split that has separated one participant's keys.
  *
- * Answers come with the ticket of any earlier request and in any order. Calls on
- * `CoordinatorActions` happen inside events and must not call back into the coordinator.
+ * Votes that arrive during recovery still count, because they are records too.
+ *
+ * A request that is sent twice has two coordinators, which need not know about each other. They may
+ * have read at different times and chosen different branches, so their participant lists and plans
+ * may differ. Some participants are in every list; there the second coordinator finds the first
+ * one's record and recovers by it. If each has prepared some participants, neither can collect all
+ * votes. Prepares are idempotent: a participant responds to a duplicate with its recorded vote.
+ *
+ * Responses may arrive in any order and carry the ticket of any earlier request.
+ * `CoordinatorActions` are called from within event handlers and must not re-enter the coordinator.
  */
 import { assert, unreachable } from '../base/assert.ts'
 import type { OperationId } from '../base/ids.ts'
@@ -40,47 +43,50 @@ import { sameParticipants, Votes } from './votes.ts'
 
 export interface CoordinatorActions extends RecoveryActions {
   /**
-   * Send participant `index` its prepare: id, age, the whole participant list, its reads, ranges
-   * and writes.
+   * Sends participant `index` its prepare: the id, the age, the full participant list, and its
+   * reads, ranges and writes.
    */
   prepare(ticket: number, index: number): void
   /**
-   * The prepare of participant `index` went to a shard that does not own its keys. Refresh the
-   * shard map. Then call `rerouted`, and say whether the keys are still together in one shard
-   * (perhaps another one), or call `failed`.
+   * The prepare of participant `index` reached a shard that does not own its keys. Refresh the
+   * shard map, then call either `rerouted`, stating whether the keys are still in a single shard,
+   * or `failed`.
    */
   reroute(ticket: number, index: number): void
 }
 
 export interface CoordinatorOptions {
   readonly id: OperationId
-  /** Two or more, since one shard needs no coordinator. Tickets and results follow this order. */
+  /**
+   * At least two, because a single shard needs no coordinator. Tickets and results follow this
+   * order.
+   */
   readonly participants: readonly Participant[]
   /** The plan that the prepares carry. */
   readonly plan: Plan
   readonly witness: Witness
-  /** When the client must have an answer, even if it is `unknown`. */
+  /** When the client must receive a response, even if it is `unknown`. */
   readonly deadlineMs: number
   readonly timing: TransactionTiming
   readonly random: Random
 }
 
 /**
- * Time for which the coordinator waits for the other votes after a first refusal with a conflict.
- * They may name more conflicts, and the client should hear of all of them at once.
+ * How long, in milliseconds, to wait for the remaining votes after the first rejection with a
+ * conflict. They may report more conflicts, and the client should receive all of them at once.
  */
 const EXPLAIN_MS = 200
 
-/** A prepare that has failed this often is not sent again: recovery finds out what happened. */
+/** After this many failed attempts a prepare is not resent, and recovery determines the outcome. */
 const PREPARE_ATTEMPTS_MAX = 4
 
 export class Coordinator {
   /**
-   * For each participant, the results of its writes as its vote for this plan named them; undefined
-   * without such a vote.
+   * For each participant, the write results from its vote for this plan; undefined if there is no
+   * such vote.
    */
   readonly results: (readonly WriteResult[] | undefined)[]
-  /** The conflicts that the refusing participants named. */
+  /** The conflicts that rejecting participants reported. */
   readonly conflicts: RefusedWrite[] = []
   private readonly options: CoordinatorOptions
   private readonly actions: CoordinatorActions
@@ -92,7 +98,10 @@ export class Coordinator {
 
   constructor(options: CoordinatorOptions, actions: CoordinatorActions, nowMs: number) {
     const { participants, timing, random } = options
-    assert(participants.length > 1, `a coordinator for ${participants.length} participants`)
+    assert(
+      participants.length > 1,
+      `a coordinator needs at least two participants, not ${participants.length}`,
+    )
     this.options = options
     this.actions = actions
     this.votes = new Votes(participants.length, 'list')
@@ -110,7 +119,7 @@ export class Coordinator {
     return this.recovery?.over ?? false
   }
 
-  /** When `tick` wants to be called next; `Infinity` once over. */
+  /** When `tick` must be called next; `Infinity` once finished. */
   get wakeAtMs(): number {
     if (this.recovery !== undefined) return this.recovery.wakeAtMs
     return Math.min(this.votesByMs, this.round.wakeAtMs)
@@ -122,26 +131,26 @@ export class Coordinator {
   }
 
   /**
-   * Takes a participant's answer, given after apply. It may belong to any request, and come at any
-   * time and any number of times.
+   * Handles a participant's response, produced at apply. It may belong to any request and may
+   * arrive late or more than once.
    */
-  answer(nowMs: number, ticket: number, answer: ParticipantAnswer): void {
-    if (answer.kind === 'prepared') this.keepResults(ticket, answer)
+  answer(nowMs: number, ticket: number, response: ParticipantAnswer): void {
+    if (response.kind === 'prepared') this.keepResults(ticket, response)
     if (this.recovery !== undefined) {
-      this.recovery.answer(nowMs, ticket, answer)
+      this.recovery.answer(nowMs, ticket, response)
       return
     }
-    switch (answer.kind) {
+    switch (response.kind) {
       case 'prepared':
-        if (sameParticipants(answer.participants, this.options.participants)) {
-          this.learn(nowMs, ticket, answer)
+        if (sameParticipants(response.participants, this.options.participants)) {
+          this.learn(nowMs, ticket, response)
         } else {
-          this.recoverWith(nowMs, ticket, answer)
+          this.recoverWith(nowMs, ticket, response)
         }
         break
       case 'refused':
-        if (answer.refusal.conflicts.length > 0) this.learnConflicts(nowMs, ticket, answer)
-        else this.recoverWith(nowMs, ticket, answer)
+        if (response.refusal.conflicts.length > 0) this.learnConflicts(nowMs, ticket, response)
+        else this.recoverWith(nowMs, ticket, response)
         break
       case 'locked':
         this.failed(nowMs, ticket)
@@ -154,17 +163,17 @@ export class Coordinator {
       case 'other-list':
       case 'gone':
       case 'no-vote':
-        this.recoverWith(nowMs, ticket, answer)
+        this.recoverWith(nowMs, ticket, response)
         break
       default:
-        unreachable(answer)
+        unreachable(response)
     }
   }
 
   /**
-   * A leader refused without a log entry (full queue, wait-die, pre-validation). This is only a
-   * hint, because an earlier copy of the prepare may be in the log. So the recovery fences this
-   * participant first, and goes by its record.
+   * Handles a rejection that a leader made without a log entry (full queue, wait-die,
+   * pre-validation). It is only a hint, because an earlier copy of the prepare may be in the log.
+   * Recovery therefore fences this participant first and follows its record.
    */
   refusedUnlogged(nowMs: number, ticket: number, refusal: Refusal): void {
     if (this.recovery !== undefined) {
@@ -194,10 +203,10 @@ export class Coordinator {
   }
 
   /**
-   * The shard map was refreshed after `reroute`. `whole`: the participant's keys are still in one
-   * shard, so the same prepare goes there under the same list. Otherwise the list no longer fits.
-   * An id keeps its list for ever, so the transaction is recovered, and the client gets `RETRY` if
-   * and only if that ends in an abort.
+   * Called when the shard map has been refreshed after `reroute`. If `whole` is true, the
+   * participant's keys are still in one shard, and the same prepare is sent there under the same
+   * list. Otherwise the list no longer fits. An id can never change its list, so the transaction is
+   * recovered, and the client gets `RETRY` only if recovery aborts it.
    */
   rerouted(nowMs: number, ticket: number, whole: boolean): void {
     if (this.recovery !== undefined) {
@@ -219,7 +228,7 @@ export class Coordinator {
   private sendPrepares(nowMs: number): void {
     const { round } = this
     for (let index = round.nextDue(nowMs); index >= 0; index = round.nextDue(nowMs)) {
-      // A prepare may wait for locks, so silence is no reason to send it again.
+      // A prepare may be waiting for locks, so a missing response is no reason to resend it.
       round.askAt(index, Infinity)
       this.actions.prepare(index, index)
     }
@@ -261,9 +270,9 @@ export class Coordinator {
     this.handOver(nowMs, undefined).start(nowMs)
   }
 
-  /** Ends voting, and lets a recovery handle the answer. */
-  private recoverWith(nowMs: number, ticket: number, answer: ParticipantAnswer): void {
-    this.handOver(nowMs, undefined).answer(nowMs, ticket, answer)
+  /** Ends voting and passes the response to a recovery. */
+  private recoverWith(nowMs: number, ticket: number, response: ParticipantAnswer): void {
+    this.handOver(nowMs, undefined).answer(nowMs, ticket, response)
   }
 
   private handOver(nowMs: number, hint: Refusal | undefined): Recovery {
@@ -279,8 +288,8 @@ export class Coordinator {
 }
 
 /**
- * The refusal that the client gets for a fenced transaction. The fence has used up the id, so a
- * code that advises to retry with the same id becomes `RETRY`, which advises a new one.
+ * The rejection that the client receives for a fenced transaction. The fence has consumed the id,
+ * so a code that advises retrying with the same id becomes `RETRY`, which advises a new one.
  */
 function finalRefusal(refusal: Refusal): Refusal {
   const advice = ERROR_TABLE[refusal.code].retry

@@ -1,15 +1,15 @@
 /**
- * The lock table of one shard (docs/design/05-transactions.md "Commit"): which keys and ranges
- * prepared transactions hold. It is replicated state, rebuilt from the prepare records at start and
- * at snapshot install. Only prepared transactions take locks.
+ * The lock table of one shard: the keys and ranges that prepared transactions have locked. It is
+ * replicated state, rebuilt from the prepare records at startup and after a snapshot is installed.
+ * Only prepared transactions take locks.
  *
- * - A prepared write locks its key *exclusively*: no other transaction reads or writes the key.
- * - A prepared read locks its key *shared*: others may read the key, but not write it.
- * - A prepared scan locks its *range* shared: others may not write a key inside it.
+ * - A write takes an *exclusive* lock: no other transaction may read or write the key.
+ * - A read takes a *shared* lock: other transactions may read the key but not write it.
+ * - A scan takes a shared *range* lock: other transactions may not write a key inside the range.
  *
- * A leader keeps a second table of the same kind for prepares that it has proposed and that are not
- * yet applied (server/replica/foreseen-locks.ts). The locks in one table never conflict: apply
- * admits a prepare only when no lock blocks it.
+ * The leader keeps a second table of projected locks, for prepares that it has proposed but not yet
+ * applied. The locks in one table never conflict, because apply accepts a prepare only if no lock
+ * blocks it.
  */
 import { BusyMap } from '../base/busy-map.ts'
 import { RareMap } from '../base/rare-map.ts'
@@ -30,7 +30,7 @@ export interface LockHolder {
   readonly id: OperationId
   /** Start of the transaction's first attempt, for wait-die. */
   readonly age: Timestamp
-  /** The prepare stamp; snapshot reads below it need not wait. */
+  /** The prepare timestamp. Snapshot reads below it need not wait. */
   readonly stamp: Timestamp
 }
 
@@ -43,7 +43,7 @@ export interface LockPoint extends LockKey {
   readonly token: Token
 }
 
-/** Keys [start, end) of one partition; an empty `end` means: to the end of the partition. */
+/** The keys [start, end) of one partition. An empty `end` means the end of the partition. */
 export interface LockRange {
   readonly keyspace: KeyspaceId
   readonly token: Token
@@ -59,9 +59,9 @@ export interface Footprint {
 }
 
 /**
- * The lock that blocks a command: its holder, and the key where they met. Of several holders it is
- * the oldest, because a prepare that is older than this one may wait for all of them. That choice
- * is also the same on every replica.
+ * The lock that blocks a command: its holder and the contended key. Among several holders it is the
+ * oldest, because under wait-die a prepare older than that one may wait for all of them. This
+ * choice is also deterministic.
  */
 export interface LockBlock {
   readonly holder: LockHolder
@@ -84,7 +84,7 @@ interface Held {
   readonly footprint: Footprint
 }
 
-/** Never pushed to: `appended` replaces it. */
+/** Shared and never mutated: `appended` replaces it. */
 const NOBODY: LockHolder[] = []
 
 export class LockTable {
@@ -102,7 +102,7 @@ export class LockTable {
     return this.held.size
   }
 
-  /** Holders in no particular order, for sweeps over overdue transactions. */
+  /** All holders in no particular order, for the recovery of overdue transactions. */
   *holders(): IterableIterator<LockHolder> {
     for (const { holder } of this.held.values()) yield holder
   }
@@ -123,7 +123,7 @@ export class LockTable {
       const lock = this.lockOf(point, point)
       assert(
         (lock.exclusive ?? holder) === holder && lock.shared.every((other) => other === holder),
-        () => `transaction ${operationKey(id)} takes a key that another one holds`,
+        () => `transaction ${operationKey(id)} locks a key that another transaction holds`,
       )
       lock.exclusive = holder
     }
@@ -134,7 +134,7 @@ export class LockTable {
     for (const range of footprint.ranges) this.ranges.push({ ...range, holder })
   }
 
-  /** Drops all locks of a transaction and returns them; undefined if it held none. */
+  /** Releases all locks of a transaction and returns them; undefined if it held none. */
   release(id: OperationId): Footprint | undefined {
     const held = this.held.get(id)
     if (held === undefined) return undefined
@@ -149,15 +149,17 @@ export class LockTable {
   }
 
   /**
-   * The lock that blocks a *read* of this key: an exclusive one whose prepare stamp is at most
-   * `upTo`.
+   * The lock that blocks a *read* of this key: an exclusive lock with a prepare timestamp at or
+   * below `upTo`.
    */
   readBlocker(keyspace: KeyspaceId, key: Key, upTo: number): LockBlock | undefined {
     const holder = this.keys.get(keyspace)?.get(key)?.exclusive
     return holder !== undefined && holder.stamp <= upTo ? { holder, keyspace, key } : undefined
   }
 
-  /** The lock that blocks a *write* of this key: any lock of the key, or of a range around it. */
+  /**
+   * The lock that blocks a *write* of this key: any lock on the key or on a range that contains it.
+   */
   writeBlocker(keyspace: KeyspaceId, key: Key, token: Token): LockBlock | undefined {
     const lock = this.keys.get(keyspace)?.get(key)
     let holder = lock?.exclusive
@@ -171,8 +173,8 @@ export class LockTable {
   }
 
   /**
-   * The lock that blocks a *scan* of [start, end) in one partition: an exclusive one of a key
-   * inside.
+   * The lock that blocks a *scan* of [start, end) in one partition: an exclusive lock on a key
+   * inside it.
    */
   rangeBlocker(range: LockRange, upTo: number): LockBlock | undefined {
     return this.exclusiveInside(
@@ -183,8 +185,7 @@ export class LockTable {
   }
 
   /**
-   * The lock that blocks a scan of those keys of a keyspace that `inside` accepts: an exclusive one
-   * of such a key.
+   * The lock that blocks a scan of the keys that `inside` accepts: an exclusive lock on such a key.
    */
   exclusiveInside(
     keyspace: KeyspaceId,
@@ -197,7 +198,7 @@ export class LockTable {
       if (!inside(point)) continue
       const { key } = point
       const isOlder = oldest === undefined || older(oldest.holder, exclusive) === exclusive
-      // Of one holder's keys, choose the smallest, so that the order of locking does not matter.
+      // Among one holder's keys choose the smallest, so that the locking order does not matter.
       if (oldest?.holder === exclusive ? key < oldest.key : isOlder) {
         oldest = { holder: exclusive, keyspace, key }
       }
@@ -222,19 +223,19 @@ export class LockTable {
     if (at >= 0) lock.shared.splice(at, 1)
     if (lock.exclusive !== undefined || lock.shared.length > 0) return
     locks.delete(key)
-    // The last map stays, though it is empty: there are locks again soon.
+    // Keep the last map even if it is empty, because it will soon be needed again.
     if (locks.size === 0 && this.keys.size > 1) this.keys.delete(keyspace)
   }
 }
 
-/** The holder that started first; ids decide between equal ages. */
+/** The holder that started first. Ids break ties. */
 function older(a: LockHolder | undefined, b: LockHolder): LockHolder {
   if (a === undefined || a === b || b.age < a.age) return b
   if (a.age < b.age) return a
   return operationKey(a.id) < operationKey(b.id) ? a : b
 }
 
-/** Whether `key`, of the range's own partition, lies in it. */
+/** Whether the range contains `key`, which must belong to the range's partition. */
 export function insideRange(range: Pick<LockRange, 'start' | 'end'>, key: Key): boolean {
   return key >= range.start && (range.end === '' || key < range.end)
 }

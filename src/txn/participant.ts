@@ -1,8 +1,7 @@
 /**
- * What a shard has promised (docs/design/05-transactions.md "Commit"): the prepare records of
- * transactions whose outcome is not known here, and their locks. A record is a yes vote. It is kept
- * until the outcome is known, even if other things expire, because the client may already have
- * heard "committed".
+ * The participant's state in two-phase commit: the prepare records of in-doubt transactions, and
+ * their locks. A record is a durable yes vote. It never expires and is kept until the outcome is
+ * known, because the client may already have been told that the transaction committed.
  */
 import { BusyMap } from '../base/busy-map.ts'
 import { assert } from '../base/assert.ts'
@@ -16,7 +15,7 @@ export class PreparedTransactions {
   readonly locks = new LockTable()
   private readonly records = new OperationMap<PrepareRecord>()
   /**
-   * Records that have no row yet. Most are released before a row is written, and never need one.
+   * Records that have no row yet. Most are released before the next write batch and never need one.
    */
   private readonly unwritten = new BusyMap<PrepareRecord, true>()
   /** Ids whose rows must be deleted. */
@@ -34,21 +33,21 @@ export class PreparedTransactions {
     return this.records.values()
   }
 
-  /** Keeps a new record and takes its locks. */
+  /** Adds a new record and takes its locks. */
   hold(record: PrepareRecord): void {
     this.restore(record)
     this.unwritten.set(record, true)
   }
 
-  /** Keeps a record that was read back from its row, and takes its locks. */
+  /** Adds a record that was loaded from its row and takes its locks. */
   restore(record: PrepareRecord): void {
     const { id } = record
-    assert(!this.records.has(id), () => `transaction ${operationKey(id)} prepares twice`)
+    assert(!this.records.has(id), () => `transaction ${operationKey(id)} is already prepared`)
     this.records.set(id, record)
     this.locks.acquire(record, footprintOf(record))
   }
 
-  /** Drops a record whose outcome is known. Returns the locks that are free now. */
+  /** Removes a record whose outcome is known. Returns the released locks. */
   release(record: PrepareRecord): Footprint {
     const { id } = record
     assert(this.records.delete(id), () => `transaction ${operationKey(id)} is not prepared`)
@@ -59,8 +58,8 @@ export class PreparedTransactions {
   }
 
   /**
-   * Visits each id whose row must change since the last call: first the rows to delete, then those
-   * to write (`record` given).
+   * Visits each id whose row has changed since the last call: first the rows to delete, then the
+   * rows to write, for which `record` is set.
    */
   drainChanges(visit: (id: OperationId, record: PrepareRecord | undefined) => void): void {
     for (const id of this.voided) visit(id, undefined)
@@ -76,9 +75,9 @@ function footprintOf(record: PrepareRecord): Footprint {
 }
 
 /**
- * The vote that a record stands for; it may be asked for any number of times. If the asker names
- * another participant list, the record is no vote: the asker gets the record's list and recovers by
- * it. An empty list (a client that asks by keys) matches any.
+ * The vote that a record represents. It can be requested any number of times. If the caller has a
+ * different participant list, the record is not a vote for it; the caller receives the record's
+ * list and recovers by that. An empty list, from a client that resolves by keys, matches any list.
  */
 export function voteOf(record: PrepareRecord, asked: readonly Participant[]): ParticipantAnswer {
   const { participants, succeeded, plan, stamp, leastExpiry, results } = record

@@ -1,34 +1,36 @@
 /**
- * Recovery, by anyone (docs/design/05-transactions.md): finds out what became of a transaction and
- * finishes it. There is no coordinator log; the participants' records are the decision. A blocked
- * reader or writer, the periodic sweep, a client that lost its answer, and the coordinator itself
- * all run this same machine, and may race: each decides from durable records only.
+ * Transaction recovery for parallel commits: determines the outcome of a transaction and completes
+ * it. There is no coordinator log; the participants' records are the decision. A blocked reader or
+ * writer, the periodic sweep, a client that lost its response and the coordinator itself all run
+ * this state machine. They may race, because each decides from durable records only.
  *
- * It asks every participant `ResolveOrFence`. A participant that has nothing writes a refusal row,
- * so that a late prepare is refused: asking *is* fencing. What the answers add up to is in
- * votes.ts. Then the decision is delivered to every participant that may still hold a record, until
- * acknowledged.
+ * Recovery sends `resolve` to every participant. A participant without a record writes an abort
+ * record, so the query also fences a delayed prepare. votes.ts derives the decision from the
+ * responses. Recovery then delivers it to every participant that may still hold a prepare record,
+ * until each has acknowledged it.
  *
- * Rules that are easily lost:
- * - `Abort` drops a prepare record, so it is sent only after the decision. A refusal outside the
- *   log is therefore fenced with `ResolveOrFence`, which leaves a yes vote in place, and never with
- *   `Abort`: all may have voted yes.
- * - *Aborted* is said only when proven: a refusal row was found, an `Abort` met a prepare record,
- *   or the votes give a commit timestamp past an expiry. `gone` alone proves nothing; a commit may
- *   have been applied everywhere and forgotten.
- * - An outcome counts under any participant list; a prepare record under another list is no vote:
- *   start over by that list.
- * - A list that was left so never commits: one of its members has a record under another list. What
- *   has been prepared under it is aborted in the end, or its locks would stay until the id expires.
- * - A refusal row proves that its list never commits. Whether the id was aborted, only the witness
- *   can tell (recovery-actions.ts).
+ * Safety rules:
  *
- * Time comes in with each event; nothing is random but the injected jitter. The machine asks to be
- * woken at `wakeAtMs`. Calls on `RecoveryActions` happen inside events and must not call back into
- * the machine.
+ * - `Abort` drops a prepare record, so it is sent only after the decision. An unlogged rejection is
+ *   fenced with `resolve`, which leaves a yes vote in place, and never with `Abort`: all
+ *   participants may have voted yes.
+ * - *Aborted* is reported only with proof: an abort record was found, an `Abort` removed a prepare
+ *   record, or the votes put the commit timestamp past an expiry. `gone` alone proves nothing,
+ *   because a commit may have been applied everywhere and forgotten.
+ * - An outcome is valid under any participant list. A prepare record under a different list is not
+ *   a vote; recovery restarts with that list.
+ * - A list that was abandoned in this way can never commit, because one of its members has a record
+ *   under another list. Whatever was prepared under it is aborted at the end; otherwise its locks
+ *   would stay until the id expires.
+ * - An abort record proves that its list can never commit. Only the anchor participant
+ *   (recovery-actions.ts) can prove that the id as a whole is aborted.
  *
- * The file is long because it is one machine: what an answer means in one phase depends on the
- * lists and proofs that the other phases found.
+ * The machine is deterministic: each event carries the time, and the only randomness is the
+ * injected jitter. Call `tick` at `wakeAtMs`. `RecoveryActions` are called from within event
+ * handlers and must not re-enter the machine.
+ *
+ * The file is long because the meaning of a response in one phase depends on the lists and proofs
+ * found in the others.
  */
 import { assert, unreachable } from '../base/assert.ts'
 import type { OperationId, Timestamp } from '../base/ids.ts'
@@ -44,25 +46,25 @@ export type { AbortRefusal, Outcome, RecoveryActions, Witness } from './recovery
 export interface RecoveryOptions {
   readonly id: OperationId
   /**
-   * The participant list, or, with `askedBy` `keys`, one entry per token of the keys that the
-   * client named.
+   * The participant list or, if `lookupBy` is `keys`, one entry per token of the keys that the
+   * client gave.
    */
   readonly participants: readonly Participant[]
   readonly askedBy: AskedBy
   readonly witness: Witness
-  /** The asker must have an answer by then, be it `unknown`. */
+  /** When the caller must receive an outcome, even if it is `unknown`. */
   readonly deadlineMs: number
   readonly timing: TransactionTiming
   readonly random: Random
 }
 
 /**
- * How often recovery starts over under another list. One id has one list (only the first gateway
- * prepares), or two in the worst race; more is a client that breaks the rules.
+ * Maximum number of participant lists that one recovery follows. An id normally has one list, or
+ * two in the worst race. More indicates a client that violates the protocol.
  */
 const LISTS_MAX = 8
 
-/** Participants per list in a ticket; above any list of keys that one request can bring. */
+/** Tickets reserved per list. It exceeds the number of keys that one request can contain. */
 const TICKETS_PER_LIST = 65_536
 
 type CommitFacts = Pick<
@@ -72,13 +74,16 @@ type CommitFacts = Pick<
 
 const NO_PARTICIPANTS: readonly Participant[] = []
 
-/** What strays of another sending are told. */
+/**
+ * The abort record for prepares that another attempt left under a losing list. The messages in this
+ * file are stored in abort records (see stored-messages.ts).
+ */
 const OVERTAKEN: AbortRefusal = {
   code: 'RETRY',
   message: 'another sending of the same transaction went another way',
 }
 
-/** Participants to whom recovery has to come back when all is decided. */
+/** Participants that recovery must clean up once the outcome has been delivered. */
 interface Left {
   readonly askedBy: AskedBy
   readonly participants: readonly Participant[]
@@ -94,38 +99,41 @@ export class Recovery {
   readonly id: OperationId
   private readonly options: RecoveryOptions
   private readonly actions: RecoveryActions
-  private phase: 'asking' | 'committing' | 'aborting' | 'clearing' | 'over' = 'asking'
+  private phase: 'querying' | 'committing' | 'aborting' | 'cleaning-up' | 'over' = 'querying'
   private list: readonly Participant[]
   private askedBy: AskedBy
   private witness: Witness
   private votes: Votes
   private round: Round
-  /** Bumped whenever answers to earlier requests may no longer be matched by position. */
+  /** Incremented whenever responses to earlier requests can no longer be matched by index. */
   private generation = 0
   private listCount = 1
-  /** The list under which recovery ran before it met a record of the present one. */
+  /** The list that recovery used before it found a record under the current one. */
   private previousList: readonly Participant[] | undefined
   /** Set when two participants hold records under lists that exclude each other. */
   private crossedList: readonly Participant[] | undefined
   private readonly underCrossedList = new Set<number>()
   /**
-   * Lists that never commit, under which something may be prepared; keys that were named and have
-   * not answered.
+   * Cleanup backlog: lists that can never commit but may have prepares, and keys from the client
+   * that have not responded.
    */
   private left: Left[] = []
   /** The list under which the id was decided. */
   private decidedList = NO_PARTICIPANTS
   private at: Timestamp
-  /** Whether *aborted* may be said. */
+  /** Whether the abort is proven and may be reported. */
   private proven = false
   private answered = false
-  /** Why the asker fears the worst; told when what is found says no more than `RETRY`. */
+  /**
+   * The unlogged rejection that triggered the recovery. It is reported if the records give no more
+   * specific reason than `RETRY`.
+   */
   private readonly hint: Refusal | undefined
   private refusal: Refusal = ABANDONED
 
   /**
-   * `known`: votes that a coordinator already has, under the same list. `hint`: the unlogged
-   * refusal that made it recover.
+   * `known.votes` are the votes that a coordinator has already collected under the same list.
+   * `known.hint` is the unlogged rejection that triggered the recovery.
    */
   constructor(
     options: RecoveryOptions,
@@ -134,8 +142,11 @@ export class Recovery {
     known?: { readonly votes: Votes; readonly hint: Refusal | undefined },
   ) {
     const { participants, askedBy } = options
-    assert(participants.length > 0, 'recovery needs someone to ask')
-    assert(participants.length < TICKETS_PER_LIST, `${participants.length} participants to ask`)
+    assert(participants.length > 0, 'recovery needs at least one participant')
+    assert(
+      participants.length < TICKETS_PER_LIST,
+      `too many participants to recover: ${participants.length}`,
+    )
     this.id = options.id
     this.options = options
     this.actions = actions
@@ -156,7 +167,7 @@ export class Recovery {
     return this.phase === 'over'
   }
 
-  /** When `tick` wants to be called next; `Infinity` once over. */
+  /** When `tick` must be called next; `Infinity` once finished. */
   get wakeAtMs(): number {
     if (this.phase === 'over') return Infinity
     const { deadlineMs, timing } = this.options
@@ -164,15 +175,18 @@ export class Recovery {
     return Math.min(limit, this.round.wakeAtMs)
   }
 
-  /** Begins: asks everyone, or delivers the decision if the known votes make one. */
+  /**
+   * Starts by querying all participants, or by delivering the decision if the known votes already
+   * determine it.
+   */
   start(nowMs: number): void {
     this.conclude(nowMs)
     this.tick(nowMs)
   }
 
   /**
-   * Begins by asking participant `first` only; the others' prepares are on their way and have until
-   * `othersAtMs`.
+   * Starts by querying only participant `first`. The other prepares are still in flight and have
+   * until `othersAtMs`.
    */
   startWith(nowMs: number, first: number, othersAtMs: number): void {
     for (let index = 0; index < this.list.length; index++) {
@@ -182,31 +196,34 @@ export class Recovery {
   }
 
   /**
-   * Begins with a record of the commit in hand: delivers it to all participants once more. A
-   * participant that voted yes has its record until it applies, so when all have acknowledged, all
-   * have applied it.
+   * Starts from a known commit and delivers it to all participants again. A participant that voted
+   * yes keeps its record until it applies the commit, so once all have acknowledged, all have
+   * applied it.
    */
   deliver(nowMs: number, { at, succeeded }: Omit<CommitFacts, 'participants'>): void {
     this.foundCommit(nowMs, { at, succeeded, participants: this.list })
     this.tick(nowMs)
   }
 
-  /** An answer arrived: to any request of this transaction, early or late, once or twice. */
-  answer(nowMs: number, ticket: number, answer: ParticipantAnswer): void {
+  /**
+   * Handles a response to any request of this transaction. It may arrive late or more than once.
+   */
+  answer(nowMs: number, ticket: number, response: ParticipantAnswer): void {
     if (this.phase === 'over') return
     const index = this.indexOf(ticket)
     if (index < 0) {
-      // From an earlier list. A commit counts under any list; the rest will be asked again.
-      if (answer.kind === 'committed') this.foundCommit(nowMs, answer)
-    } else if (answer.kind === 'locked' || answer.kind === 'stale-epoch') {
+      // The response is for an earlier list. A commit is valid under any list; everything else is
+      // queried again.
+      if (response.kind === 'committed') this.foundCommit(nowMs, response)
+    } else if (response.kind === 'locked' || response.kind === 'stale-epoch') {
       this.round.failed(index, nowMs)
     } else {
-      this.heard(nowMs, index, answer)
+      this.heard(nowMs, index, response)
     }
     this.sendDue(nowMs)
   }
 
-  /** A `Commit` was applied (a shard says no more than that). */
+  /** A participant has applied the `Commit`. The acknowledgment carries no other information. */
   acknowledged(nowMs: number, ticket: number): void {
     const index = this.indexOf(ticket)
     if (index < 0 || this.phase !== 'committing') return
@@ -214,7 +231,7 @@ export class Recovery {
     this.sendDue(nowMs)
   }
 
-  /** A request was not delivered, perhaps not answered, or refused without being logged. */
+  /** A request was not delivered, got no response, or was rejected without being logged. */
   failed(nowMs: number, ticket: number): void {
     const index = this.indexOf(ticket)
     if (index >= 0 && this.phase !== 'over') this.round.failed(index, nowMs)
@@ -231,20 +248,20 @@ export class Recovery {
   private heard(
     nowMs: number,
     index: number,
-    answer: Exclude<ParticipantAnswer, { kind: 'locked' | 'stale-epoch' }>,
+    response: Exclude<ParticipantAnswer, { kind: 'locked' | 'stale-epoch' }>,
   ): void {
     switch (this.phase) {
-      case 'asking':
-        this.heardWhileAsking(nowMs, index, answer)
+      case 'querying':
+        this.heardWhileAsking(nowMs, index, response)
         break
       case 'committing':
-        this.heardWhileCommitting(nowMs, index, answer)
+        this.heardWhileCommitting(nowMs, index, response)
         break
       case 'aborting':
-        this.heardWhileAborting(nowMs, index, answer)
+        this.heardWhileAborting(nowMs, index, response)
         break
-      case 'clearing':
-        this.heardWhileClearing(nowMs, index, answer)
+      case 'cleaning-up':
+        this.heardWhileClearing(nowMs, index, response)
         break
       case 'over':
         break
@@ -256,108 +273,110 @@ export class Recovery {
   private heardWhileAsking(
     nowMs: number,
     index: number,
-    answer: Fact | Extract<ParticipantAnswer, { kind: 'other-list' }>,
+    response: Fact | Extract<ParticipantAnswer, { kind: 'other-list' }>,
   ): void {
-    if (answer.kind === 'committed') {
+    if (response.kind === 'committed') {
       this.round.close(index)
-      this.foundCommit(nowMs, answer)
+      this.foundCommit(nowMs, response)
       return
     }
     if (
-      answer.kind === 'other-list' ||
-      (answer.kind === 'prepared' &&
-        (this.askedBy === 'keys' || !sameParticipants(answer.participants, this.list)))
+      response.kind === 'other-list' ||
+      (response.kind === 'prepared' &&
+        (this.askedBy === 'keys' || !sameParticipants(response.participants, this.list)))
     ) {
-      this.startOver(nowMs, index, answer.participants)
+      this.startOver(nowMs, index, response.participants)
       return
     }
     this.round.close(index)
-    this.votes.learn(index, answer)
+    this.votes.learn(index, response)
     this.conclude(nowMs)
   }
 
   private heardWhileCommitting(
     nowMs: number,
     index: number,
-    answer: Fact | Extract<ParticipantAnswer, { kind: 'other-list' }>,
+    response: Fact | Extract<ParticipantAnswer, { kind: 'other-list' }>,
   ): void {
-    switch (answer.kind) {
+    switch (response.kind) {
       case 'committed':
-      // Nothing there past expiry: applied by all and forgotten, since a yes vote never goes before
-      // its outcome.
+      // No record after expiry means applied by all and forgotten, because a yes vote is never
+      // dropped before its outcome.
       case 'gone':
       case 'no-vote':
         this.settled(nowMs, index)
         break
       case 'refused':
       case 'other-list':
-        this.contradict(`committed at ${this.at}, but participant ${index} says ${answer.kind}`)
+        this.contradict(
+          `committed at ${this.at}, but participant ${index} responded ${response.kind}`,
+        )
         this.settled(nowMs, index)
         break
       case 'prepared':
-        // A late answer to an earlier question; the Commit is still on its way.
+        // A late response to an earlier query. The Commit is still in flight.
         break
       default:
-        unreachable(answer)
+        unreachable(response)
     }
   }
 
   private heardWhileAborting(
     nowMs: number,
     index: number,
-    answer: Fact | Extract<ParticipantAnswer, { kind: 'other-list' }>,
+    response: Fact | Extract<ParticipantAnswer, { kind: 'other-list' }>,
   ): void {
-    switch (answer.kind) {
+    switch (response.kind) {
       case 'refused':
-        this.votes.learn(index, answer)
-        if (this.isProof(index)) this.proveAborted(answer.refusal)
+        this.votes.learn(index, response)
+        if (this.isProof(index)) this.proveAborted(response.refusal)
         this.settled(nowMs, index)
         break
       case 'gone':
       case 'no-vote':
-        this.votes.learn(index, answer)
+        this.votes.learn(index, response)
         this.settled(nowMs, index)
         break
       case 'committed':
         if (this.proven) {
-          this.contradict(`aborted, but participant ${index} committed at ${answer.at}`)
+          this.contradict(`aborted, but participant ${index} committed at ${response.at}`)
           this.settled(nowMs, index)
         } else {
-          this.foundCommit(nowMs, answer)
+          this.foundCommit(nowMs, response)
         }
         break
       case 'other-list':
-        this.abortUnderCrossedList(nowMs, index, answer.participants)
+        this.abortUnderCrossedList(nowMs, index, response.participants)
         break
       case 'prepared':
-        // A late vote. Its Abort is on its way, but nothing else can have been decided where this
-        // record is.
-        if (!sameParticipants(answer.participants, this.list)) break
-        this.votes.learn(index, answer)
+        // A late vote. Its Abort is in flight, but the record shows that nothing else was decided
+        // at this participant.
+        if (!sameParticipants(response.participants, this.list)) break
+        this.votes.learn(index, response)
         if (this.votes.verdict === 'abort' && this.isProof(index)) this.proveAborted(this.refusal)
         break
       default:
-        unreachable(answer)
+        unreachable(response)
     }
   }
 
   private heardWhileClearing(
     nowMs: number,
     index: number,
-    answer: Fact | Extract<ParticipantAnswer, { kind: 'other-list' }>,
+    response: Fact | Extract<ParticipantAnswer, { kind: 'other-list' }>,
   ): void {
-    // Asked under the list that counts: whatever is prepared under another one is a stray.
+    // The query used the decided list, so a prepare under any other list is an orphan.
     if (
       this.askedBy === 'keys' &&
-      (answer.kind === 'other-list' || answer.kind === 'prepared') &&
-      !sameParticipants(answer.participants, this.decidedList)
+      (response.kind === 'other-list' || response.kind === 'prepared') &&
+      !sameParticipants(response.participants, this.decidedList)
     ) {
-      this.leave({ askedBy: 'list', participants: answer.participants })
+      this.leave({ askedBy: 'list', participants: response.participants })
     }
     this.settled(nowMs, index)
   }
 
-  /** Acts on what the votes say now. */
+  /** Acts on the current verdict of the votes. */
   private conclude(nowMs: number): void {
     const { votes } = this
     switch (votes.verdict) {
@@ -379,7 +398,7 @@ export class Recovery {
         this.finishIfSettled(nowMs)
         break
       case 'undecidable':
-        // The record and its locks stay until a person has decided.
+        // The record and its locks stay until an administrator decides the outcome.
         this.tell({ kind: 'unknown' })
         this.finish()
         break
@@ -393,19 +412,19 @@ export class Recovery {
     }
   }
 
-  /** Committed: say so, and deliver it to everyone under the transaction's own list. */
+  /** Reports the commit and delivers it to all participants in the transaction's own list. */
   private foundCommit(nowMs: number, { at, succeeded, participants }: CommitFacts): void {
     if (this.phase === 'committing') {
       if (at !== this.at) this.contradict(`committed at ${this.at} and at ${at}`)
       return
     }
-    if (this.phase === 'clearing' && !this.proven) return
+    if (this.phase === 'cleaning-up' && !this.proven) return
     if (this.proven) {
       this.contradict(`aborted, but a participant committed at ${at}`)
       return
     }
-    // Answers to requests of another kind or list must not pass for acknowledgements of this
-    // Commit.
+    // Responses to requests of another kind or list must not be mistaken for acknowledgments of
+    // this Commit.
     const own = participants
     const isOwn = sameParticipants(own, this.list)
     if (this.phase === 'aborting' || !isOwn) this.generation++
@@ -446,33 +465,35 @@ export class Recovery {
   }
 
   /**
-   * Whether an id that is being aborted was never committed, now that participant `index` has said
-   * that it has a record.
+   * Whether participant `index` having a record proves that the id being aborted never committed.
    */
   private isProof(index: number): boolean {
     if (this.votes.verdict !== 'abort-unproven') return this.hasWitness
-    // Elsewhere it may have been forgotten: only an Abort that met a record counts.
+    // The commit may have been forgotten elsewhere, so only an Abort that found a record counts.
     return this.witness === 'any' || this.witness === index
   }
 
-  /** Whom recovery asks at present, to come back to. Of keys only those that have not answered. */
+  /**
+   * The participants currently being queried, for later cleanup. In a lookup by keys, only those
+   * that have not responded.
+   */
   private present(): Left {
     const { askedBy, list } = this
     if (askedBy === 'list') return { askedBy, participants: list }
     return { askedBy, participants: list.filter((_, index) => this.round.isOpen(index)) }
   }
 
-  private leave(left: Left): void {
-    const { askedBy, participants } = left
+  private leave(target: Left): void {
+    const { askedBy, participants } = target
     const isKnown = this.left.some(
       (other) => other.askedBy === askedBy && sameParticipants(other.participants, participants),
     )
-    if (participants.length > 0 && !isKnown && this.left.length < LISTS_MAX) this.left.push(left)
+    if (participants.length > 0 && !isKnown && this.left.length < LISTS_MAX) this.left.push(target)
   }
 
   /**
-   * All is decided and delivered. What was prepared under lists that never commit is aborted, one
-   * list after the other.
+   * Runs after the decision has been delivered. Aborts what was prepared under lists that can never
+   * commit, one list at a time.
    */
   private clearNext(nowMs: number): void {
     const next = this.left.shift()
@@ -485,14 +506,14 @@ export class Recovery {
       this.clearNext(nowMs)
       return
     }
-    this.phase = 'clearing'
+    this.phase = 'cleaning-up'
     this.generation++
     this.askedBy = askedBy
     this.list = participants
     this.round = this.newRound(nowMs)
   }
 
-  /** A record under another list: it is no vote here, but its list is the one to recover by. */
+  /** Restarts recovery with the list of a record that was found under a different list. */
   private startOver(nowMs: number, index: number, list: readonly Participant[]): void {
     if (this.previousList !== undefined && sameParticipants(list, this.previousList)) {
       this.abortCrossed(nowMs, index)
@@ -508,7 +529,7 @@ export class Recovery {
     this.round.close(index)
     this.leave(this.present())
     if (this.askedBy === 'keys' || this.witness !== 'any') this.witness = 'all'
-    this.phase = 'asking'
+    this.phase = 'querying'
     this.previousList = this.askedBy === 'list' ? this.list : undefined
     this.askedBy = 'list'
     this.list = list
@@ -517,9 +538,9 @@ export class Recovery {
   }
 
   /**
-   * Under list A we met a record under B, and under B one under A, each at a member of both. A
-   * shard has one record of an id, and it goes only with an outcome; so neither list can ever be
-   * complete: abort each under its own.
+   * Handles crossed lists: under list A recovery found a record of B, and under B a record of A,
+   * each at a member of both. A shard has one record per id and drops it only with an outcome, so
+   * neither list can ever collect all votes. Each record is aborted under its own list.
    */
   private abortCrossed(nowMs: number, index: number): void {
     this.crossedList = this.previousList
@@ -534,8 +555,8 @@ export class Recovery {
     } else if (!this.answered && this.crossedList === undefined) {
       this.startOver(nowMs, index, list)
     } else {
-      // The id is aborted under any list; a node that sweeps that record recovers by its own
-      // list and finds so.
+      // The id is aborted under every list. The sweep that finds that record will recover by its
+      // list and reach the same outcome.
       this.settled(nowMs, index)
     }
   }
@@ -567,7 +588,7 @@ export class Recovery {
     const ticket = this.generation * TICKETS_PER_LIST + index
     const participant = this.list[index]!
     switch (this.phase) {
-      case 'asking': {
+      case 'querying': {
         const list = this.askedBy === 'keys' ? NO_PARTICIPANTS : this.list
         this.actions.resolve(ticket, participant, list)
         break
@@ -580,7 +601,7 @@ export class Recovery {
         this.actions.abort(ticket, participant, list, abortRefusal(this.refusal))
         break
       }
-      case 'clearing':
+      case 'cleaning-up':
         if (this.askedBy === 'keys') this.actions.resolve(ticket, participant, this.decidedList)
         else this.actions.abort(ticket, participant, this.list, OVERTAKEN)
         break
@@ -599,7 +620,7 @@ export class Recovery {
 
   private finish(): void {
     if (this.phase === 'over') return
-    assert(this.answered, 'a recovery ends with an answer')
+    assert(this.answered, 'a recovery must report an outcome before it finishes')
     this.phase = 'over'
     this.actions.done()
   }

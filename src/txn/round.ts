@@ -1,34 +1,35 @@
 /**
- * One request to each of several participants, repeated until each has answered. The network may
- * lose, repeat and delay requests. Every request of the commit protocol is idempotent by its
- * operation id, so it can always be sent again. The pauses grow and are random, so that a thousand
- * transactions hit by one failure do not come back as one burst.
+ * A retry schedule for sending one request to each of several participants until all have
+ * responded. The network may lose, duplicate and delay requests, but every request of the commit
+ * protocol is idempotent, so it is always safe to resend. Retries use exponential backoff with
+ * jitter, so that a thousand transactions hit by one failure do not retry in one burst.
  *
- * A round knows *when* to send to which participant, but not what. Its owner calls `nextDue` until
- * it returns −1.
+ * A round decides only *when* to send to each participant, not what. Its owner calls `nextDue`
+ * until it returns −1.
  */
 import type { Random } from '../base/random.ts'
 
-/** Timeouts and pauses of a transaction, in milliseconds of the gateway's monotonic clock. */
+/** The timeouts and backoff of a transaction, in milliseconds of the gateway's monotonic clock. */
 export interface TransactionTiming {
-  /** If a vote takes longer, recovery begins (docs/design/05-transactions.md "Commit", rule 4). */
+  /** Recovery starts if a vote takes longer than this. */
   readonly voteTimeoutMs: number
-  /** Silence after which a request is sent again; doubles with each attempt. */
+  /** Time without a response after which a request is resent. It doubles with each attempt. */
   readonly answerTimeoutMs: number
-  /** First pause after a failure that was reported; doubles with each attempt. */
+  /** Initial backoff after a reported failure. It doubles with each attempt. */
   readonly retryMinMs: number
-  /** Longest pause between two attempts. */
+  /** Maximum backoff between two attempts. */
   readonly retryMaxMs: number
   /**
-   * Time after the deadline in which the gateway still delivers a decision. Then it leaves the
+   * How long after the deadline the gateway keeps delivering a decision. After that, it leaves the
    * transaction to the recoveries that sweeps and blocked readers start.
    */
   readonly giveUpAfterMs: number
 }
 
 /**
- * Defaults. A vote needs one consensus round (milliseconds) and may wait in line for locks; two
- * seconds is long for both, and short enough that a dead participant blocks others only briefly.
+ * The defaults. A vote needs one round of consensus (milliseconds) and may wait in a lock queue.
+ * Two seconds is ample for both, yet short enough that a dead participant blocks others only
+ * briefly.
  */
 export const TRANSACTION_TIMING: TransactionTiming = {
   voteTimeoutMs: 2_000,
@@ -38,13 +39,13 @@ export const TRANSACTION_TIMING: TransactionTiming = {
   giveUpAfterMs: 30_000,
 }
 
-/** Doublings beyond this many change nothing, and would overflow in the end. */
+/** Cap on the backoff exponent. Further doublings change nothing and would eventually overflow. */
 const DOUBLINGS_MAX = 20
 
 export class Round {
   /**
-   * When to send to each participant. `Infinity` = it has answered, or must wait for `failed` or
-   * `askAt`.
+   * When to send to each participant. `Infinity` = it has responded, or is waiting for `failed` or
+   * `sendAt`.
    */
   private readonly dueMs: number[]
   private readonly attempts: number[]
@@ -63,7 +64,7 @@ export class Round {
     this.random = random
   }
 
-  /** Number of participants that have not answered. */
+  /** Number of participants that have not responded. */
   get openCount(): number {
     return this.open
   }
@@ -84,8 +85,8 @@ export class Round {
   }
 
   /**
-   * A participant to send to now; −1 if there is none. If it stays silent, it is due again after
-   * `answerTimeoutMs`, which doubles with each attempt.
+   * Returns a participant to send to now, or −1 if there is none. If it does not respond, it is due
+   * again after `responseTimeoutMs`, which doubles with each attempt.
    */
   nextDue(nowMs: number): number {
     for (let index = 0; index < this.dueMs.length; index++) {
@@ -102,7 +103,7 @@ export class Round {
     return -1
   }
 
-  /** The participant has given its final answer. Safe to call twice. */
+  /** Marks the participant as having given its final response. Idempotent. */
   close(index: number): void {
     if (this.closed[index] !== false) return
     this.closed[index] = true
@@ -111,8 +112,8 @@ export class Round {
   }
 
   /**
-   * The request was not delivered, or the participant could not answer: it is due again after a
-   * pause.
+   * The request was not delivered or could not be served. The participant is due again after a
+   * backoff.
    */
   failed(index: number, nowMs: number): void {
     if (this.closed[index] !== false) return
@@ -121,7 +122,10 @@ export class Round {
     this.dueMs[index] = nowMs + pause * (0.5 + 0.5 * this.random.float())
   }
 
-  /** Ask, or ask again, at `dueMs`; `Infinity` = only on request. */
+  /**
+   * Schedules the next send to the participant for `dueMs`; `Infinity` = not until it is
+   * rescheduled.
+   */
   askAt(index: number, dueMs: number): void {
     if (this.closed[index] === false) this.dueMs[index] = dueMs
   }

@@ -1,7 +1,6 @@
 /**
- * The data of a transaction as a shard sees it (docs/design/05-transactions.md "Commit"): reads,
- * participants and outcomes. These types go into log entries, prepare records and messages between
- * nodes.
+ * The data types of the commit protocol: read sets, participants, prepare records and responses.
+ * They appear in log entries, stored rows and messages between nodes.
  */
 import type { ErrorCode } from '../base/errors.ts'
 import type { Key, KeyspaceId, OperationId, ShardId, Timestamp, Token } from '../base/ids.ts'
@@ -14,29 +13,33 @@ import type {
 } from '../versions/version.ts'
 import type { Value } from '../versions/value.ts'
 
-/** A shard, and a ring token inside it. After a split the token tells which heir takes part. */
+/**
+ * A shard and a token in its range. After a split, the token identifies the half that participates.
+ */
 export interface Participant {
   readonly shard: ShardId
   readonly token: Token
 }
 
 /**
- * "I read this key and saw the version `timestamp`": valid while that version is still the newest.
+ * A point read in a transaction's read set. It is valid while the version `timestamp` is still the
+ * key's newest.
  */
 export interface ReadCheck {
   readonly keyspace: KeyspaceId
   readonly key: Key
-  /** 0 = the key had no version at all. A tombstone read counts as that version. */
+  /** 0 = the key had no version at all. A tombstone counts as a version. */
   readonly timestamp: Timestamp
   /**
-   * Snapshot time of the read. Once the shard's GC point has passed it, the check can no longer
-   * prove that a key had no version.
+   * Snapshot timestamp of the read. Once the shard's GC point has passed it, the check can no
+   * longer prove that the key had no version.
    */
   readonly readAt: Timestamp
 }
 
 /**
- * "I scanned [start, end) of one partition and saw exactly these rows" (tombstones are not rows).
+ * A range read in a transaction's read set: a scan of [start, end) in one partition returned
+ * exactly `rows`. Tombstones are not rows.
  */
 export interface RangeCheck {
   readonly keyspace: KeyspaceId
@@ -49,33 +52,33 @@ export interface RangeCheck {
   readonly readAt: Timestamp
 }
 
-/** What one write of a command did. */
+/** The result of one write of a command. */
 export interface WriteResult {
   readonly outcome: WriteOutcome
   readonly timestamp: Timestamp
-  /**
-   * Result of an operation (increment, list edit) or a merge; undefined for a plain write that was
-   * applied.
-   */
+  /** The new value after an increment, list edit or merge; undefined for a plain write. */
   readonly value: Value | undefined
 }
 
-/** Why a command had no effect, as the outcome table records it and the client gets it. */
+/**
+ * Why a command had no effect. The outcome table stores the code and the message in an abort
+ * record.
+ */
 export interface Refusal {
   readonly code: ErrorCode
   readonly message: string
   /**
-   * For `CONFLICT`: one item per key whose conflict could not be resolved. It is not stored with
-   * the outcome, so a retry does not get it.
+   * For `CONFLICT`, one item per key whose conflict could not be resolved. These are not stored in
+   * the abort record, so the reply to a retry lacks them.
    */
   readonly conflicts: readonly RefusedWrite[]
 }
 
-/** A write whose conflict could not be resolved, as the client gets it. */
+/** A write whose conflict could not be resolved, as the client receives it. */
 export interface RefusedWrite {
   readonly keyspace: KeyspaceId
   readonly key: Key
-  /** Shortened by versions/cut-explanation.ts. */
+  /** Truncated by versions/truncate-explanation.ts. */
   readonly conflict: ConflictExplanation
   /**
    * Context of the stored version, for the client's next write; empty if the key has no version.
@@ -83,63 +86,72 @@ export interface RefusedWrite {
   readonly newest: Uint8Array
 }
 
-/** A conflict that a write met, resolved or not, as the conflict log keeps it. Values are whole. */
+/**
+ * A conflict that a write encountered, resolved or not, for the conflict log. Its values are not
+ * truncated.
+ */
 export interface MetConflict {
   readonly keyspace: KeyspaceId
   readonly key: Key
-  /** The policy in force. */
+  /** The policy that was applied. */
   readonly policy: Policy
-  /** How it was resolved; undefined = the write was refused. */
+  /** How the conflict was resolved; undefined = the write was rejected. */
   readonly outcome: WriteOutcome | undefined
   readonly explanation: ConflictExplanation
-  /** The version that a merge made. */
+  /** The version that a merge produced. */
   readonly merged: ConflictSide | undefined
 }
 
 /**
  * A digest of what a gateway had read when it chose a branch and prepared it; 0 = it had read
- * nothing. The same request may be prepared twice, by gateways that read at different moments.
- * Votes for different plans are not votes for one transaction: the branch that one gateway chose
- * must not commit beside parts of the branch that the other one chose.
+ * nothing. Two gateways that read at different times may prepare the same request. Votes for
+ * different plans must not be combined, because that could commit parts of two different branches.
  */
 export type Plan = number
 
 /** The plan of a transaction that the client planned itself, or that reads nothing. */
 export const NO_PLAN: Plan = 0
 
-/**
- * A participant's yes, durable until the outcome is known (docs/design/05-transactions.md, step 2).
- */
+/** A participant's yes vote, which stays durable until the outcome is known. */
 export interface PrepareRecord {
   readonly id: OperationId
-  /** Start of the transaction's first attempt: older (smaller) wins in wait-die. */
+  /** Start of the transaction's first attempt. The older (smaller) age wins in wait-die. */
   readonly age: Timestamp
   readonly participants: readonly Participant[]
-  /** Which branch of a one-shot transaction this is; true for everything else. */
+  /** Which branch of a one-shot transaction this is; true for other transactions. */
   readonly succeeded: boolean
   /** See `Plan`. */
   readonly plan: Plan
-  /** The prepare stamp p. */
+  /**
+   * The timestamp at which this participant prepared. The commit timestamp is the maximum over all
+   * participants.
+   */
   readonly stamp: Timestamp
   /**
-   * Earliest expiry of the live versions that were read or built on; 0 = none. If the commit
-   * timestamp c is not before it, the transaction aborts.
+   * Earliest expiry of the live versions that were read or that writes were derived from; 0 = none.
+   * The transaction aborts unless its commit timestamp is below this.
    */
   readonly leastExpiry: Timestamp
   readonly reads: readonly ReadCheck[]
   readonly ranges: readonly RangeCheck[]
-  /** Resolved versions, one per key. The commit sets their timestamps and store-made dots to c. */
+  /**
+   * The write intents, one per key, with conflicts already resolved. The commit moves their
+   * timestamps and the store's dots to the commit timestamp.
+   */
   readonly intents: readonly Intent[]
   /**
-   * The results for the vote: one per write of the `Prepare`, in order. Several writes may share
-   * one intent.
+   * The results to return with the vote: one per write of the `Prepare`, in order. Several writes
+   * may share one intent.
    */
   readonly results: readonly WriteResult[]
-  /** The conflicts that were resolved. The conflict log gets them when the transaction commits. */
+  /**
+   * The conflicts that were resolved. They are added to the conflict log when the transaction
+   * commits.
+   */
   readonly conflicts: readonly MetConflict[]
   /**
-   * The record comes from a shard that lost its majority, and that may have committed. Not stored:
-   * it follows from the stamp.
+   * The record was inherited from a shard that lost its quorum and may have committed it. It is not
+   * stored, but derived from the prepare timestamp.
    */
   readonly inherited?: true
 }
@@ -150,53 +162,59 @@ export interface Intent {
   readonly token: Token
   readonly version: Version
   /**
-   * True if the store made the dot, so that it moves to c at commit; false if the writer brought
+   * True if the dot is the store's and moves to the commit timestamp; false if the writer supplied
    * it.
    */
   readonly storeDot: boolean
 }
 
-/** A participant's answer to `Prepare`, `Abort` or `ResolveOrFence`, given after apply. */
+/** A participant's response to `Prepare`, `Abort` or `resolve`, produced at apply. */
 export type ParticipantAnswer =
   | {
       readonly kind: 'prepared'
       readonly stamp: Timestamp
       readonly leastExpiry: Timestamp
       readonly participants: readonly Participant[]
-      /** Which branch of a one-shot transaction this is; true for everything else. */
+      /** Which branch of a one-shot transaction this is; true for other transactions. */
       readonly succeeded: boolean
       readonly plan: Plan
       /**
-       * One per write of the `Prepare`, in order. Their timestamps are p, the prepare stamp; the
-       * commit replaces them by c.
+       * One per write of the `Prepare`, in order. They carry the prepare timestamp, which the
+       * commit timestamp replaces.
        */
       readonly results: readonly WriteResult[]
       /** See `PrepareRecord`. */
       readonly inherited?: true
     }
-  /** `participants` is empty if the id was a write or transaction of one shard. */
+  /** `participants` is empty if the id belonged to a single-shard write or transaction. */
   | {
       readonly kind: 'committed'
       readonly at: Timestamp
-      /** Which branch of a one-shot transaction this is; true for everything else. */
+      /** Which branch of a one-shot transaction this is; true for other transactions. */
       readonly succeeded: boolean
       readonly participants: readonly Participant[]
       /** One per write of the shard's part, in order. */
       readonly outcomes: readonly WriteOutcome[]
     }
   /**
-   * A refusal row is in the log, so the refusal is final. In answer to `Abort`: it met a prepare
-   * record or a refusal row, or wrote a refusal row. `refusal` gives the reason if this shard
-   * itself refused.
+   * An abort record is in the log, so the rejection is final. In response to `Abort`, the shard
+   * found a prepare record or an abort record, or wrote an abort record. `rejection` gives the
+   * reason if this shard itself rejected the transaction.
    */
   | { readonly kind: 'refused'; readonly refusal: Refusal }
-  /** Prepared, but under another participant list: recover by that list. */
+  /** The id is prepared under a different participant list. Recover by that list. */
   | { readonly kind: 'other-list'; readonly participants: readonly Participant[] }
-  /** No record, past expiry or below the client's mark: nothing was written. */
+  /**
+   * There is no record, and the id has expired or is below the client's low-water mark. Nothing was
+   * written.
+   */
   | { readonly kind: 'gone' }
-  /** No vote: the id's outcome is no longer kept (`ALREADY_ANSWERED`, `OUTCOME_EXPIRED`). */
+  /**
+   * No vote, because the id's outcome is no longer retained (`ALREADY_ANSWERED`,
+   * `OUTCOME_EXPIRED`).
+   */
   | { readonly kind: 'no-vote'; readonly code: 'ALREADY_ANSWERED' | 'OUTCOME_EXPIRED' }
-  /** Locks are in the way. The command had no effect, and nothing was recorded. */
+  /** A lock blocks the command. It had no effect, and nothing was recorded. */
   | { readonly kind: 'locked'; readonly holder: OperationId }
   /** The shard no longer owns the range. The command had no effect, and nothing was recorded. */
   | { readonly kind: 'stale-epoch' }

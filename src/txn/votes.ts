@@ -1,51 +1,54 @@
 /**
- * The decision that follows from the participants' answers (docs/design/05-transactions.md "Commit"
- * and "Recovery, by anyone"). Coordinators and recoveries share these rules, so that they decide
- * the same from the same records:
+ * The commit decision as a function of the participants' responses. Coordinators and recoveries
+ * share these rules, so they reach the same decision from the same records:
  *
- * - one participant has a commit: committed, at its timestamp;
- * - one participant has a refusal row: aborted, proven by the row;
- * - there are votes for two plans: aborted, proven by the votes. A shard has one record of an id,
- *   so neither plan can get all votes;
- * - all participants are prepared: committed at c, the greatest prepare stamp, those of mere
- *   readers included;
- * - but if c is not before the earliest expiry that a vote names: aborted, proven by the votes.
- *   Some of the votes can be enough, because with more votes c only rises and that expiry only
- *   falls;
- * - all have answered, and some have no record any more (`gone`): abort, because it cannot commit
- *   *from now on*. But the abort is not proven: the transaction may have been committed, applied
- *   everywhere and forgotten. Only an `Abort` that still meets a prepare record proves it;
- * - the same, but the record comes from a shard that lost its majority: that may have applied the
- *   commit and let the others forget it. Nobody can tell any more, so a person has to decide;
- * - all have answered, and none has a record: nothing can be concluded any more.
+ * - One participant has a commit record: committed, at that timestamp.
+ * - One participant has an abort record: aborted, proven by the record.
+ * - There are votes for two plans: aborted, proven by the votes. A shard has one record per id, so
+ *   neither plan can collect all votes.
+ * - All participants are prepared: committed at the highest prepare timestamp, including those of
+ *   read-only participants.
+ * - That timestamp is not below the earliest expiry in the votes: aborted, proven by the votes. A
+ *   subset of the votes can suffice, because more votes only raise the timestamp and lower the
+ *   expiry.
+ * - All have responded, and some no longer have a record (`gone`): abort, because the transaction
+ *   cannot commit *from now on*. The abort is unproven, because it may have been committed, applied
+ *   everywhere and forgotten. Only an `Abort` that still finds a prepare record proves it.
+ * - The same, but a prepare record was inherited from a shard that lost its quorum. That shard may
+ *   have applied the commit and let the others forget it, so an administrator must decide.
+ * - All have responded, and none has a record: the outcome can no longer be determined.
  *
- * Anything else (locked, moved away, no answer) is no vote.
+ * Any other result (locked, wrong shard, no response) is not a vote.
  */
 import type { Timestamp } from '../base/ids.ts'
 import { timestamp } from '../base/ids.ts'
 import { NO_PLAN, type Participant, type ParticipantAnswer, type Refusal } from './types.ts'
 
 /**
- * What follows from the answers so far. All verdicts but `open`, `abort-unproven` and `undecidable`
- * are final; a commit record overrules those two.
+ * The decision from the responses so far. All verdicts except `open`, `abort-unproven` and
+ * `undecidable` are final; a commit record overrides the latter two.
  */
 type Verdict = 'open' | 'commit' | 'abort' | 'abort-unproven' | 'undecidable' | 'expired'
 
-/** An answer that says something lasting about a participant. */
+/** A response that reflects a participant's durable state. */
 export type Fact = Extract<
   ParticipantAnswer,
   { kind: 'prepared' | 'committed' | 'refused' | 'gone' | 'no-vote' }
 >
 
 /**
- * `list`: the asker knows the participants. `keys`: a client asks by its keys. Then any record
- * counts, but no refusal decides before all have answered: a key named by mistake must not outvote
- * the record of a real participant.
+ * How the participants were identified. `list`: the caller knows the participant list. `keys`: a
+ * client supplied the keys. In that case any record counts, but an abort record decides only after
+ * all have responded, so that a key given by mistake cannot outvote the record of a real
+ * participant.
  */
 export type AskedBy = 'list' | 'keys'
 
 type Standing = 'unknown' | 'prepared' | 'refused' | 'gone'
 
+/**
+ * The messages of this rejection and the next are stored in abort records (see stored-messages.ts).
+ */
 const EXPIRED_REFUSAL: Refusal = {
   code: 'RETRY',
   message: 'a version that the transaction read or built on expires before its commit timestamp',
@@ -83,27 +86,24 @@ export class Votes {
   }
 
   /**
-   * The commit timestamp, once the verdict is `commit`; before that the greatest prepare stamp so
+   * The commit timestamp once the verdict is `commit`; until then, the highest prepare timestamp so
    * far.
    */
   get at(): Timestamp {
     return timestamp(this.stamp)
   }
 
-  /**
-   * The branch that the votes are for, the same in all of them; meaningful once the verdict is
-   * `commit`.
-   */
+  /** The branch that all votes are for. It is meaningful once the verdict is `commit`. */
   get succeeded(): boolean {
     return this.branch
   }
 
-  /** Why, once the verdict is `abort`. */
+  /** The reason, once the verdict is `abort`. */
   get refusal(): Refusal | undefined {
     return this.firstRefusal
   }
 
-  /** Whether every participant has said something lasting. */
+  /** Whether every participant has reported its durable state. */
   get complete(): boolean {
     return this.unknown === 0
   }
@@ -113,12 +113,11 @@ export class Votes {
   }
 
   /**
-   * Whether the participant has a record of the id: it voted yes under this list, or holds a
-   * refusal row.
+   * Whether the participant has a record of the id: a yes vote under this list, or an abort record.
    */
   hasRecord(index: number): boolean {
-    const standing = this.standing[index]
-    return standing === 'prepared' || standing === 'refused'
+    const state = this.standing[index]
+    return state === 'prepared' || state === 'refused'
   }
 
   /** Whether every participant has a record of the id. */
@@ -127,15 +126,15 @@ export class Votes {
   }
 
   /**
-   * Whether an `Abort` has nothing to do at this participant: it refused, or has nothing and never
-   * will have.
+   * Whether this participant needs no `Abort`: it has an abort record, or has no record and can
+   * never get one.
    */
   needsNoAbort(index: number): boolean {
-    const standing = this.standing[index]
-    return standing === 'refused' || standing === 'gone'
+    const state = this.standing[index]
+    return state === 'refused' || state === 'gone'
   }
 
-  /** Takes in what participant `index` said; repeated and late answers are harmless. */
+  /** Records the response of participant `index`. Duplicate and late responses are harmless. */
   learn(index: number, fact: Fact): Verdict {
     if (fact.kind === 'committed') {
       this.stamp = fact.at
@@ -185,7 +184,7 @@ export class Votes {
   }
 }
 
-/** Whether two participant lists are the same list: same members in the same order. */
+/** Whether two participant lists have the same members in the same order. */
 export function sameParticipants(a: readonly Participant[], b: readonly Participant[]): boolean {
   if (a === b) return true
   if (a.length !== b.length) return false

@@ -1,38 +1,39 @@
 /**
- * A leader's queues of commands that wait for locks, one line per locked key
- * (docs/design/05-transactions.md "Waiting, not thrashing"). They are only in memory: if they are
- * lost, the waiting commands are sent again.
+ * A leader's lock wait queues, one per contended key, with wait-die deadlock prevention. They exist
+ * only in memory; if they are lost, the waiting commands are resent.
  *
- * - A line is first come, first served, and a command stands in one line at a time. A new command
- *   joins the line even if no lock blocks it. Otherwise a stream of readers could starve a writer.
- * - **Wait-die** keeps prepares of different shards from waiting for each other in a circle: a
- *   prepare may only wait for *younger* transactions. It dies (`RETRY`) if the holder, or any
- *   prepare ahead in line, is older. This is checked when it joins, and again when the line gets
- *   another holder. So in a line of prepares each is older than all before it.
- * - A command that is one log entry holds no locks while it waits. So it never dies, and no prepare
- *   dies because of it.
+ * - Each queue is FIFO, and a command is in at most one queue at a time. A new command joins an
+ *   existing queue even if no lock blocks it, because a stream of readers could otherwise starve a
+ *   writer.
+ * - **Wait-die** prevents deadlocks between prepares on different shards: a prepare may wait only
+ *   for *younger* transactions. It dies (`RETRY`) if the holder or any prepare ahead of it is
+ *   older. This is checked when it joins and again whenever the queue's holder changes. Each
+ *   prepare in a queue is therefore older than all prepares ahead of it.
+ * - A single-entry command holds no locks while it waits, so it never dies and never causes a
+ *   prepare to die.
  *
- * Why no circle lasts: every stuck prepare waits for a younger transaction, as its last check has
- * shown. That one must be stuck too, because its end would have moved the line and caused a new
- * check. So the transactions along a chain of waits get ever younger, and the chain cannot close.
+ * No cycle can persist. Every blocked prepare waits for a younger transaction, as its last check
+ * showed. That transaction must be blocked too, because its completion would have advanced the
+ * queue and triggered a new check. The transactions along a chain of waits therefore get strictly
+ * younger, and the chain cannot close.
  *
- * When a holder ends, its lines move: the commands at the head go on, up to and including the first
- * prepare. That prepare becomes the holder for which the rest of the line waits. Each command that
- * goes on is checked against the locks again, and may come back to its old place.
+ * When a holder finishes, its queues advance: the commands at the front proceed, up to and
+ * including the first prepare, which becomes the holder that the rest of the queue waits for. Each
+ * command that proceeds is checked against the locks again and may return to its old position.
  *
- * The owner fetches commands with `takeReady`, `takeDead` and `expire`; there are no callbacks.
+ * There are no callbacks. The owner collects commands with `takeReady`, `takeDead` and `expire`.
  */
 import { RareMap } from '../base/rare-map.ts'
 import { assert } from '../base/assert.ts'
 import { keyspaceId, type Key, type KeyspaceId, type Timestamp } from '../base/ids.ts'
 
-/** Limits for all lines of one shard together. Beyond them a new command gets `OVERLOADED`. */
+/** Limits on all queues of one shard together. Beyond them, a new command gets `OVERLOADED`. */
 export interface WaitLimits {
   readonly waitersMax: number
   readonly bytesMax: number
 }
 
-/** The transaction for which a line waits: it holds the key, or is about to lock it. */
+/** The transaction that a queue waits for. It holds the key's lock or is about to take it. */
 export interface WaitHolder {
   /** `operationKey` of the transaction. */
   readonly id: string
@@ -40,35 +41,32 @@ export interface WaitHolder {
 }
 
 /**
- * `waiting`: the command is in line, and `takeReady`, `takeDead`, `expire` or `drain` returns it
- * later. The other verdicts: it is not in line.
+ * `waiting` means that the command is queued, and that `takeReady`, `takeDead`, `expire` or `drain`
+ * will return it. With the other verdicts it is not queued.
  */
 export type WaitVerdict = 'waiting' | 'dies' | 'overloaded'
 
 const NOWHERE = keyspaceId(-1)
 
-/** One command and its place in line. A command that waits again uses the same `Waiter`. */
+/** A command and its position in a queue. A command that waits again reuses its `Waiter`. */
 export class Waiter<Command> {
   readonly command: Command
   /** `operationKey` of the command. */
   readonly id: string
   /**
-   * Start of the transaction's first attempt; undefined for a command that is one log entry, which
-   * never dies.
+   * Start of the transaction's first attempt; undefined for a single-entry command, which never
+   * dies.
    */
   readonly age: Timestamp | undefined
   readonly bytes: number
   readonly deadlineMs: number
-  /** @internal Keyspace of the line where it stands, or stood last; −1 = it never stood in one. */
+  /** @internal Keyspace of its current or last queue; −1 = it has never been queued. */
   keyspace: KeyspaceId = NOWHERE
   /** @internal */
   key = '' as Key
-  /**
-   * @internal Number that rises with each command that joins a line. A command that comes back to
-   * its line keeps it.
-   */
+  /** @internal Arrival sequence number. A command that returns to its queue keeps it. */
   arrival = 0
-  /** @internal Whether it stands in line now. */
+  /** @internal Whether it is currently queued. */
   standing = false
   /** @internal */
   ahead: Waiter<Command> | undefined = undefined
@@ -96,7 +94,7 @@ interface Line<Command> {
   holder: WaitHolder
   head: Waiter<Command> | undefined
   tail: Waiter<Command> | undefined
-  /** The last prepare in line, which is also the oldest. */
+  /** The last prepare in the queue, which is also the oldest. */
   lastPrepare: Waiter<Command> | undefined
 }
 
@@ -109,14 +107,14 @@ export class WaitQueues<Command> {
   private arrivals = 0
   private count = 0
   private byteCount = 0
-  /** No command in line has an earlier deadline. */
+  /** Lower bound on the deadlines of all queued commands. */
   private deadlineMs = Infinity
 
   constructor(limits: WaitLimits) {
     this.limits = limits
   }
 
-  /** Commands in line. */
+  /** Number of queued commands. */
   get size(): number {
     return this.count
   }
@@ -131,21 +129,21 @@ export class WaitQueues<Command> {
   }
 
   /**
-   * The holder for which a new command must wait at this key even if no lock blocks it; undefined
-   * if there is no line.
+   * The holder that a new command must wait for at this key even if no lock blocks it; undefined if
+   * the key has no queue.
    */
   lineHolder(keyspace: KeyspaceId, key: Key): WaitHolder | undefined {
     return this.lines.get(keyspace)?.get(key)?.holder
   }
 
   /**
-   * Puts a command into the line of the key at which `holder` stopped it. It goes to the end, or to
-   * its old place if it last stood in this line. If the line waited for another holder before, all
-   * its prepares are checked again.
+   * Adds a command to the queue of the key at which `holder` blocked it: at the end, or at its old
+   * position if it was last in this queue. If the queue was waiting for a different holder, all its
+   * prepares are checked again.
    */
   wait(waiter: Waiter<Command>, keyspace: KeyspaceId, key: Key, holder: WaitHolder): WaitVerdict {
-    assert(!waiter.standing, () => `command ${waiter.id} waits in two lines`)
-    // The command took no locks, so other lines must not wait for it any longer.
+    assert(!waiter.standing, () => `command ${waiter.id} is already queued`)
+    // The command took no locks, so other queues must stop waiting for it.
     this.release(waiter.id, this.lines.get(keyspace)?.get(key))
     const line = this.lineOf(keyspace, key, holder)
     const returns = waiter.keyspace === keyspace && waiter.key === key
@@ -162,9 +160,9 @@ export class WaitQueues<Command> {
   }
 
   /**
-   * Moves the lines that waited for a transaction that holds no locks any more. It has committed or
-   * aborted, or its prepare went on but took no locks (refused, answered from the outcome table,
-   * given up).
+   * Advances the queues that waited for a transaction that no longer holds locks. Either it has
+   * committed or aborted, or its prepare proceeded but took no locks because it was rejected,
+   * deduplicated or abandoned.
    */
   release(holderId: string, except?: Line<Command>): void {
     const lines = this.linesOf.get(holderId)
@@ -183,8 +181,8 @@ export class WaitQueues<Command> {
   }
 
   /**
-   * Returns the commands that go on, in order. Each must be checked against the locks like a new
-   * one.
+   * Returns the commands that may proceed, in order. Each must be checked against the locks like a
+   * new command.
    */
   takeReady(): readonly Waiter<Command>[] {
     if (this.ready.length === 0) return NOBODY
@@ -194,8 +192,8 @@ export class WaitQueues<Command> {
   }
 
   /**
-   * Returns the prepares that died in line. They get `RETRY`, which is only a hint because nothing
-   * was logged.
+   * Returns the queued prepares that wait-die has killed. They get `RETRY`, which is only a hint
+   * because nothing was logged.
    */
   takeDead(): readonly Waiter<Command>[] {
     if (this.dead.length === 0) return NOBODY
@@ -204,7 +202,7 @@ export class WaitQueues<Command> {
     return dead
   }
 
-  /** Removes and returns the commands whose deadline has come, oldest in line first. */
+  /** Removes and returns the commands whose deadline has passed, in arrival order. */
   expire(nowMs: number): readonly Waiter<Command>[] {
     if (nowMs < this.deadlineMs) return NOBODY
     const late: Waiter<Command>[] = []
@@ -222,14 +220,17 @@ export class WaitQueues<Command> {
     return new Set([...this.everyone(), ...this.ready].map(({ id }) => id))
   }
 
-  /** Takes a command out of its line, if it stands in one. For a client that went away. */
+  /**
+   * Removes a command from its queue, if it is in one, for example because its client has
+   * disconnected.
+   */
   cancel(waiter: Waiter<Command>): void {
     if (waiter.standing) this.leave(waiter)
   }
 
   /**
-   * Empties all lines and returns their commands. For a replica that no longer leads, or a shard
-   * that is being split.
+   * Empties all queues and returns their commands. Used when the replica loses leadership or the
+   * shard is being split.
    */
   drain(): readonly Waiter<Command>[] {
     const all = [...this.everyone(), ...this.ready, ...this.dead]
@@ -258,7 +259,7 @@ export class WaitQueues<Command> {
     return verdict
   }
 
-  /** The line of the key, made if there is none. From now on it waits for `holder`. */
+  /** Returns the key's queue, creating it if needed, and makes it wait for `holder`. */
   private lineOf(keyspace: KeyspaceId, key: Key, holder: WaitHolder): Line<Command> {
     let lines = this.lines.get(keyspace)
     if (lines === undefined) this.lines.set(keyspace, (lines = new Map<Key, Line<Command>>()))
@@ -315,12 +316,12 @@ export class WaitQueues<Command> {
 
   private leave(waiter: Waiter<Command>): void {
     const line = this.lines.get(waiter.keyspace)?.get(waiter.key)
-    assert(line !== undefined, () => `command ${waiter.id} stands in no line`)
+    assert(line !== undefined, () => `command ${waiter.id} is not queued`)
     this.unlink(line, waiter)
     if (line.head === undefined) this.dissolve(line)
   }
 
-  /** Lets the commands at the head go on, up to and including the first prepare. */
+  /** Lets the commands at the front proceed, up to and including the first prepare. */
   private move(line: Line<Command>): void {
     for (let head = line.head; head !== undefined; head = line.head) {
       this.unlink(line, head)
@@ -333,8 +334,8 @@ export class WaitQueues<Command> {
   }
 
   /**
-   * Checks wait-die for every prepare in line, after the holder changed or a command came back to
-   * its old place.
+   * Applies wait-die to every prepare in the queue, after the holder changed or a command returned
+   * to its old position.
    */
   private lookAgain(line: Line<Command>): void {
     let oldest: Waiter<Command> | undefined
@@ -353,8 +354,8 @@ export class WaitQueues<Command> {
   }
 
   /**
-   * Repeated prepares of the new holder go on: a transaction must not wait for itself, and its
-   * gateway still needs an answer.
+   * Duplicate prepares of the new holder proceed: a transaction must not wait for itself, and its
+   * gateway still needs a response.
    */
   private changeHolder(line: Line<Command>, holder: WaitHolder): void {
     this.unindex(line)
@@ -392,7 +393,7 @@ export class WaitQueues<Command> {
 
 const NOBODY: readonly never[] = []
 
-/** The command behind which a returning one belongs; undefined = at the head. */
+/** The command that a returning command belongs behind; undefined = at the front. */
 function placeOf<Command>(
   line: Line<Command>,
   waiter: Waiter<Command>,
@@ -406,7 +407,7 @@ function placeOf<Command>(
   return before
 }
 
-/** The last prepare at or before `from` in its line, which is the oldest of those. */
+/** The last prepare at or before `from` in its queue, which is the oldest of those. */
 function lastPrepareFrom<Command>(from: Waiter<Command> | undefined): Waiter<Command> | undefined {
   let waiter = from
   while (waiter !== undefined && waiter.age === undefined) waiter = waiter.ahead
@@ -414,8 +415,8 @@ function lastPrepareFrom<Command>(from: Waiter<Command> | undefined): Waiter<Com
 }
 
 /**
- * Whether a prepare would wait for an older transaction. `ahead`: the oldest prepare before it in
- * line.
+ * Whether a prepare would wait for an older transaction. `ahead` is the oldest prepare ahead of it
+ * in the queue.
  */
 function mustDie<Command>(
   waiter: Waiter<Command>,
@@ -428,7 +429,7 @@ function mustDie<Command>(
   return ahead?.age !== undefined && isOlder(ahead.age, ahead.id, age, id)
 }
 
-/** If the ages are equal, the ids decide, in the same way on every shard. */
+/** Ids break ties between equal ages, in the same way on every shard. */
 function isOlder(ageA: Timestamp, idA: string, ageB: Timestamp, idB: string): boolean {
   return ageA < ageB || (ageA === ageB && idA < idB)
 }

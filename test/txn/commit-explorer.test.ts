@@ -1,6 +1,6 @@
 /**
- * Random walks through the commit protocol with every fault at once (commit-model.ts). Each seed is
- * one run; a failure prints its seed.
+ * Randomized exploration of the commit protocol with all faults enabled (commit-model.ts). Each
+ * seed is one run, and a failure prints its seed.
  */
 import assert from 'node:assert/strict'
 import { World } from './commit-model.ts'
@@ -28,21 +28,21 @@ function explore(seed: number): World {
 }
 
 describe('the commit protocol under every fault', () => {
-  it('has one decision, tells nobody otherwise, and leaves no record behind', () => {
+  it('reaches one decision, reports no other, and leaves no prepare record behind', () => {
     const seen = new Map<string, number>()
     const count = (what: string): void => void seen.set(what, (seen.get(what) ?? 0) + 1)
     for (let seed = 1; seed <= RUNS; seed++) {
       try {
         const world = explore(seed)
         for (const { outcome } of world.runners) if (outcome !== undefined) count(outcome.kind)
-        if (world.runners[0]!.outcome === undefined) count('died unanswered')
+        if (world.runners[0]!.outcome === undefined) count('died without an outcome')
         if (world.shards[0]!.applied.length > 0) count('run committed')
       } catch (error) {
         throw new Error(`seed ${seed}`, { cause: error })
       }
     }
-    // The walk is worth nothing if it never gets anywhere.
-    for (const kind of ['committed', 'aborted', 'expired', 'unknown', 'died unanswered']) {
+    // Make sure that the runs actually reach every kind of outcome.
+    for (const kind of ['committed', 'aborted', 'expired', 'unknown', 'died without an outcome']) {
       assert.ok((seen.get(kind) ?? 0) > RUNS / 100, `${kind}: ${seen.get(kind) ?? 0}`)
     }
     assert.ok(seen.get('run committed')! > RUNS / 10)

@@ -1,9 +1,8 @@
 /**
- * A tiny world for the commit protocol: participants that follow design
- * docs/design/05-transactions.md to the letter for one transaction id, a network that loses,
- * repeats, delays and reorders, coordinators and recoverers that stop at any point. Everything is
- * drawn from one seed. It checks, all the time, that there is one decision and that nobody is told
- * otherwise.
+ * A small deterministic simulation of the commit protocol for one transaction id: model
+ * participants, a network that loses, duplicates, delays and reorders messages, and coordinators
+ * and recoveries that can crash at any point. All randomness comes from one seed. It continuously
+ * checks that there is a single decision and that no other outcome is ever reported.
  */
 import assert from 'node:assert/strict'
 import { shardId, timestamp, token, type OperationId, type Timestamp } from '../../src/base/ids.ts'
@@ -32,7 +31,9 @@ export function refusal(code: Refusal['code'], message = 'said the participant')
   return { code, message, conflicts: [] }
 }
 
-/** The branch that the modelled transaction took: the one that nobody takes without being told. */
+/**
+ * The branch that the modeled transaction took. It is not the default, so losing it is detected.
+ */
 const BRANCH = false
 
 type Request =
@@ -46,8 +47,7 @@ type Request =
     }
 
 /**
- * What comes back: an answer from the log, a bare acknowledgement, or something that was never
- * logged.
+ * A result of a request: a response from the log, a bare acknowledgment, or an unlogged rejection.
  */
 type Reply = ParticipantAnswer | { readonly kind: 'done' | 'lost' | 'hint' }
 
@@ -56,7 +56,7 @@ type Row =
   | { readonly kind: 'committed'; readonly at: Timestamp; readonly list: readonly Participant[] }
   | { readonly kind: 'refused'; readonly refusal: Refusal }
 
-/** One shard's replicated state for the one id. A call is an applied log entry. */
+/** One shard's replicated state for the id. Each call is an applied log entry. */
 export class ModelShard {
   row: Row | undefined
   clock: number
@@ -90,8 +90,8 @@ export class ModelShard {
   }
 
   /**
-   * Drops what may be dropped: refusal rows past expiry, outcomes that everyone applied, never a
-   * prepare record.
+   * Drops what may be dropped: expired abort records and commits that all participants applied, but
+   * never a prepare record.
    */
   collect(): void {
     if (!this.expired || this.row === undefined) return
@@ -121,10 +121,10 @@ export class ModelShard {
   }
 
   private commit(at: Timestamp): Reply {
-    assert.notEqual(this.row?.kind, 'refused', 'ATOM: a commit met a refusal')
+    assert.notEqual(this.row?.kind, 'refused', 'ATOM: a commit found an abort record')
     if (this.row?.kind === 'prepared') {
       const { stamp, leastExpiry } = this.row.answer
-      assert.ok(at >= stamp, 'TS: commit below a prepare stamp')
+      assert.ok(at >= stamp, 'TS: commit below a prepare timestamp')
       assert.ok(leastExpiry === 0 || at < leastExpiry, 'committed past an expiry that it built on')
       this.row = { kind: 'committed', at, list: this.row.answer.participants }
       this.clock = Math.max(this.clock, at)
@@ -140,7 +140,7 @@ export class ModelShard {
     return this.recorded(list) ?? this.refuse({ ...why, conflicts: [] })
   }
 
-  /** The answer from the outcome table; undefined when a refusal row is to be written. */
+  /** The response from the outcome table; undefined if an abort record must be written. */
   private recorded(list: readonly Participant[]): ParticipantAnswer | undefined {
     const { row } = this
     if (row === undefined) return this.expired ? { kind: 'gone' } : undefined
@@ -156,13 +156,16 @@ export class ModelShard {
   }
 
   private refuse(why: Refusal, dropsRecord = false): ParticipantAnswer {
-    assert.ok(this.row === undefined || dropsRecord, 'a refusal row overwrites nothing')
+    assert.ok(
+      this.row === undefined || dropsRecord,
+      'an abort record must not overwrite another record',
+    )
     this.row = { kind: 'refused', refusal: why }
     return { kind: 'refused', refusal: why }
   }
 }
 
-/** A coordinator or recoverer together with what it was seen to do. */
+/** A coordinator or recovery, with the actions observed from it. */
 export interface Runner {
   readonly machine: Coordinator | Recovery
   outcome: Outcome | undefined
@@ -191,7 +194,7 @@ export class World {
   readonly list: readonly Participant[]
   readonly runners: Runner[] = []
   nowMs = 0
-  /** While true the network loses and repeats, and leaders refuse without logging. */
+  /** While true, the network loses and duplicates messages, and leaders reject without logging. */
   faulty = true
   private readonly messages: Message[] = []
 
@@ -241,7 +244,7 @@ export class World {
     return this.messages.length === 0
   }
 
-  /** One random thing happens. */
+  /** Performs one random event. */
   step(): void {
     const { random } = this
     if (this.messages.length > 0 && random.float() < 0.85) {
@@ -259,7 +262,7 @@ export class World {
     this.check()
   }
 
-  /** No more faults: sweeps find every record left, until nothing is left to do. */
+  /** Stops all faults and recovers every remaining record until nothing is left to do. */
   heal(): void {
     this.faulty = false
     for (let round = 0; round < 20_000; round++) {
@@ -278,15 +281,18 @@ export class World {
     assert.ok(times.size <= 1, 'ATOM: one commit timestamp')
     for (const shard of this.shards) assert.ok(shard.applied.length <= 1, 'ONCE: applied once')
     const told = new Set(this.runners.map(({ outcome }) => outcome?.kind))
-    assert.ok(!(told.has('committed') && told.has('aborted')), 'told both committed and aborted')
-    assert.ok(!(times.size > 0 && told.has('aborted')), 'told aborted, but committed')
+    assert.ok(
+      !(told.has('committed') && told.has('aborted')),
+      'reported both committed and aborted',
+    )
+    assert.ok(!(times.size > 0 && told.has('aborted')), 'reported aborted, but committed')
     assert.ok(
       !told.has('expired') || this.shards.some((shard) => shard.expired),
-      'told expired before any expiry',
+      'reported expired before any expiry',
     )
   }
 
-  /** After healing: everyone did what was said. */
+  /** After healing, checks that every participant applied the reported outcome. */
   checkEnd(): void {
     this.check()
     const committed = this.shards.some((shard) => shard.applied.length > 0)
@@ -296,9 +302,9 @@ export class World {
     for (const { outcome, finished, stopped } of this.runners) {
       assert.ok(stopped || finished, 'every machine ends')
       if (outcome?.kind === 'committed') {
-        assert.ok(committed, 'told committed, but nobody applied it')
+        assert.ok(committed, 'reported committed, but no participant applied it')
         assert.equal(this.shards[0]!.applied[0], outcome.at)
-        assert.equal(outcome.succeeded, BRANCH, 'told another branch than was prepared')
+        assert.equal(outcome.succeeded, BRANCH, 'reported a different branch than was prepared')
       }
     }
   }
@@ -325,7 +331,7 @@ export class World {
       abort: (ticket, to, list, why) =>
         send(ticket, indexOf(to), { kind: 'abort', list, refusal: why }),
       decided: (outcome) => {
-        assert.equal(runner.outcome, undefined, 'answered twice')
+        assert.equal(runner.outcome, undefined, 'reported an outcome twice')
         runner.outcome = outcome
       },
       applied: (list) => {
@@ -338,7 +344,7 @@ export class World {
       contradiction: (message) => assert.fail(message),
       done: () => {
         assert.ok(!runner.finished, 'done twice')
-        assert.ok(runner.outcome !== undefined, 'done without an answer')
+        assert.ok(runner.outcome !== undefined, 'finished without reporting an outcome')
         runner.finished = true
       },
     })
@@ -348,7 +354,7 @@ export class World {
     return runner
   }
 
-  /** The map's refresh takes a while, like a message. */
+  /** Refreshing the shard map takes time, like a message. */
   private reroute(runner: Runner, ticket: number): void {
     this.messages.push({ to: 'runner', runner, ticket, reply: { kind: 'stale-epoch' } })
   }

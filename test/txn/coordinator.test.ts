@@ -14,7 +14,7 @@ const SIDE: ConflictSide = {
 }
 
 describe('coordinator', () => {
-  it('answers the client as soon as all have voted yes, at the greatest prepare stamp', () => {
+  it('responds as soon as all have voted yes, at the highest prepare timestamp', () => {
     const script = new CoordinatorScript(2)
     assert.deepEqual(script.take(), ['prepare 0', 'prepare 1'])
     assert.deepEqual(script.answer(1, prepared(30, PAIR)), [])
@@ -26,7 +26,7 @@ describe('coordinator', () => {
     assert.equal(script.machine.results[1]![0]!.timestamp, 30)
   })
 
-  it('is done, and lets the id be forgotten, only when all have applied the commit', () => {
+  it('finishes, and lets the id be forgotten, only when all have applied the commit', () => {
     const script = committing()
     script.machine.acknowledged(0, script.ticketOf(1))
     script.machine.acknowledged(0, script.ticketOf(1))
@@ -36,7 +36,7 @@ describe('coordinator', () => {
     assert.equal(script.machine.wakeAtMs, Infinity)
   })
 
-  it('repeats a commit until it is acknowledged, ever more slowly', () => {
+  it('resends a commit with increasing backoff until it is acknowledged', () => {
     const script = committing()
     script.machine.acknowledged(0, script.ticketOf(0))
     const times: number[] = []
@@ -60,7 +60,7 @@ describe('coordinator', () => {
     assert.deepEqual(script.answer(0, committed(30, PAIR)), [])
   })
 
-  describe('when a participant refuses with a conflict', () => {
+  describe('when a participant rejects with a conflict', () => {
     const conflict = (key: string): Refusal => ({
       ...refusal('CONFLICT'),
       conflicts: [
@@ -81,7 +81,7 @@ describe('coordinator', () => {
     const keysOf = ({ machine }: CoordinatorScript): string[] =>
       machine.conflicts.map(({ key }) => key)
 
-    it('waits for the other votes, and tells of the conflicts of all', () => {
+    it('waits for the other votes and reports all conflicts', () => {
       const script = new CoordinatorScript(3)
       script.take()
       assert.deepEqual(script.answer(1, { kind: 'refused', refusal: conflict('b') }), [])
@@ -93,7 +93,7 @@ describe('coordinator', () => {
       assert.deepEqual(keysOf(script), ['b', 'c'])
     })
 
-    it('does not wait long', () => {
+    it('waits only briefly', () => {
       const script = new CoordinatorScript(3)
       script.take()
       script.answer(1, { kind: 'refused', refusal: conflict('b') })
@@ -104,7 +104,7 @@ describe('coordinator', () => {
       assert.deepEqual(keysOf(script), ['b'])
     })
 
-    it('does not wait for who answers anything but a vote', () => {
+    it('stops waiting when a participant responds with something other than a vote', () => {
       const script = new CoordinatorScript(2)
       script.take()
       script.answer(1, { kind: 'refused', refusal: conflict('b') })
@@ -113,7 +113,7 @@ describe('coordinator', () => {
     })
   })
 
-  it('says aborted at a logged refusal, with its reason, and tells the others', () => {
+  it('reports aborted with the reason of a logged rejection, and aborts the others', () => {
     const script = new CoordinatorScript(3)
     script.answer(0, prepared(20, list(3)))
     script.take()
@@ -127,7 +127,7 @@ describe('coordinator', () => {
     assert.deepEqual(script.answer(2, GONE), ['done'])
   })
 
-  it('ignores a yes that comes after the decision to abort', () => {
+  it('ignores a yes vote that arrives after the decision to abort', () => {
     const script = new CoordinatorScript(2)
     script.answer(0, { kind: 'refused', refusal: refusal('RETRY') })
     assert.deepEqual(script.answer(1, prepared(20, PAIR)), [])
@@ -135,18 +135,18 @@ describe('coordinator', () => {
     assert.equal(script.machine.over, false)
   })
 
-  it('fences after an unlogged refusal, and says aborted only when the fence holds', () => {
+  it('fences after an unlogged rejection, and reports aborted only if the fence succeeds', () => {
     const script = new CoordinatorScript(2)
     script.answer(0, prepared(20, PAIR))
     script.machine.refusedUnlogged(0, script.ticketOf(1), refusal('TYPE_MISMATCH', 'not a list'))
-    // A resolve, not an abort: an earlier copy of the prepare may be in the log, and then everyone
-    // has voted yes.
+    // This must be a resolve, not an abort: an earlier copy of the prepare may be in the log, and
+    // then all have voted yes.
     assert.deepEqual(script.take(), ['resolve 1 [0 1]'])
     const told = script.answer(1, { kind: 'refused', refusal: refusal('RETRY', 'fenced') })
     assert.deepEqual(told, ['decided aborted TYPE_MISMATCH', 'abort 0 [0 1] TYPE_MISMATCH'])
   })
 
-  it('commits when the fence finds a yes behind an unlogged refusal', () => {
+  it('commits if the fence after an unlogged rejection finds a yes vote', () => {
     const script = new CoordinatorScript(2)
     script.answer(0, prepared(20, PAIR))
     script.machine.refusedUnlogged(0, script.ticketOf(1), refusal('OVERLOADED'))
@@ -155,7 +155,7 @@ describe('coordinator', () => {
     assert.equal(told[0], 'decided committed at 25')
   })
 
-  it('lets the other votes come while it fences one participant', () => {
+  it('keeps waiting for the other votes while it fences one participant', () => {
     const script = new CoordinatorScript(3)
     script.machine.refusedUnlogged(0, script.ticketOf(1), refusal('OVERLOADED'))
     script.take()
@@ -164,7 +164,7 @@ describe('coordinator', () => {
     assert.equal(script.answer(2, prepared(22, list(3)))[0], 'decided committed at 22')
   })
 
-  it('never tells a client to try the same id again after it has used it up by a fence', () => {
+  it('never advises retrying with an id that a fence has consumed', () => {
     const script = new CoordinatorScript(2)
     script.machine.refusedUnlogged(0, script.ticketOf(1), refusal('OVERLOADED'))
     script.take()
@@ -172,7 +172,7 @@ describe('coordinator', () => {
     assert.equal(told[0], 'decided aborted RETRY')
   })
 
-  it('does not send a silent prepare again: it may be waiting in line for locks', () => {
+  it('does not resend a prepare without a response, because it may be waiting for locks', () => {
     const script = new CoordinatorScript(2)
     script.take()
     script.machine.tick(TIMING.answerTimeoutMs + TIMING.answerTimeoutMs / 2)
@@ -187,7 +187,7 @@ describe('coordinator', () => {
     assert.equal(script.answer(1, prepared(22, PAIR))[0], 'decided committed at 22')
   })
 
-  it('sends a prepare again that did not get through, a few times, then recovers', () => {
+  it('resends an undelivered prepare a few times, then recovers', () => {
     const script = new CoordinatorScript(2)
     script.answer(0, prepared(20, PAIR))
     script.take()
@@ -208,7 +208,7 @@ describe('coordinator', () => {
     assert.deepEqual(script.take(), ['prepare 1'])
   })
 
-  it('recovers when keys fall apart differently, and commits if all had voted yes', () => {
+  it('recovers when a split separates the keys, and commits if all had voted yes', () => {
     const script = new CoordinatorScript(2)
     script.answer(0, prepared(20, PAIR))
     script.answer(1, { kind: 'stale-epoch' })
@@ -225,7 +225,7 @@ describe('coordinator', () => {
     assert.equal(told[0], 'decided aborted RETRY')
   })
 
-  it('takes an answer without a vote (outcome given away) as a reason to recover', () => {
+  it('recovers when a participant no longer retains the outcome', () => {
     const script = new CoordinatorScript(2)
     script.answer(0, prepared(20, PAIR))
     script.take()
@@ -234,7 +234,7 @@ describe('coordinator', () => {
     assert.deepEqual(script.answer(0, committed(33, PAIR)).slice(0, 1), ['decided committed at 33'])
   })
 
-  it('says that the outcome expired when nobody has a record any more', () => {
+  it('reports expired when no participant has a record any more', () => {
     const script = new CoordinatorScript(2)
     assert.deepEqual(script.answer(0, { kind: 'no-vote', code: 'OUTCOME_EXPIRED' }).slice(-1), [
       'resolve 1 [0 1]',
@@ -242,7 +242,7 @@ describe('coordinator', () => {
     assert.deepEqual(script.answer(1, GONE), ['decided expired', 'done'])
   })
 
-  it('takes a recorded commit as the answer: someone has recovered already', () => {
+  it('adopts a recorded commit from an earlier recovery', () => {
     const script = new CoordinatorScript(2)
     script.take()
     assert.deepEqual(script.answer(0, committed(40, PAIR)), [
@@ -252,7 +252,7 @@ describe('coordinator', () => {
     ])
   })
 
-  it('aborts at a commit timestamp at or past the least expiry, as the votes prove it', () => {
+  it('aborts if the votes put the commit timestamp at or past the earliest expiry', () => {
     for (const [leastExpiry, verdict] of [
       [31, 'committed'],
       [30, 'aborted'],
@@ -265,7 +265,7 @@ describe('coordinator', () => {
     }
   })
 
-  it('counts no vote under another list, and recovers by that list', () => {
+  it('does not count a vote under another list, and recovers by that list', () => {
     const script = new CoordinatorScript(2)
     script.take()
     const other = listOf(0, 2)
@@ -273,7 +273,7 @@ describe('coordinator', () => {
     assert.equal(script.machine.results[0], undefined)
   })
 
-  it('says unknown at the deadline, once, and still finishes', () => {
+  it('reports unknown once at the deadline, and still finishes', () => {
     const script = new CoordinatorScript(2)
     script.answer(0, prepared(20, PAIR))
     const seen: string[] = []
@@ -285,7 +285,7 @@ describe('coordinator', () => {
     assert.equal(script.answer(1, prepared(22, PAIR))[0], 'commit 0 at 22')
   })
 
-  describe('when the same request was sent before, and came to another branch', () => {
+  describe('when an earlier attempt of the request chose another branch', () => {
     const WITNESS = 0
     const first = listOf(0, 1)
     const REFUSED = { kind: 'refused', refusal: refusal('RETRY', 'changed') } as const
@@ -296,7 +296,7 @@ describe('coordinator', () => {
       return script
     }
 
-    it('does not take the refusal of one branch for the outcome, before the witness has answered', () => {
+    it("does not treat one branch's rejection as the outcome before the anchor has responded", () => {
       const script = sentAgain()
       const seen = script.answer(2, REFUSED)
       assert.equal(script.outcome, undefined)
@@ -304,7 +304,7 @@ describe('coordinator', () => {
       assert.equal(script.answer(0, committed(40, first))[0], 'decided committed at 40')
     })
 
-    it('says aborted once the witness has a record of this sending', () => {
+    it('reports aborted once the anchor has a record of this attempt', () => {
       const script = sentAgain()
       script.answer(2, REFUSED)
       assert.deepEqual(script.answer(0, prepared(20, list(4))), ['decided aborted RETRY'])
@@ -313,11 +313,11 @@ describe('coordinator', () => {
       assert.deepEqual(other.answer(0, REFUSED), ['decided aborted RETRY'])
     })
 
-    it('says aborted at once when the witness refuses', () => {
+    it('reports aborted immediately if the anchor rejects', () => {
       assert.equal(sentAgain().answer(0, REFUSED)[0], 'decided aborted RETRY')
     })
 
-    it('says expired, not aborted, where the witness has forgotten and a stray is aborted', () => {
+    it('reports expired, not aborted, if the anchor has forgotten the id and an orphan is aborted', () => {
       const script = new CoordinatorScript(2, WITNESS)
       script.answer(0, { kind: 'no-vote', code: 'ALREADY_ANSWERED' })
       script.answer(1, prepared(20, PAIR))
@@ -325,7 +325,7 @@ describe('coordinator', () => {
       assert.equal(script.outcome?.kind, 'expired')
     })
 
-    it('finds what the witness says of the other branch while it aborts this one', () => {
+    it("finds the anchor's outcome for the other branch while it aborts this one", () => {
       const script = sentAgain()
       script.answer(2, REFUSED)
       script.answer(0, { kind: 'other-list', participants: first })
@@ -333,13 +333,13 @@ describe('coordinator', () => {
       assert.equal(script.answer(1, prepared(21, first))[0], 'decided committed at 21')
     })
 
-    it('does not commit votes that were given for two plans', () => {
+    it('does not commit with votes for two different plans', () => {
       const script = new CoordinatorScript(2)
       script.answer(0, prepared(20, PAIR, 0, 77))
       assert.equal(script.answer(1, prepared(21, PAIR, 0, 78))[0], 'decided aborted RETRY')
     })
 
-    it('commits the plan of the other sending, and keeps none of its results', () => {
+    it("commits the other attempt's plan and keeps none of its results", () => {
       const script = new CoordinatorScript(2)
       script.answer(0, prepared(20, PAIR, 0, 77))
       assert.equal(script.answer(1, prepared(21, PAIR, 0, 77))[0], 'decided committed at 21')
@@ -347,14 +347,14 @@ describe('coordinator', () => {
     })
   })
 
-  it('shouts when a participant contradicts what was decided', () => {
+  it('reports a contradiction if a participant disagrees with the decision', () => {
     const script = committing()
     const seen = script.answer(0, { kind: 'refused', refusal: refusal('RETRY') })
     assert.deepEqual(seen, ['contradiction'])
   })
 })
 
-/** Two participants have voted yes; the commit at 30 is under way. */
+/** Two participants have voted yes, and the commit at 30 is in flight. */
 function committing(): CoordinatorScript {
   const script = new CoordinatorScript(2)
   script.answer(0, prepared(20, PAIR))

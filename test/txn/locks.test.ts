@@ -43,7 +43,7 @@ const footprint = (parts: Partial<Footprint>): Footprint => ({
 })
 
 describe('lock table', () => {
-  it('exclusive: nobody reads, writes or scans', () => {
+  it('an exclusive lock blocks reads, writes and scans', () => {
     const table = new LockTable()
     table.acquire(holder(1), footprint({ writes: [point(A)] }))
     assert.equal(table.readBlocker(KEYSPACE, A, Infinity)?.holder.id.sequence, 1)
@@ -54,7 +54,7 @@ describe('lock table', () => {
     assert.equal(table.readBlocker(keyspaceId(2), A, Infinity), undefined)
   })
 
-  it('shared: nobody writes, others read', () => {
+  it('a shared lock blocks writes but not reads', () => {
     const table = new LockTable()
     table.acquire(holder(1), footprint({ reads: [point(A)] }))
     table.acquire(holder(2), footprint({ reads: [point(A)] }))
@@ -67,7 +67,7 @@ describe('lock table', () => {
     assert.equal(table.writeBlocker(KEYSPACE, A, TOKEN), undefined)
   })
 
-  it('range: nobody writes inside, in that partition', () => {
+  it('a range lock blocks writes inside the range, in its partition', () => {
     const table = new LockTable()
     table.acquire(holder(1), footprint({ ranges: [range('a', 'c')] }))
     assert(table.writeBlocker(KEYSPACE, A, TOKEN))
@@ -86,7 +86,7 @@ describe('lock table', () => {
     assert.equal(table.writeBlocker(KEYSPACE, A, TOKEN), undefined)
   })
 
-  it('a reader at T waits for prepare stamps at or below T only', () => {
+  it('a read at T waits only for prepare timestamps at or below T', () => {
     const table = new LockTable()
     table.acquire(holder(1, 1, 100), footprint({ writes: [point(A)] }))
     assert(table.readBlocker(KEYSPACE, A, 100))
@@ -95,7 +95,7 @@ describe('lock table', () => {
     assert.equal(table.rangeBlocker(range('', ''), 99), undefined)
   })
 
-  it('names the oldest of several holders, however they came', () => {
+  it('reports the oldest of several holders, regardless of locking order', () => {
     for (const order of [
       [3, 1, 2],
       [1, 2, 3],
@@ -114,7 +114,7 @@ describe('lock table', () => {
     assert.deepEqual([block?.holder.age, block?.key], [4, B])
   })
 
-  it('a transaction may read and write one key, and gives back all of it', () => {
+  it('a transaction may read and write one key, and releases both locks', () => {
     const table = new LockTable()
     table.acquire(holder(1), footprint({ writes: [point(A)], reads: [point(A), point(A)] }))
     assert(table.holds(id(1)))
@@ -125,7 +125,7 @@ describe('lock table', () => {
     assert.equal(table.release(id(1)), undefined)
   })
 
-  it('refuses to take what another transaction holds, and to hold twice', () => {
+  it("throws when acquiring another transaction's lock, or acquiring twice", () => {
     const table = new LockTable()
     table.acquire(holder(1), footprint({ reads: [point(A)] }))
     assert.throws(() => table.acquire(holder(2), footprint({ writes: [point(A)] })), /another/)

@@ -1,7 +1,6 @@
 /**
- * The rules of the commit protocol that a model checker found necessary (design
- * docs/design/12-model-check.md), as far as one participant keeps them. Each test fails when its
- * rule is taken out of the machine.
+ * The participant's rules of the commit protocol, each of which a model checker showed to be
+ * necessary. Each test fails if its rule is removed from the state machine.
  */
 import assert from 'node:assert/strict'
 import { keyOfText, shardId, timestamp, token, type OperationId } from '../../src/base/ids.ts'
@@ -61,7 +60,7 @@ function answerOf(reply: CommandReply): Extract<CommandReply, { kind: 'participa
   return reply.answer
 }
 
-/** A shard where a transaction was prepared and committed, and the id. */
+/** A shard in which a transaction was prepared and committed, and the transaction's id. */
 function committed(): { shard: TestShard; id: OperationId; at: number } {
   const shard = new TestShard()
   const id = operationId(1)
@@ -71,21 +70,21 @@ function committed(): { shard: TestShard; id: OperationId; at: number } {
 }
 
 describe('participant: rules that the model checker proved necessary', () => {
-  describe('a refusal at apply writes the refusal row in the same entry', () => {
-    it('so a repeated prepare cannot pass later', () => {
+  describe('a rejection at apply writes the abort record in the same entry', () => {
+    it('so a duplicate prepare cannot succeed later', () => {
       const shard = new TestShard()
       const written = shard.row('a')
       shard.one(write(operationId(1), put('a', 'x')))
       const stale = [readCheck('a', written.timestamp, shard.now)]
       const id = operationId(2)
       assert.equal(kindOf(shard.one(transfer(id, { reads: stale }))), 'refused')
-      // The same id, with nothing wrong any more: the refusal is final.
+      // The same id, now without any problem, is still rejected.
       assert.equal(kindOf(shard.one(transfer(id))), 'refused')
       assert.equal(kindOf(shard.one(resolve(id))), 'refused')
       assert(shard.machine.locks.isEmpty)
     })
 
-    it('and a refused single write is refused for good', () => {
+    it('and a rejected single write stays rejected', () => {
       const shard = new TestShard()
       shard.one(write(operationId(1), put('a', 'text')))
       assert.equal(kindOf(shard.one(write(operationId(2), increment('a')))), 'TYPE_MISMATCH')
@@ -97,8 +96,8 @@ describe('participant: rules that the model checker proved necessary', () => {
     })
   })
 
-  describe('a recorded vote is answered again, not evaluated again', () => {
-    it('a repeated prepare gets the same stamp, though its reads have changed', () => {
+  describe('a recorded vote is returned again, not re-evaluated', () => {
+    it('a duplicate prepare gets the same timestamp although its reads have changed', () => {
       const shard = new TestShard()
       const id = operationId(1)
       const absent = [readCheck('b', 0, shard.now)]
@@ -106,7 +105,7 @@ describe('participant: rules that the model checker proved necessary', () => {
       assert.equal(stampOf(shard.one(transfer(id, { reads: [readCheck('b', 5, 5)] }))), stamp)
     })
 
-    it('a prepare repeated after the commit is told of it', () => {
+    it('a duplicate prepare after the commit gets the commit record', () => {
       const { shard, id, at } = committed()
       const answer = answerOf(shard.one(transfer(id)))
       assert.deepEqual(answer, {
@@ -120,7 +119,7 @@ describe('participant: rules that the model checker proved necessary', () => {
     })
 
     for (const succeeded of [true, false]) {
-      it(`whoever asks hears that the ${succeeded ? 'first' : 'other'} branch ran, over a restart too`, () => {
+      it(`every response reports that the ${succeeded ? 'first' : 'other'} branch ran, also after a restart`, () => {
         const shard = new TestShard()
         const id = operationId(1)
         shard.one(transfer(id, { succeeded }))
@@ -143,7 +142,7 @@ describe('participant: rules that the model checker proved necessary', () => {
       })
     }
 
-    it('a write repeated after others takes effect once', () => {
+    it('a write that is retried after other writes takes effect once', () => {
       const shard = new TestShard()
       const first = shard.one(write(operationId(1), increment('n')))
       assert(first.kind === 'written')
@@ -155,7 +154,7 @@ describe('participant: rules that the model checker proved necessary', () => {
       assert.equal(shard.value('n'), '2')
     })
 
-    it('also twice in one entry', () => {
+    it('also if it appears twice in one entry', () => {
       const shard = new TestShard()
       const twice = write(operationId(1), increment('n'))
       const replies = shard.run(twice, twice)
@@ -164,8 +163,8 @@ describe('participant: rules that the model checker proved necessary', () => {
     })
   })
 
-  describe('a fence writes a refusal row, kept until expiry in shard time', () => {
-    it('so a late prepare is refused', () => {
+  describe('a fence writes an abort record, kept until its expiry in shard time', () => {
+    it('so a late prepare is rejected', () => {
       const shard = new TestShard()
       const id = operationId(1)
       assert.equal(kindOf(shard.one(resolve(id))), 'refused')
@@ -179,7 +178,7 @@ describe('participant: rules that the model checker proved necessary', () => {
       assert.equal(kindOf(shard.one(transfer(id))), 'refused')
     })
 
-    it('at its very expiry it still stands, past it a prepare has expired itself', () => {
+    it('the record is still valid at its expiry, after which the prepare has expired too', () => {
       const shard = new TestShard()
       const id = operationId(1)
       shard.one(resolve(id))
@@ -189,7 +188,7 @@ describe('participant: rules that the model checker proved necessary', () => {
       assert.equal(kindOf(shard.one(transfer(id))), 'no-vote')
     })
 
-    it('a ceiling beyond the expiry does not make shard time pass it', () => {
+    it('a read bound beyond the expiry does not advance shard time', () => {
       const shard = new TestShard()
       const id = operationId(1)
       shard.one(resolve(id))
@@ -201,8 +200,8 @@ describe('participant: rules that the model checker proved necessary', () => {
     })
   })
 
-  describe('outcomes are kept until everybody applied them and the client has them or the id has expired', () => {
-    it('a commit is not forgotten because the client has seen it', () => {
+  describe('a commit is kept until all participants have applied it and it is acknowledged or expired', () => {
+    it('it is not dropped just because the client has acknowledged it', () => {
       const { shard, id } = committed()
       shard.one(write(operationId(9), put('z', 'z'), 9))
       assert.equal(kindOf(shard.one(resolve(id))), 'committed')
@@ -215,7 +214,7 @@ describe('participant: rules that the model checker proved necessary', () => {
       assert.equal(kindOf(shard.one(resolve(id))), 'committed')
     })
 
-    it('nor by both, over a restart', () => {
+    it('nor because of both, also after a restart', () => {
       const { shard, id } = committed()
       shard.one(write(operationId(9), put('z', 'z'), 9))
       shard.pass(120 * SECOND)
@@ -225,7 +224,7 @@ describe('participant: rules that the model checker proved necessary', () => {
       assert.equal(kindOf(restarted.apply(shard.entry(resolve(id)))[0]), 'committed')
     })
 
-    it('nor by being forgotten alone: the client may still ask', () => {
+    it('nor by a forget alone, because the client may still retry', () => {
       const { shard, id } = committed()
       shard.one({ kind: 'forget', ids: [id] })
       assert.equal(kindOf(shard.one(resolve(id))), 'committed')
@@ -233,14 +232,14 @@ describe('participant: rules that the model checker proved necessary', () => {
       assert.equal(kindOf(shard.one(resolve(id))), 'gone')
     })
 
-    it('forgotten and seen, it goes at once', () => {
+    it('it is dropped immediately once it is forgotten and acknowledged', () => {
       const { shard, id } = committed()
       shard.one({ kind: 'forget', ids: [id] })
       shard.one(write(operationId(9), put('z', 'z'), 9))
       assert.equal(kindOf(shard.one(resolve(id))), 'gone')
     })
 
-    it('what a client has seen it says with a prepare, too', () => {
+    it("a prepare also advances the client's low-water mark", () => {
       const { shard, id } = committed()
       shard.one({ kind: 'forget', ids: [id] })
       assert.equal(kindOf(shard.one(resolve(id))), 'committed')
@@ -269,8 +268,8 @@ describe('participant: rules that the model checker proved necessary', () => {
     })
   })
 
-  describe('known is asked before mark and expiry', () => {
-    it('a retry past expiry, of something kept, is told what happened', () => {
+  describe('the outcome is looked up before the mark and the expiry are checked', () => {
+    it('a retry past expiry gets the outcome if it is still retained', () => {
       const { shard, id, at } = committed()
       shard.pass(120 * SECOND)
       assert.deepEqual(answerOf(shard.one(transfer(id))), {
@@ -282,13 +281,13 @@ describe('participant: rules that the model checker proved necessary', () => {
       })
     })
 
-    it('and below the mark too', () => {
+    it('and so does a retry below the mark', () => {
       const { shard, id } = committed()
       shard.one(write(operationId(9), put('z', 'z'), 9))
       assert.equal(kindOf(shard.one(transfer(id))), 'committed')
     })
 
-    it('a prepared id past expiry is a vote', () => {
+    it('a prepare record past expiry is still a vote', () => {
       const shard = new TestShard()
       const id = operationId(1)
       const stamp = stampOf(shard.one(transfer(id)))
@@ -297,8 +296,8 @@ describe('participant: rules that the model checker proved necessary', () => {
     })
   })
 
-  describe('"nothing, past expiry or below the mark" is no vote', () => {
-    it('a resolve past expiry writes nothing and answers gone', () => {
+  describe('an id without a record, past expiry or below the mark, is not a vote', () => {
+    it('a resolve past expiry writes nothing and responds gone', () => {
       const shard = new TestShard()
       shard.now = EXPIRY + 1
       const bytes = shard.machine.outcomeBytes
@@ -313,7 +312,7 @@ describe('participant: rules that the model checker proved necessary', () => {
       assert.equal(kindOf(shard.one(resolve(operationId(5)))), 'refused')
     })
 
-    it('an abort that meets nothing past expiry is gone too, but one that meets a record has aborted', () => {
+    it('an abort past expiry responds gone without a record, and aborted with one', () => {
       const shard = new TestShard()
       const id = operationId(1)
       shard.one(transfer(id))
@@ -323,7 +322,7 @@ describe('participant: rules that the model checker proved necessary', () => {
       assert(shard.machine.locks.isEmpty)
     })
 
-    it('a late prepare is no vote', () => {
+    it('a late prepare is not a vote', () => {
       const shard = new TestShard()
       shard.one(write(operationId(9), put('z', 'z'), 5))
       assert.deepEqual(answerOf(shard.one(transfer(operationId(4)))), {
@@ -349,8 +348,8 @@ describe('participant: rules that the model checker proved necessary', () => {
     })
   })
 
-  describe('one participant list for ever', () => {
-    it('a prepare record under another list is no vote and does not change', () => {
+  describe('an id never changes its participant list', () => {
+    it('a prepare record under another list is not a vote and does not change', () => {
       const shard = new TestShard()
       const id = operationId(1)
       const stamp = stampOf(shard.one(transfer(id)))
@@ -367,7 +366,7 @@ describe('participant: rules that the model checker proved necessary', () => {
       assert.equal(stampOf(shard.one(resolve(id))), stamp)
     })
 
-    it('an outcome is the answer under any list', () => {
+    it('an outcome is returned under any list', () => {
       const { shard, id } = committed()
       assert.equal(kindOf(shard.one(resolve(id, OTHER_LIST))), 'committed')
       assert.equal(kindOf(shard.one(abort(id, OTHER_LIST))), 'committed')
@@ -376,7 +375,7 @@ describe('participant: rules that the model checker proved necessary', () => {
       assert.equal(kindOf(shard.one(resolve(refused, OTHER_LIST))), 'refused')
     })
 
-    it('a client that asks by keys gets the record, with its list', () => {
+    it('a client that resolves by keys gets the record with its list', () => {
       const shard = new TestShard()
       const id = operationId(1)
       shard.one(transfer(id))
@@ -386,7 +385,7 @@ describe('participant: rules that the model checker proved necessary', () => {
     })
   })
 
-  describe('locks are checked at apply, of one-shard entries too', () => {
+  describe('locks are checked at apply, also for single-shard entries', () => {
     const lockedWrite = (): TestShard => {
       const shard = new TestShard()
       shard.one(write(operationId(90), put('r', 'read')))
@@ -431,7 +430,7 @@ describe('participant: rules that the model checker proved necessary', () => {
       const reads = [readCheck('a', 0, T0)]
       nothingHappened(lockedWrite(), prepare(operationId(2), [put('b', 'x')], { reads }))
     })
-    it('a write of a key where a prepare found its edit applied already', () => {
+    it('a write of a key for which a prepare found its edit already applied', () => {
       const shard = new TestShard()
       shard.one(write(operationId(1), put('a', 'x')))
       const edit = put('a', 'edited', { context: shard.row('a').context, ownDots: [shard.now] })
@@ -469,8 +468,8 @@ describe('participant: rules that the model checker proved necessary', () => {
     })
   })
 
-  describe('the clock is at or above c after Commit', () => {
-    it('also at a participant that only read, and at one that knows nothing', () => {
+  describe('later write timestamps are above an applied commit timestamp', () => {
+    it('also at a read-only participant, and at one without a record', () => {
       const shard = new TestShard()
       const id = operationId(1)
       const stamp = stampOf(shard.one(prepare(id, [], { reads: [readCheck('a', 0, T0)] })))
@@ -481,7 +480,7 @@ describe('participant: rules that the model checker proved necessary', () => {
       assert.equal(kindOf(shard.one(resolve(id))), 'committed')
     })
 
-    it('a stamp at or below an applied c is a bug, not a write', () => {
+    it('a write timestamp at or below an applied commit timestamp fails an assertion', () => {
       const shard = new TestShard()
       const stamp = stampOf(shard.one(transfer(operationId(1))))
       shard.batchFields = { stamp: timestamp(stamp + 1) }
@@ -490,7 +489,7 @@ describe('participant: rules that the model checker proved necessary', () => {
       assert.throws(() => shard.one(write(operationId(3), put('z', 'x'))), /not above/)
     })
 
-    it('the floor and the ceiling survive a restart', () => {
+    it('the highest commit timestamp and the read bound survive a restart', () => {
       const { shard, at } = committed()
       shard.replica.flush()
       const { machine } = shard.replica.restarted()
@@ -500,8 +499,8 @@ describe('participant: rules that the model checker proved necessary', () => {
     })
   })
 
-  describe('the ceiling', () => {
-    it('is that of the applied log and never falls', () => {
+  describe('the read bound', () => {
+    it('comes from the applied log and never decreases', () => {
       const shard = new TestShard()
       shard.batchFields = { ceiling: timestamp(T0 + SECOND) }
       shard.one({ kind: 'raise-ceiling' })
@@ -510,7 +509,7 @@ describe('participant: rules that the model checker proved necessary', () => {
       assert.equal(shard.machine.ceiling, T0 + SECOND)
     })
 
-    it('a closed timestamp is served only at or below it, and once its index is applied', () => {
+    it('caps the closed timestamp, which takes effect once its index is applied', () => {
       const shard = new TestShard()
       const { machine } = shard
       shard.batchFields = { ceiling: timestamp(T0 + SECOND) }
@@ -521,12 +520,12 @@ describe('participant: rules that the model checker proved necessary', () => {
       shard.one({ kind: 'raise-ceiling' })
       assert.equal(machine.closedUpTo, at)
       machine.closeTimestamp(timestamp(at + 1), machine.appliedIndex)
-      assert.equal(machine.closedUpTo, at, 'the ceiling that is applied bounds it')
+      assert.equal(machine.closedUpTo, at, 'the applied read bound caps it')
     })
   })
 
   describe('reads wait for locks', () => {
-    it('a read of the newest waits for any exclusive lock, one at T for those stamped at or below T', () => {
+    it('a latest read waits for any exclusive lock, a read at T for those prepared at or below T', () => {
       const shard = new TestShard()
       shard.one(write(operationId(1), put('a', 'old')))
       const stamp = stampOf(shard.one(transfer(operationId(2))))
@@ -538,7 +537,7 @@ describe('participant: rules that the model checker proved necessary', () => {
       assert.equal(replica.at(key, stamp - 1).kind, 'rows')
     })
 
-    it("a shared lock is in nobody's way", () => {
+    it('a shared lock blocks no read', () => {
       const shard = new TestShard()
       shard.one(prepare(operationId(1), [], { reads: [readCheck('a', 0, T0)] }))
       assert.equal(shard.replica.newest([keyOfText('a')], shard.now).kind, 'rows')
@@ -548,20 +547,20 @@ describe('participant: rules that the model checker proved necessary', () => {
   describe('strict confirmation', () => {
     const absentA = [readCheck('a', 0, T0 + SECOND)]
 
-    it('sees a lock that was taken since', () => {
+    it('detects a lock that was taken since the read', () => {
       const shard = new TestShard()
       shard.one(transfer(operationId(1)))
       assert.equal(shard.replica.confirm(absentA, [], shard.now).kind, 'locked')
     })
 
-    it('sees a change', () => {
+    it('detects a change', () => {
       const shard = new TestShard()
       assert.equal(shard.replica.confirm(absentA, [], shard.now).kind, 'unchanged')
       shard.one(write(operationId(1), put('a', 'x')))
       assert.equal(shard.replica.confirm(absentA, [], shard.now).kind, 'changed')
     })
 
-    it('judges expiry again by its own clock', () => {
+    it('re-evaluates expiry with its own clock', () => {
       const shard = new TestShard()
       const expiry = timestamp(T0 + 10 * SECOND)
       shard.one(write(operationId(1), put('a', 'x', { expiry })))
@@ -585,11 +584,11 @@ describe('participant: rules that the model checker proved necessary', () => {
       assert.equal(kindOf(shard.one(again)), 'refused')
     })
 
-    it('is void once the GC point has passed the read', () => {
+    it('is invalid once the GC point has passed the read', () => {
       const shard = new TestShard()
       const readAt = shard.now
       const reads = [readCheck('a', 0, readAt)]
-      // Create, delete, collect: as if nothing had been.
+      // After create, delete and collect, the key looks as if it had never existed.
       shard.one(write(operationId(1), put('a', 'x')))
       shard.one(write(operationId(2), remove('a')))
       shard.one({ kind: 'collect', keyspace: KEYSPACE, point: timestamp(shard.now) })
@@ -602,7 +601,7 @@ describe('participant: rules that the model checker proved necessary', () => {
   })
 
   describe('expiry and commit', () => {
-    it('a vote carries the least expiry of the live versions that were read or built on', () => {
+    it('a vote carries the earliest expiry of the live versions that it depends on', () => {
       const shard = new TestShard()
       const soon = timestamp(T0 + 20 * SECOND)
       const later = timestamp(T0 + 30 * SECOND)
@@ -617,15 +616,18 @@ describe('participant: rules that the model checker proved necessary', () => {
       assert.equal(both.leastExpiry, soon)
     })
 
-    it('a commit at or past it would be a bug', () => {
+    it('a commit at or past that expiry fails an assertion', () => {
       const shard = new TestShard()
       const soon = timestamp(T0 + 20 * SECOND)
       shard.one(write(operationId(2), put('n', { type: 'int', value: 1n }, { expiry: soon })))
       shard.one(prepare(operationId(4), [increment('n')]))
-      assert.throws(() => shard.one(commit(operationId(4), soon)), /alive only until/)
+      assert.throws(
+        () => shard.one(commit(operationId(4), soon)),
+        /when a value that was read expires/,
+      )
     })
 
-    it('a version read alive that has expired by the stamp fails validation', () => {
+    it('a version that was read live and has expired by the write timestamp fails validation', () => {
       const shard = new TestShard()
       const soon = timestamp(T0 + 20 * SECOND)
       shard.one(write(operationId(1), put('a', 'x', { expiry: soon })))
@@ -635,7 +637,7 @@ describe('participant: rules that the model checker proved necessary', () => {
     })
   })
 
-  describe('ownership is checked at apply, of fences too', () => {
+  describe('ownership is checked at apply, also for fences', () => {
     const upperHalf = descriptorOf({ start: 2 ** 31, end: 2 ** 32 })
 
     it('a fence with a token of another shard has no effect', () => {
@@ -659,7 +661,7 @@ describe('participant: rules that the model checker proved necessary', () => {
       assert.equal(shard.machine.outcomeBytes, 0)
     })
 
-    it('also of a key that is cached from before the range shrank', () => {
+    it('even if the key was cached before the range shrank', () => {
       const shard = new TestShard()
       shard.one(write(operationId(1), put('a', 'x')))
       const at = tokenOf(KEYSPACE, keyOfText('a'), { kind: 'key' })

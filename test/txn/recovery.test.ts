@@ -7,7 +7,7 @@ const PAIR = list(2)
 const FENCED = { kind: 'refused', refusal: refusal('RETRY', 'fenced') } as const
 
 describe('recovery', () => {
-  it('asks everyone under the list, and commits at the greatest stamp when all are prepared', () => {
+  it('queries all participants, and commits at the highest timestamp if all are prepared', () => {
     const script = new RecoveryScript(PAIR)
     assert.deepEqual(script.take(), ['resolve 0 [0 1]', 'resolve 1 [0 1]'])
     assert.deepEqual(script.answer(0, prepared(20, PAIR)), [])
@@ -18,7 +18,7 @@ describe('recovery', () => {
     ])
   })
 
-  it('aborts at a refusal row, and drops the records of the others', () => {
+  it('aborts on an abort record, and drops the prepare records of the others', () => {
     const script = new RecoveryScript(list(3))
     script.answer(0, prepared(20, list(3)))
     const told = script.answer(1, FENCED)
@@ -31,7 +31,7 @@ describe('recovery', () => {
     assert.deepEqual(script.answer(0, FENCED), ['done'])
   })
 
-  it('finds a commit anywhere, whatever else was answered', () => {
+  it('commits if any participant has committed, regardless of the other responses', () => {
     const script = new RecoveryScript(list(3))
     script.answer(0, GONE)
     script.answer(1, prepared(20, list(3)))
@@ -40,15 +40,15 @@ describe('recovery', () => {
     assert.ok(told.includes('commit 1 at 25'))
   })
 
-  describe('when a participant has nothing, past expiry or below the mark', () => {
-    it('says aborted only after an abort has met a prepare record', () => {
+  describe('when a participant has no record, past expiry or below the mark', () => {
+    it('reports aborted only after an abort has found a prepare record', () => {
       const script = new RecoveryScript(PAIR)
       script.answer(0, GONE)
       assert.deepEqual(script.answer(1, prepared(20, PAIR)), ['abort 1 [0 1] RETRY'])
       assert.deepEqual(script.answer(1, FENCED), ['decided aborted RETRY', 'done'])
     })
 
-    it('says committed if the abort meets a commit: it raced the forgetting', () => {
+    it('reports committed if the abort finds a commit that was not yet forgotten', () => {
       const script = new RecoveryScript(PAIR)
       script.answer(0, GONE)
       script.answer(1, prepared(20, PAIR))
@@ -60,14 +60,14 @@ describe('recovery', () => {
       ])
     })
 
-    it('says expired if the abort meets nothing either', () => {
+    it('reports expired if the abort finds no record either', () => {
       const script = new RecoveryScript(PAIR)
       script.answer(0, GONE)
       script.answer(1, prepared(20, PAIR))
       assert.deepEqual(script.answer(1, GONE), ['decided expired', 'done'])
     })
 
-    it('does not take the acknowledgement of an abort for one of the commit it turned into', () => {
+    it('does not mistake a response to an abort for an acknowledgment of the later commit', () => {
       const script = new RecoveryScript(list(3))
       script.answer(0, GONE)
       script.answer(1, prepared(20, list(3)))
@@ -82,27 +82,27 @@ describe('recovery', () => {
       assert.deepEqual(script.take(), ['applied [0 1 2]', 'done'])
     })
 
-    it('waits for everyone before it counts nothing as a refusal', () => {
+    it('waits for all responses before it treats a missing record as a no vote', () => {
       const script = new RecoveryScript(list(3))
       script.take()
       script.answer(0, GONE)
       assert.deepEqual(script.answer(1, prepared(20, list(3))), [])
     })
 
-    it('says expired, never aborted, when nobody has anything', () => {
+    it('reports expired, never aborted, if no participant has a record', () => {
       const script = new RecoveryScript(PAIR)
       script.take()
       assert.deepEqual(script.answer(0, GONE), [])
       assert.deepEqual(script.answer(1, GONE), ['decided expired', 'done'])
     })
 
-    it('says aborted when a refusal row was found beside it', () => {
+    it('reports aborted if another participant has an abort record', () => {
       const script = new RecoveryScript(PAIR)
       script.answer(0, GONE)
       assert.deepEqual(script.answer(1, FENCED).slice(-2), ['decided aborted RETRY', 'done'])
     })
 
-    it('holds a commit delivered where it was applied and forgotten', () => {
+    it('treats a commit as delivered where it was applied and forgotten', () => {
       const script = new RecoveryScript(PAIR)
       script.answer(0, committed(20, PAIR))
       script.take()
@@ -112,7 +112,7 @@ describe('recovery', () => {
   })
 
   describe('with another list', () => {
-    it('takes no vote from it, and starts over by it', () => {
+    it('does not count its vote, and restarts with that list', () => {
       const script = new RecoveryScript(PAIR)
       script.answer(0, prepared(20, PAIR))
       script.take()
@@ -147,7 +147,7 @@ describe('recovery', () => {
       assert.equal(script.outcome, undefined)
       assert.deepEqual(script.answer(0, FENCED), ['decided aborted RETRY'])
       script.answer(1, FENCED)
-      // Members of the first list only may hold something too.
+      // Participants that are only in the first list may also have a record.
       assert.deepEqual(script.answer(2, FENCED), ['abort 0 [0 1] RETRY', 'abort 1 [0 1] RETRY'])
       script.answer(0, FENCED)
       assert.deepEqual(script.answer(1, FENCED), ['done'])
@@ -156,7 +156,7 @@ describe('recovery', () => {
     it('gives up after a few lists', () => {
       const script = new RecoveryScript(PAIR)
       for (let shard = 2; !script.machine.over; shard++) {
-        assert.ok(shard < 20, 'it goes on for ever')
+        assert.ok(shard < 20, 'the recovery never ends')
         script.answer(shard === 2 ? 1 : shard - 1, {
           kind: 'other-list',
           participants: listOf(0, shard),
@@ -166,8 +166,8 @@ describe('recovery', () => {
     })
   })
 
-  describe('for a client that asks by its keys', () => {
-    it('names no list, and recovers by the list of a record that it finds', () => {
+  describe('for a client that resolves by keys', () => {
+    it('sends no list, and recovers by the list of a record that it finds', () => {
       const script = new RecoveryScript(listOf(1), 'keys')
       assert.deepEqual(script.take(), ['resolve 1 []'])
       assert.deepEqual(script.answer(1, prepared(20, PAIR)), ['resolve 0 [0 1]', 'resolve 1 [0 1]'])
@@ -175,13 +175,13 @@ describe('recovery', () => {
       assert.equal(script.answer(1, prepared(20, PAIR))[0], 'decided committed at 21')
     })
 
-    it('starts over by the list of a record even if it names the same shards as the keys do', () => {
+    it("restarts with a record's list even if it has the same shards as the keys", () => {
       const script = new RecoveryScript(PAIR, 'keys')
       script.take()
       assert.deepEqual(script.answer(0, prepared(20, PAIR)), ['resolve 0 [0 1]', 'resolve 1 [0 1]'])
     })
 
-    it('lets a real record win over a fence at a key named by mistake', () => {
+    it('prefers a real record to a fence at a key given by mistake', () => {
       const script = new RecoveryScript(listOf(0, 7), 'keys')
       script.take()
       assert.deepEqual(script.answer(7, FENCED), [])
@@ -192,18 +192,18 @@ describe('recovery', () => {
       ])
     })
 
-    it('says aborted when all are fenced, and has nothing to clean up', () => {
+    it('reports aborted if all are fenced, and has nothing to clean up', () => {
       const script = new RecoveryScript(PAIR, 'keys')
       script.answer(0, FENCED)
       assert.deepEqual(script.answer(1, FENCED).slice(-2), ['decided aborted RETRY', 'done'])
     })
 
-    it('says expired when nothing is found past expiry', () => {
+    it('reports expired if no record is found past expiry', () => {
       const script = new RecoveryScript(listOf(0), 'keys')
       assert.deepEqual(script.answer(0, GONE).slice(-2), ['decided expired', 'done'])
     })
 
-    it('is content with the outcome of an operation of one shard', () => {
+    it('accepts the outcome of a single-shard operation', () => {
       const script = new RecoveryScript(listOf(0), 'keys')
       assert.deepEqual(script.answer(0, committed(20, [])).slice(-2), [
         'decided committed at 20',
@@ -212,8 +212,8 @@ describe('recovery', () => {
     })
   })
 
-  describe('of a transaction that was sent twice and came to two branches', () => {
-    it('frees what was prepared under the list that never commits', () => {
+  describe('of a transaction that was sent twice and chose two branches', () => {
+    it('releases what was prepared under the list that can never commit', () => {
       const [stray, first] = [listOf(0, 2), listOf(0, 1)]
       const script = new RecoveryScript(stray)
       assert.deepEqual(script.answer(0, committed(20, first)).slice(-3), [
@@ -231,7 +231,7 @@ describe('recovery', () => {
       assert.deepEqual(script.answer(2, FENCED), ['done'])
     })
 
-    it('sends no commit to participants of the other branch, where one entry was all', () => {
+    it("sends no commit to the other branch's participants if a single entry committed", () => {
       const script = new RecoveryScript(PAIR)
       assert.deepEqual(script.answer(0, committed(20, [])).slice(-3), [
         'decided committed at 20',
@@ -242,7 +242,7 @@ describe('recovery', () => {
       assert.deepEqual(script.answer(1, FENCED), ['done'])
     })
 
-    it('frees strays at keys that a client names, though the outcome was found before they answered', () => {
+    it("releases orphans at the client's keys, even if the outcome was found before they responded", () => {
       const script = new RecoveryScript(listOf(0, 2), 'keys')
       script.answer(0, committed(20, PAIR))
       script.answer(0, committed(20, PAIR))
@@ -252,20 +252,20 @@ describe('recovery', () => {
       assert.deepEqual(script.answer(2, stray), ['abort 0 [0 2] RETRY', 'abort 2 [0 2] RETRY'])
     })
 
-    it('does not tell a client aborted where one key has forgotten and another one is fenced', () => {
+    it('does not report aborted if one key has forgotten the id and another is fenced', () => {
       const script = new RecoveryScript(PAIR, 'keys')
       script.answer(0, GONE)
       assert.deepEqual(script.answer(1, FENCED).slice(-2), ['decided expired', 'done'])
     })
   })
 
-  it('computes the least expiry as the coordinator does', () => {
+  it('computes the earliest expiry as the coordinator does', () => {
     const script = new RecoveryScript(PAIR)
     script.answer(0, prepared(20, PAIR, 25))
     assert.equal(script.answer(1, prepared(25, PAIR)).at(-3), 'decided aborted RETRY')
   })
 
-  it('asks again after silence and after failures, and survives repeated answers', () => {
+  it('resends after timeouts and failures, and tolerates duplicate responses', () => {
     const script = new RecoveryScript(PAIR)
     script.answer(0, prepared(20, PAIR))
     script.take()
@@ -280,7 +280,7 @@ describe('recovery', () => {
     assert.equal(script.answer(1, prepared(9, PAIR))[0], 'decided committed at 20')
   })
 
-  it('with the commit in hand delivers it once more, asks nobody, and forgets when all have applied it', () => {
+  it('redelivers a known commit without querying, and forgets it once all have applied it', () => {
     const script = new RecoveryScript(PAIR, 'list', (machine) =>
       machine.deliver(0, { at: timestamp(20), succeeded: true }),
     )
@@ -292,7 +292,7 @@ describe('recovery', () => {
     assert.deepEqual(script.take(), ['applied [0 1]', 'done'])
   })
 
-  it('says unknown at the deadline and ends some time later', () => {
+  it('reports unknown at the deadline and finishes some time later', () => {
     const script = new RecoveryScript(PAIR)
     const seen = script.wakeToTheEnd()
     assert.deepEqual(

@@ -1,7 +1,6 @@
 /**
- * Refusal rows that fences and aborts leave (docs/design/05-transactions.md "Commit"; 12): without
- * one a late copy of the prepare would pass, after somebody was told that the transaction is
- * aborted.
+ * The abort records that fences and aborts write. Without one, a delayed copy of the prepare could
+ * succeed after the transaction was reported as aborted.
  */
 import assert from 'node:assert/strict'
 import { timestamp } from '../../src/base/ids.ts'
@@ -19,8 +18,8 @@ import {
 
 const EXPIRY = T0 + 60 * SECOND
 
-describe('a refusal row', () => {
-  it('is left by an abort that met a prepare record: a repeated prepare hears of it', () => {
+describe('an abort record', () => {
+  it('is written by an abort that found a prepare record, and rejects a duplicate prepare', () => {
     const shard = new TestShard()
     const id = operationId(1)
     const prepared = prepare(id, [put('a', 'new')])
@@ -30,7 +29,7 @@ describe('a refusal row', () => {
     assert.equal(kindOf(shard.one(resolve(id))), 'refused')
   })
 
-  it('is left by a fence before the expiry in shard time, though the ceiling is past it', () => {
+  it('is written by a fence before the expiry in shard time, even if the read bound is past it', () => {
     const shard = new TestShard()
     const id = operationId(1)
     shard.batchFields = { ceiling: timestamp(EXPIRY + SECOND) }

@@ -1,6 +1,6 @@
 /**
- * Drives one coordinator or recovery by hand: its actions are recorded as short texts, answers are
- * given by position.
+ * Drives one coordinator or recovery step by step. Its actions are recorded as short strings, and
+ * responses are supplied by participant index.
  */
 import assert from 'node:assert/strict'
 import { timestamp } from '../../src/base/ids.ts'
@@ -48,21 +48,21 @@ abstract class Script {
     return ticket
   }
 
-  /** What happened since the last call. */
+  /** Returns the actions recorded since the last call. */
   take(): string[] {
     const { log } = this
     this.log = []
     return log
   }
 
-  /** Time passes to the next moment at which the machine wants to be woken. */
+  /** Advances time to the machine's next wake-up. */
   wake(): string[] {
     this.nowMs = this.machine.wakeAtMs
     this.machine.tick(this.nowMs)
     return this.take()
   }
 
-  /** Wakes the machine, and answers nothing, until it ends. */
+  /** Keeps waking the machine, without responding, until it finishes. */
   wakeToTheEnd(): string[] {
     const seen: string[] = []
     for (let wakes = 0; !this.machine.over; wakes++) {
@@ -91,8 +91,8 @@ export class CoordinatorScript extends Script {
     this.machine.start(0)
   }
 
-  answer(index: number, answer: ParticipantAnswer): string[] {
-    this.machine.answer(this.nowMs, this.ticketOf(index), answer)
+  answer(index: number, response: ParticipantAnswer): string[] {
+    this.machine.answer(this.nowMs, this.ticketOf(index), response)
     return this.take()
   }
 }
@@ -115,8 +115,8 @@ export class RecoveryScript extends Script {
     start(this.machine)
   }
 
-  answer(index: number, answer: ParticipantAnswer, ticket = this.ticketOf(index)): string[] {
-    this.machine.answer(this.nowMs, ticket, answer)
+  answer(index: number, response: ParticipantAnswer, ticket = this.ticketOf(index)): string[] {
+    this.machine.answer(this.nowMs, ticket, response)
     return this.take()
   }
 }

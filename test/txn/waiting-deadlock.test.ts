@@ -1,7 +1,6 @@
 /**
- * Transactions that lock several keys on several shards, one prepare a shard, all at once and in
- * any order, beside one-entry commands. Whatever the order of events, the world never stops with
- * somebody still waiting.
+ * Simulates concurrent transactions that lock several keys on several shards in any order, with one
+ * prepare per shard, alongside single-entry commands. No order of events may end in a deadlock.
  */
 import assert from 'node:assert/strict'
 import {
@@ -31,7 +30,7 @@ interface Transaction {
   readonly id: OperationId
   readonly age: number
   readonly parts: Part[]
-  /** One entry: holds nothing, never dies. */
+  /** A single-entry command holds no locks and never dies. */
   readonly oneEntry: boolean
   state: 'running' | 'dying' | 'done'
 }
@@ -57,7 +56,7 @@ class LockWorld {
     for (let i = 0; i < count; i++) this.transactions.push(this.newTransaction(i))
   }
 
-  /** Runs until nothing can happen any more. */
+  /** Runs until no more events are possible. */
   run(): void {
     for (;;) {
       const possible = this.transactions.flatMap((transaction) => this.eventsOf(transaction))
@@ -110,8 +109,8 @@ class LockWorld {
   }
 
   /**
-   * A leader looks at a command: it lines up, or (a prepare) takes its locks, or (one entry) is
-   * over at once.
+   * A leader processes a command: it queues, takes its locks (a prepare), or completes immediately
+   * (a single entry).
    */
   private attempt(part: Part, waiter: Waiter<Part>): void {
     const shard = this.shards[part.shard]!
@@ -157,8 +156,8 @@ class LockWorld {
       const { key, holder } = lockBlock
       return { key, holder: { id: operationKey(holder.id), age: holder.age } }
     }
-    // Newcomers line up behind the transactions that wait already. One that goes on from a line has
-    // waited.
+    // New commands queue behind those already waiting. A command that leaves a queue has had its
+    // turn.
     if (waiter.arrival > 0) return undefined
     for (const key of [...part.writes, ...part.reads]) {
       const holder = shard.queues.lineHolder(DEFAULT_KEYSPACE, key)
@@ -176,8 +175,8 @@ class LockWorld {
   }
 
   /**
-   * Committed, or aborted after a death: all locks go. What still waits somewhere finds out when it
-   * goes on.
+   * The transaction has committed, or died and aborted, so all its locks are released. Its queued
+   * prepares notice when they proceed.
    */
   private end(transaction: Transaction): void {
     transaction.state = 'done'
@@ -201,7 +200,7 @@ class LockWorld {
 }
 
 describe('wait-die over several shards', () => {
-  it('never ends with somebody waiting, whatever locks are wanted in whatever order', () => {
+  it('never deadlocks, whatever locks are requested in whatever order', () => {
     let deaths = 0
     let waits = 0
     for (let seed = 1; seed <= RUNS; seed++) {
@@ -210,9 +209,9 @@ describe('wait-die over several shards', () => {
       deaths += world.deaths
       waits += world.waits
       const stuck = world.transactions.filter(({ state }) => state !== 'done')
-      assert.equal(stuck.length, 0, `seed ${seed}: ${stuck.length} transactions wait for ever`)
+      assert.equal(stuck.length, 0, `seed ${seed}: ${stuck.length} transactions wait forever`)
       for (const shard of world.shards) {
-        assert.equal(shard.queues.size, 0, `seed ${seed}: somebody is left in line`)
+        assert.equal(shard.queues.size, 0, `seed ${seed}: a command is still queued`)
         assert.ok(shard.locks.isEmpty, `seed ${seed}: a lock is left`)
       }
     }

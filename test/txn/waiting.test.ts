@@ -4,7 +4,7 @@ import { Waiter, WaitQueues, type WaitHolder } from '../../src/txn/waiting.ts'
 
 const LIMITS = { waitersMax: 100, bytesMax: 10_000 }
 
-/** Names are ids; a number is a prepare's age, undefined means a command of one log entry. */
+/** `name` is the id. `age` is a prepare's age; undefined means a single-entry command. */
 function waiter(name: string, age?: number, bytes = 1, deadlineMs = 1_000): Waiter<string> {
   return new Waiter(name, name, age === undefined ? undefined : timestamp(age), bytes, deadlineMs)
 }
@@ -38,10 +38,10 @@ class Lines {
   }
 }
 
-describe('waiting in line', () => {
+describe('lock wait queues', () => {
   const H = holder('h', 100)
 
-  it('lets one-entry commands go on together, in the order in which they came', () => {
+  it('releases single-entry commands together, in arrival order', () => {
     const lines = new Lines()
     for (const name of ['a', 'b', 'c']) assert.equal(lines.wait(waiter(name), 'k', H), 'waiting')
     assert.deepEqual(lines.ready(), [])
@@ -50,7 +50,7 @@ describe('waiting in line', () => {
     assert.deepEqual(lines.release('h'), [])
   })
 
-  it('stops behind the first prepare, which the rest then waits for', () => {
+  it('stops after the first prepare, which the rest then waits for', () => {
     const lines = new Lines()
     lines.wait(waiter('a'), 'k', H)
     lines.wait(waiter('p', 50), 'k', H)
@@ -62,7 +62,7 @@ describe('waiting in line', () => {
     assert.equal(lines.lineHolder('k'), undefined)
   })
 
-  it('lets a repeated prepare go on with the first copy, instead of waiting for itself', () => {
+  it('releases a duplicate prepare with the first copy, so that it does not wait for itself', () => {
     const lines = new Lines()
     const again = new Waiter('p again', 'p', timestamp(50), 1, 1_000)
     lines.wait(waiter('p', 50), 'k', H)
@@ -73,7 +73,7 @@ describe('waiting in line', () => {
     assert.equal(lines.queues.size, 0)
   })
 
-  it('moves only the lines of the holder that ended, oldest arrival first over several lines', () => {
+  it("advances only the finished holder's queues, in arrival order across queues", () => {
     const lines = new Lines()
     lines.wait(waiter('a'), 'k2', H)
     lines.wait(waiter('b'), 'k1', H)
@@ -83,7 +83,7 @@ describe('waiting in line', () => {
     assert.equal(lines.queues.size, 1)
   })
 
-  it('takes a command that comes back to its old place', () => {
+  it('returns a command to its old position', () => {
     const lines = new Lines()
     const [a, p] = [waiter('a'), waiter('p', 50)]
     lines.wait(a, 'k', H)
@@ -96,7 +96,7 @@ describe('waiting in line', () => {
     assert.deepEqual(lines.release('p'), ['b'])
   })
 
-  it('gives the old place back even if the line was empty meanwhile', () => {
+  it('restores the old position even if the queue was empty in the meantime', () => {
     const lines = new Lines()
     const a = waiter('a')
     lines.wait(a, 'k', H)
@@ -106,7 +106,7 @@ describe('waiting in line', () => {
     assert.deepEqual(lines.release('h2'), ['a', 'b'])
   })
 
-  it('moves a line whose prepare went on but then waits elsewhere', () => {
+  it('advances a queue whose prepare proceeded but then waits elsewhere', () => {
     const lines = new Lines()
     const p = waiter('p', 50)
     lines.wait(p, 'k1', H)
@@ -116,22 +116,22 @@ describe('waiting in line', () => {
     assert.deepEqual(lines.ready(), ['b'])
   })
 
-  it('refuses a command that waits already', () => {
+  it('throws for a command that is already queued', () => {
     const lines = new Lines()
     const a = waiter('a')
     lines.wait(a, 'k1', H)
-    assert.throws(() => lines.wait(a, 'k2', H), /two lines/)
+    assert.throws(() => lines.wait(a, 'k2', H), /is already queued/)
   })
 
   describe('wait-die', () => {
-    it('lets a prepare die that is younger than the holder, and wait if it is older', () => {
+    it('kills a prepare that is younger than the holder, and queues one that is older', () => {
       const lines = new Lines()
       assert.equal(lines.wait(waiter('young', 101), 'k', H), 'dies')
       assert.equal(lines.lineHolder('k'), undefined)
       assert.equal(lines.wait(waiter('old', 99), 'k', H), 'waiting')
     })
 
-    it('looks at everyone ahead in line, not only at the holder', () => {
+    it('checks all prepares ahead in the queue, not only the holder', () => {
       const lines = new Lines()
       lines.wait(waiter('p', 50), 'k', H)
       lines.wait(waiter('a'), 'k', H)
@@ -139,20 +139,20 @@ describe('waiting in line', () => {
       assert.equal(lines.wait(waiter('r', 40), 'k', H), 'waiting')
     })
 
-    it('decides equal ages by id', () => {
+    it('breaks ties between equal ages by id', () => {
       const lines = new Lines()
       assert.equal(lines.wait(waiter('a', 100), 'k', H), 'waiting')
       assert.equal(lines.wait(waiter('z', 100), 'k', H), 'dies')
     })
 
-    it('never lets a one-entry command die, nor anyone because of one', () => {
+    it('never kills a single-entry command, nor a prepare because of one', () => {
       const lines = new Lines()
       assert.equal(lines.wait(waiter('a'), 'k', holder('ancient', 1)), 'waiting')
       assert.equal(lines.wait(waiter('p', 99), 'k', H), 'waiting')
       assert.deepEqual(lines.dead(), [])
     })
 
-    it('looks again when another transaction holds the line', () => {
+    it('rechecks the queue when its holder changes', () => {
       const lines = new Lines()
       lines.wait(waiter('p', 50), 'k', H)
       lines.wait(waiter('a'), 'k', H)
@@ -164,7 +164,7 @@ describe('waiting in line', () => {
       assert.deepEqual(lines.release('q'), ['b'])
     })
 
-    it('looks again at those behind a prepare that comes back before them', () => {
+    it('rechecks the prepares behind one that returns to its old position', () => {
       const lines = new Lines()
       const p = waiter('p', 50)
       lines.wait(p, 'k', H)
@@ -174,7 +174,7 @@ describe('waiting in line', () => {
       assert.deepEqual(lines.dead(), ['q'])
     })
 
-    it('remembers the oldest ahead when others leave the line', () => {
+    it('tracks the oldest prepare ahead when others leave the queue', () => {
       const lines = new Lines()
       const [p, q] = [waiter('p', 50), waiter('q', 40)]
       lines.wait(p, 'k', H)
@@ -187,7 +187,7 @@ describe('waiting in line', () => {
   })
 
   describe('bounds', () => {
-    it('turns newcomers away beyond the count', () => {
+    it('rejects new commands beyond the count limit', () => {
       const lines = new Lines()
       for (let i = 0; i < LIMITS.waitersMax; i++) lines.wait(waiter(`w${i}`), `k${i % 7}`, H)
       assert.equal(lines.wait(waiter('more'), 'k', H), 'overloaded')
@@ -195,7 +195,7 @@ describe('waiting in line', () => {
       assert.equal(lines.queues.size, LIMITS.waitersMax)
     })
 
-    it('turns newcomers away beyond the bytes, but not one that comes back', () => {
+    it('rejects new commands beyond the byte limit, but not a returning one', () => {
       const lines = new Lines()
       const a = waiter('a', undefined, 6_000)
       lines.wait(a, 'k', H)
@@ -206,7 +206,7 @@ describe('waiting in line', () => {
       assert.equal(lines.queues.bytes, 12_000)
     })
 
-    it('hands out those whose deadline has come, and nobody early', () => {
+    it('returns the commands whose deadline has passed, and none early', () => {
       const lines = new Lines()
       lines.wait(waiter('late', undefined, 1, 500), 'k1', H)
       lines.wait(waiter('a', undefined, 1, 700), 'k1', H)
@@ -221,7 +221,7 @@ describe('waiting in line', () => {
       assert.deepEqual(lines.release('h'), ['a'])
     })
 
-    it('hands everyone out when the replica no longer leads', () => {
+    it('returns all commands when the replica loses leadership', () => {
       const lines = new Lines()
       lines.wait(waiter('a'), 'k1', H)
       lines.wait(waiter('b'), 'k2', holder('h2', 1))
