@@ -1,12 +1,15 @@
 /**
- * A shard's descriptor: its id, its tokens, the places of its replicas, and its epoch.
- * The shard's own replicated state holds the truth; placement and gateways hold copies that may
- * trail, told apart by the epoch.
+ * The shard descriptor: a shard's id, token range, replica locations and epoch. The authoritative
+ * copy is in the shard's own replicated state. Placement and gateways hold copies that may be
+ * stale, which the epoch reveals.
  *
- * Descriptors are plain immutable JSON. Invariants (checked by `descriptorProblem` at every edge):
- * the range is not empty and does not wrap; replica ids are unique and below `nextReplica`, which
- * never falls, so no id is used twice in a shard's life (docs/design/02-raft.md "Replica ids"); a
- * node holds at most one replica of a shard.
+ * Descriptors are immutable plain JSON. `descriptorProblem` checks these invariants wherever one is
+ * decoded:
+ *
+ * - The range is not empty and does not wrap.
+ * - Replica ids are unique and below `nextReplica`, which never decreases, so a shard never reuses
+ *   an id.
+ * - A node holds at most one replica of a shard.
  */
 import { assert } from '../base/assert.ts'
 import type { NodeId, ReplicaId, ShardId, Token } from '../base/ids.ts'
@@ -19,22 +22,25 @@ export interface TokenRange {
   readonly end: number
 }
 
-/** Both counters only rise: `config` with every membership change, `range` with every split. */
+/**
+ * Two monotonic counters: `config` increases with every membership change, `range` with every
+ * split.
+ */
 export interface Epoch {
   readonly config: number
   readonly range: number
 }
 
-/** Ids and epoch counters stay below 2^31, so that maps can keep them in 32-bit columns. */
+/** Ids and epoch counters stay below 2^31, so that shard maps can store them in 32-bit columns. */
 const COUNT_MAX = 2 ** 31 - 1
-/** Maps keep the role in the two bits that are left. */
+/** Largest replica id. Shard maps store the role in the two remaining bits. */
 const REPLICA_MAX = 2 ** 30 - 1
 const REPLICAS_MAX = 64
 
 /**
- * What a replica is in its shard's membership. While voters are exchanged the membership is joint:
- * an `incoming` voter counts in the new half only, an `outgoing` one in the old half only, and a
- * `voter` in both.
+ * A replica's role in its shard's Raft membership. During joint consensus, an `incoming` voter
+ * belongs only to the new configuration, an `outgoing` voter only to the old one, and a `voter` to
+ * both.
  */
 export type ReplicaRole = 'voter' | 'learner' | 'incoming' | 'outgoing'
 
@@ -50,15 +56,15 @@ export interface Descriptor {
   readonly shard: ShardId
   readonly range: TokenRange
   readonly epoch: Epoch
-  /** All members. At creation in order of preference: the first is the intended leader. */
+  /** All members. A new shard lists them in order of leader preference. */
   readonly replicas: readonly ReplicaPlace[]
-  /** Names the history; a restore or a quorum recovery starts a new one. */
+  /** Identifies the shard's history. A restore or a quorum recovery starts a new incarnation. */
   readonly incarnation: string
-  /** The next replica id to allot. */
+  /** The next replica id to allocate. */
   readonly nextReplica: number
   /**
-   * Whether every earlier membership is left for good: no majority of one believes in it any more,
-   * not even after a restart. Only then may replicas be destroyed that are not in this one.
+   * Whether the membership is finalized: no majority of an earlier membership can still act on it,
+   * even after a restart. Only then is it safe to destroy replicas that are no longer members.
    */
   readonly settled: boolean
 }
@@ -71,23 +77,26 @@ export function rangesOverlap(a: TokenRange, b: TokenRange): boolean {
   return a.start < b.end && b.start < a.end
 }
 
-/** Whether voters are being exchanged. */
+/** Whether the shard is in joint consensus. */
 export function isJointMembership({ replicas }: Pick<Descriptor, 'replicas'>): boolean {
   return replicas.some(({ role }) => role === 'incoming' || role === 'outgoing')
 }
 
-/** The epoch after one more change of the members. */
+/** The epoch after one more membership change. */
 export function nextConfig({ epoch }: Pick<Descriptor, 'epoch'>): Epoch {
   return { config: epoch.config + 1, range: epoch.range }
 }
 
-/** The descriptor once the log shows that every earlier membership is left for good. */
+/** The descriptor after its membership has been finalized. */
 export function settledDescriptor(before: Descriptor): Descriptor {
-  assert(!isJointMembership(before), () => `shard ${before.shard} settles while it is joint`)
+  assert(
+    !isJointMembership(before),
+    () => `shard ${before.shard} cannot finalize a joint membership`,
+  )
   return { ...before, epoch: nextConfig(before), settled: true }
 }
 
-/** Whether a replica of this role has a vote, in either half of a joint membership. */
+/** Whether a replica with this role votes, in either configuration of a joint membership. */
 export function isVoting(role: ReplicaRole): boolean {
   return role !== 'learner'
 }
@@ -99,8 +108,8 @@ export function replicaOn(descriptor: Descriptor, node: NodeId): ReplicaPlace | 
 
 /**
  * Whether `candidate` is a later state of the same shard than `known`. Two epochs of one history
- * are always ordered, as each change raises one counter and lowers none; of two that are not
- * ordered neither supersedes the other.
+ * are always ordered, because each change increases one counter and decreases neither. If two
+ * epochs are not ordered, neither supersedes the other.
  */
 export function epochSupersedes(candidate: Epoch, known: Epoch): boolean {
   return (
@@ -115,7 +124,8 @@ export function sameEpoch(a: Epoch, b: Epoch): boolean {
 }
 
 /**
- * What is wrong with a descriptor that came over an edge, as a phrase; undefined when nothing is.
+ * Validates a descriptor from the network or from disk. Returns the problem as a phrase, or
+ * undefined if it is valid.
  */
 export function descriptorProblem(descriptor: Descriptor): string | undefined {
   const { shard, range, epoch, replicas, incarnation, nextReplica, settled } = descriptor
@@ -126,8 +136,8 @@ export function descriptorProblem(descriptor: Descriptor): string | undefined {
   if (range.start >= range.end) return `range ${shown(range.start)}–${shown(range.end)} is empty`
   if (!isCount(epoch.config) || !isCount(epoch.range)) return 'an epoch counter is out of range'
   if (typeof incarnation !== 'string' || incarnation === '') return 'the incarnation is empty'
-  if (replicas.length === 0) return 'there is no replica'
-  if (replicas.length > REPLICAS_MAX) return `there are ${replicas.length} replicas`
+  if (replicas.length === 0) return 'there are no replicas'
+  if (replicas.length > REPLICAS_MAX) return `there are too many replicas (${replicas.length})`
   if (!isCount(nextReplica) || nextReplica > REPLICA_MAX) {
     return `next replica id ${shown(nextReplica)} is out of range`
   }
@@ -140,12 +150,12 @@ export function descriptorProblem(descriptor: Descriptor): string | undefined {
     if (!isCount(node) || node < 1) return `node id ${shown(node)} is out of range`
     if (replicaIds.has(replica)) return `replica ${shown(replica)} appears twice`
     if (nodes.has(node)) return `node ${shown(node)} holds two replicas`
-    if (!REPLICA_ROLES.includes(role)) return `replica ${shown(replica)} has no known role`
+    if (!REPLICA_ROLES.includes(role)) return `replica ${shown(replica)} has an unknown role`
     replicaIds.add(replica)
     nodes.add(node)
   }
-  if (typeof settled !== 'boolean') return 'it does not say whether it is settled'
-  if (settled && isJointMembership(descriptor)) return 'a joint membership is never settled'
+  if (typeof settled !== 'boolean') return 'the field "settled" is not a boolean'
+  if (settled && isJointMembership(descriptor)) return 'a joint membership cannot be finalized'
   return undefined
 }
 

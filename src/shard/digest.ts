@@ -1,12 +1,12 @@
 /**
- * Fingerprints of a shard's replicated state: replicas with one applied index must have equal ones
- * (11, invariant SM).
+ * Digests of a shard's replicated state. Replicas at the same applied index must have equal digests
+ * (Raft's state machine safety).
  *
- * Two halves. `stateDigest` covers what a machine holds in memory. `VersionsDigest` covers heads
- * and history, which only the engine has whole: feed it the rows of `versionRanges`, read from an
- * engine snapshot of a replica that has written everything. Collected versions do not count, as
- * replicas delete their bytes at different times; neither do segments, nor which versions share a
- * row of history.
+ * `stateDigest` covers the state that a machine holds in memory. `VersionsDigest` covers heads and
+ * history, which are complete only in the engine: pass it the rows of `versionRanges`, read from an
+ * engine snapshot of a fully flushed replica. The digests ignore what legitimately differs between
+ * replicas: garbage-collected versions (replicas delete them at different times), segment numbers,
+ * and how versions are grouped into history rows.
  */
 import { xxh64 } from '@node-rs/xxhash'
 import { ByteWriter } from '../base/bytes.ts'
@@ -33,7 +33,7 @@ import { segment, timestamp } from '../base/ids.ts'
 const NEVER = timestamp(0)
 
 /**
- * 16 hexadecimal digits.
+ * Returns the digest as 16 hexadecimal digits.
  * @internal for the simulator, which compares replicas
  */
 export function stateDigest(machine: ShardMachine): string {
@@ -42,7 +42,7 @@ export function stateDigest(machine: ShardMachine): string {
   const writer = new ByteWriter(4096)
   const meta: MetaRow = {
     ...state.meta(),
-    // Of this replica alone.
+    // These fields are local to the replica, so they are excluded.
     segment: segment(0),
     closed: { timestamp: timestamp(0), index: 0 },
     garbageLists: 0,
@@ -61,7 +61,9 @@ export function stateDigest(machine: ShardMachine): string {
   return hex(xxh64(writer.view()))
 }
 
-/** Engine ranges of all versions of a replica, in the order that `VersionsDigest` wants. */
+/**
+ * The engine key ranges of all versions of a replica, in the order that `VersionsDigest` expects.
+ */
 export function versionRanges(meta: MetaRow): KeyBounds[] {
   const { segment: own, descriptor } = meta
   const keyspaces = [...meta.gcPoints.keys()].sort((a, b) => a - b)
@@ -73,12 +75,15 @@ export class VersionsDigest {
   private readonly meta: MetaRow
   private hash = 0n
 
-  /** @param meta the replica's, as of the same engine snapshot as the rows */
+  /** @param meta the replica's `meta` row, from the same engine snapshot as the rows */
   constructor(meta: MetaRow) {
     this.meta = meta
   }
 
-  /** Rows in order, and joined (rows/large-rows.ts); any number at a time. */
+  /**
+   * Adds any number of rows. They must be in key order, with large-value pointers resolved
+   * (rows/large-rows.ts).
+   */
   add(rows: readonly Row[]): void {
     for (const row of rows) {
       if (isHeadKey(row.key)) this.addHead(row)
@@ -86,7 +91,7 @@ export class VersionsDigest {
     }
   }
 
-  /** 16 hexadecimal digits, of everything added so far. */
+  /** The digest of all rows added so far, as 16 hexadecimal digits. */
   value(): string {
     return hex(this.hash)
   }

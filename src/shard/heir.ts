@@ -1,7 +1,8 @@
 /**
- * How a shard begins that takes the place of one without a majority (docs/design/06-placement.md
- * "Lost majority"): with all that one replica of that one had applied. Its versions stay where they
- * are, as the heir takes over the segment. Rows that carry the shard's id are copied.
+ * The initial state of a replacement shard, which takes over the tokens of a shard that has
+ * permanently lost its quorum. It starts from everything that one surviving replica had applied.
+ * Versions stay in place, because the replacement takes over that replica's segment. Rows whose
+ * keys contain the shard id are copied.
  */
 import type { ShardId, Timestamp } from '../base/ids.ts'
 import type { Descriptor, TokenRange } from './descriptor.ts'
@@ -12,8 +13,9 @@ import type { MetaRow } from './state/meta-row.ts'
 const OWN_TABLES = ['prepared', 'outcomes', 'marks', 'conflicts', 'garbage'] as const
 
 /**
- * The heir's `meta` row.
- * @param at above every stamp that the lost shard gave: the heir stamps above it
+ * The replacement shard's `meta` row.
+ * @param at a timestamp above all that the lost shard assigned; the replacement assigns only higher
+ *   ones
  */
 export function heirMeta(lost: MetaRow, heir: Descriptor, at: Timestamp): MetaRow {
   return {
@@ -31,19 +33,22 @@ export function heirMeta(lost: MetaRow, heir: Descriptor, at: Timestamp): MetaRo
   }
 }
 
-/** The replica may have missed a split: then the rest of its tokens are another shard's. */
+/**
+ * The surviving replica may have missed a split, in which case part of its range now belongs to
+ * another shard.
+ */
 function heirUsage({ usage, descriptor }: MetaRow, heir: Descriptor): MetaRow['usage'] {
   const share = widthOf(heir.range) / widthOf(descriptor.range)
   if (share === 1) return usage
   return new Map([...usage].map(([keyspace, use]) => [keyspace, use.divide(share)]))
 }
 
-/** The rows that carry the shard's id, table by table. */
+/** The key ranges of the rows whose keys contain the shard id, one per table. */
 export function ownRowsOf({ segment }: Pick<MetaRow, 'segment'>, shard: ShardId): KeyBounds[] {
   return OWN_TABLES.map((table) => shardTableBounds(table, segment, shard))
 }
 
-/** Versions of the lost shard that are not the heir's. */
+/** The key ranges of the lost shard's versions outside the replacement's token range. */
 export function versionsOutside(lost: MetaRow, { range }: Descriptor): KeyBounds[] {
   const { segment, descriptor, gcPoints } = lost
   const outside = [

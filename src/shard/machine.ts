@@ -1,23 +1,22 @@
 /**
- * The replicated key-value state machine of one shard (docs/design/01-architecture.md
- * "Deterministic cores"; docs/design/03-storage.md "Applying and durability";
- * docs/design/05-transactions.md). Committed log entries go in, in order; answers and released
- * locks come out; rows for the engine are collected with `seal`. Synchronous and deterministic: the
- * same entries make the same state and the same answers on every replica, whatever each of them has
- * cached.
+ * The replicated MVCC key-value state machine of one shard. It takes committed Raft entries in
+ * order and returns replies and released locks. It does no I/O and is synchronous and
+ * deterministic: the same entries produce the same state and the same replies on every replica,
+ * whatever each has cached.
  *
- * How the shell drives it:
- * - `apply` each entry. If it answers `needs`, nothing has happened: read the named rows, `fill`
- *   them, `apply` again. `missingHeads` says early which heads an entry will need, for fetching
- *   them for many shards at once.
- * - `seal` puts all rows that changed since the last seal into an engine batch: every head once,
- *   however often it changed, and always the `meta` row with the applied index. When the engine has
- *   the batch, `cleanUpTo` its number. Until then the changed rows stay in memory, and reads find
- *   them there.
- * - Reads on the leader: `getNewest`, `getAt`, `planScan`, `confirm`.
+ * The server drives it as follows:
  *
- * The file is long because it is the shell's only way to a shard. Most methods pass a call on to
- * the room that answers it.
+ * - Call `apply` for each entry. If it returns `needs`, nothing has changed: read the listed rows,
+ *   `fill` them and call `apply` again. `missingHeads` reports early which heads an entry will
+ *   need, so that they can be prefetched for many shards at once.
+ * - `stage` adds all rows that changed since its last call to an engine write batch: each head
+ *   once, however often it changed, and always the `meta` row with the applied index. When the
+ *   engine has written the batch, call `cleanUpTo` with its sequence number. Until then the changed
+ *   rows stay in memory, where reads find them.
+ * - Serve reads with `getNewest`, `getAt`, `planScan` and `confirm`.
+ *
+ * The file is long because this class is the server's only interface to a shard. Most methods
+ * delegate to a subdirectory.
  */
 import { assert } from '../base/assert.ts'
 import {
@@ -80,20 +79,20 @@ import type { KeyspaceUse } from './state/usage.ts'
 export type ApplyResult =
   | {
       readonly kind: 'applied'
-      /** One per command of the entry, in order. */
+      /** One reply per command of the entry, in order. */
       readonly replies: readonly CommandReply[]
       readonly released: readonly ReleasedLocks[]
       /**
-       * The other half, as of this entry, if the entry split the shard. The shell decides whether a
-       * replica begins with it, as the node may have one already. What the parent's segment has of
-       * those tokens is the child's from now on.
+       * The right-hand shard as of this entry, if the entry split the shard. The caller decides
+       * whether to start a replica from it, because the node may already have one. From now on the
+       * segment's rows in that token range belong to the child.
        */
       readonly child?: ShardMachine | undefined
     }
-  /** Nothing has happened: `fill` this, then apply the entry again. */
+  /** Nothing has changed. `fill` this fetch, then apply the entry again. */
   | { readonly kind: 'needs'; readonly fetch: RowFetch }
 
-/** Where a new shard's history begins. */
+/** The initial state of a new shard. */
 export interface NewShard {
   readonly segment: Segment
   readonly descriptor: Descriptor
@@ -106,7 +105,7 @@ const NEVER = timestamp(0)
 const NOTHING_APPLIED: ApplyResult = { kind: 'applied', replies: [], released: [] }
 const STALE_EPOCH: CommandReply = { kind: 'stale-epoch' }
 
-/** A replica keeps the rows of these tables in memory. */
+/** Tables whose rows a replica loads at startup. */
 const LOADED_TABLES = ['prepared', 'outcomes', 'marks', 'conflicts'] as const
 
 export class ShardMachine {
@@ -118,7 +117,7 @@ export class ShardMachine {
     this.state = state
   }
 
-  /** A shard without any history. Its first `seal` writes the rows that make it exist. */
+  /** Creates an empty shard. It exists on disk once the batch of its first `stage` is written. */
   static empty(shard: NewShard, caches: HeadCacheBudget): ShardMachine {
     const meta: MetaRow = {
       ...shard,
@@ -138,21 +137,21 @@ export class ShardMachine {
     return new ShardMachine(new ShardState(meta, caches))
   }
 
-  /** Engine ranges to read in full, in this order, for `load`. */
+  /** The engine key ranges to read completely, in this order, for `load`. */
   static loadBounds(shard: ShardId, segment: Segment): readonly KeyBounds[] {
     return LOADED_TABLES.map((table) => shardTableBounds(table, segment, shard))
   }
 
-  /** The tables that `loadBounds` are parts of, in the same order. */
+  /** The whole tables that contain the ranges of `loadBounds`, in the same order. */
   static loadTables(): readonly KeyBounds[] {
     return LOADED_TABLES.map(tableBounds)
   }
 
   /**
-   * A replica as its rows in the engine say.
+   * Loads a replica from its rows in the engine.
    * @param meta value of the shard's `meta` row
-   * @param tables rows of each of `loadBounds`
-   * @throws MalformedBytes when a row is damaged
+   * @param tables the rows of each range of `loadBounds`
+   * @throws MalformedBytes if a row is corrupt
    */
   static load(
     meta: Uint8Array,
@@ -196,24 +195,27 @@ export class ShardMachine {
     return this.state.appliedTerm
   }
 
-  /** Greatest stamp in the applied log. */
+  /** Highest write timestamp in the applied log. */
   get lastStamp(): Timestamp {
     return this.state.lastStamp
   }
 
-  /** Greatest commit timestamp in the applied log: stamps must be above it. */
+  /** Highest commit timestamp in the applied log. New write timestamps must be above it. */
   get clockFloor(): Timestamp {
     return this.state.clockFloor
   }
 
-  /** Timestamp reads may be served up to here; a new leader stamps above it. Never falls. */
+  /**
+   * The read-timestamp bound. Reads may be served at timestamps up to it, and a new leader assigns
+   * write timestamps above it. It never decreases.
+   */
   get ceiling(): Timestamp {
     return this.state.ceiling
   }
 
   /**
-   * This replica may serve snapshot and stale reads up to here, also when it does not lead
-   * (docs/design/05-transactions.md "Closed timestamps").
+   * The closed timestamp: this replica may serve snapshot and stale reads up to it, even as a
+   * follower.
    */
   get closedUpTo(): Timestamp {
     const { closed, appliedIndex, ceiling } = this.state
@@ -221,14 +223,14 @@ export class ShardMachine {
   }
 
   /**
-   * What was acknowledged at or below this may be missing, as an earlier majority was lost; 0 =
-   * nothing is.
+   * When this shard replaced one that had lost its quorum. Writes acknowledged at or below this
+   * timestamp may be missing. 0 = no data was lost.
    */
   get beganAnewAt(): Timestamp {
     return this.state.beganAnewAt
   }
 
-  /** The shard whose place this one took; 0 = there was none. */
+  /** The shard that this one replaced; 0 = none. */
   get replaces(): ShardId | 0 {
     return this.state.replaces
   }
@@ -237,7 +239,9 @@ export class ShardMachine {
     return this.state.prepared.locks
   }
 
-  /** Bytes of keys and values that retention or dropped keyspaces took since this was made. */
+  /**
+   * Bytes of keys and values freed by MVCC GC and dropped keyspaces since this object was created.
+   */
   get collectedBytes(): number {
     return this.state.collectedBytes
   }
@@ -247,29 +251,32 @@ export class ShardMachine {
     return this.state.outcomes.bytes
   }
 
-  /** Whether the command's low-water mark would take records out of the outcome table. */
+  /** Whether the command's low-water mark would remove records from the outcome table. */
   relievesOutcomes(command: Command): boolean {
     return 'lowWater' in command && this.state.outcomes.isRelievedBy(command.id, command.lowWater)
   }
 
-  /** Whether the keyspace is known here to be dropped. */
+  /** Whether this shard has applied the drop of the keyspace. */
   wasDropped(keyspace: KeyspaceId): boolean {
     return this.state.dropped.has(keyspace)
   }
 
-  /** Keyspaces that have, or had, something here. */
+  /** The keyspaces that have or had data in this shard. */
   keyspaces(): IterableIterator<KeyspaceId> {
     return this.state.usage.keys()
   }
 
-  /** What each keyspace has in this shard, in no particular order. */
+  /** The usage of each keyspace in this shard, in no particular order. */
   *usage(): Generator<KeyspaceUse> {
     for (const [keyspace, { keys, bytes, historyBytes }] of this.state.usage) {
       yield { keyspace, keys, bytes, historyBytes }
     }
   }
 
-  /** As `usage`, without the values that have expired by `now`, and when more of them will have. */
+  /**
+   * Like `usage`, but counts values that have expired by `now` as history. `changesAt` is when
+   * further values expire.
+   */
   liveUsage(now: number): { readonly usage: KeyspaceUse[]; readonly changesAt: number } {
     const usage: KeyspaceUse[] = []
     let earliest = Infinity
@@ -281,31 +288,29 @@ export class ShardMachine {
     return { usage, changesAt: earliest }
   }
 
-  /**
-   * Keyspaces with the least GC point that takes something off their counts; Infinity = no point
-   * does.
-   */
+  /** For each keyspace, the lowest GC point that would reduce its usage; Infinity if none would. */
   *countsDue(): Generator<[KeyspaceId, number]> {
     for (const [keyspace, usage] of this.state.usage) yield [keyspace, usage.nextPoint]
   }
 
-  /** About how many rows of versions the next `seal` will write. */
+  /** Approximate number of version rows that the next `stage` will write. */
   get unsealedRows(): number {
     return this.state.heads.unsealedRows
   }
 
-  /** About how many bytes their values have. */
+  /** Approximate bytes of the values in those rows. */
   get unsealedBytes(): number {
     return this.state.heads.unsealedBytes
   }
 
-  /** 0 = nothing of the keyspace was ever collected: every time can be read. */
+  /** The keyspace's GC point. 0 = nothing has been collected, so every timestamp is readable. */
   gcPoint(keyspace: KeyspaceId): Timestamp {
     return this.state.gcPoint(keyspace)
   }
 
   /**
-   * Whether time alone will free memory or disk: superseded versions, their counts, or outcomes.
+   * Whether there is state that expires with time alone: superseded versions, their usage counts,
+   * or outcomes.
    */
   get hasLeftovers(): boolean {
     const { garbage, inherits } = this.state
@@ -314,52 +319,54 @@ export class ShardMachine {
     return false
   }
 
-  /** Shards of whose garbage lists this replica has not copied its part yet. */
+  /** Parent shards from whose garbage lists this replica has yet to copy its own part. */
   get inherits(): readonly ShardId[] {
     return this.state.inherits
   }
 
-  /** The parts are copied. */
+  /** Call when the parents' garbage lists have been copied. */
   inherited(): void {
     this.state.inherits = []
     this.state.garbage.lookAgain()
   }
 
-  /** What was collected and is still in the engine. */
+  /** Tracks rows that are collected but still in the engine. */
   get garbage(): Garbage {
     return this.state.garbage
   }
 
   /**
-   * When the last outcome expires, in shard time; 0 = the table is empty. A commit that waits to be
-   * forgotten stays longer.
+   * When the last outcome expires, in shard time; 0 = the table is empty. A commit that awaits its
+   * `forget` stays longer.
    */
   get outcomesUntil(): Timestamp {
     return this.state.outcomes.latestExpiry
   }
 
-  /** Whether a command of this id was applied here: it has an outcome, or is prepared. */
+  /** Whether a command with this id was applied here, that is, it has an outcome or is prepared. */
   isRecorded(id: OperationId): boolean {
     const { prepared, outcomes, lastStamp } = this.state
     return prepared.find(id) !== undefined || outcomes.find(id, lastStamp) !== undefined
   }
 
-  /** Every promise whose outcome is not known here, for sweeps over overdue transactions. */
+  /**
+   * All prepare records whose outcome is not known here, for the recovery of overdue transactions.
+   */
   preparedRecords(): IterableIterator<PrepareRecord> {
     return this.state.prepared.all()
   }
 
   /**
-   * Cross-shard commits whose ids expired before `before` and whose `forget` has not come, at most
-   * `limit`.
+   * Up to `limit` cross-shard commits whose ids expired before `before` and that still await their
+   * `forget`.
    */
   unforgottenBefore(before: Timestamp, limit: number): UnforgottenCommit[] {
     return this.state.outcomes.unforgottenBefore(before, limit)
   }
 
   /**
-   * @internal The whole state, for the parts of the shard that do not apply entries: digests and
-   * snapshots.
+   * @internal The whole state, for the shard code that does not apply entries: digests and
+   *   snapshots.
    */
   get internals(): ShardState {
     return this.state
@@ -376,9 +383,10 @@ export class ShardMachine {
   }
 
   /**
-   * Takes the rows of a fetch: `values` of its `keys`, `ranges` of its `ranges`. After a read's
-   * fetch, ask again in the same turn, as the cache promises to keep rows only for the next entry.
-   * @throws MalformedBytes when a row is damaged
+   * Supplies the rows of a fetch: `values` for its `keys` and `ranges` for its `ranges`. After
+   * filling the fetch of a read, retry the read in the same event-loop turn, because the cache pins
+   * rows only for the next entry.
+   * @throws MalformedBytes if a row is corrupt
    */
   fill(
     fetch: RowFetch,
@@ -386,8 +394,14 @@ export class ShardMachine {
     ranges: readonly (readonly Row[])[],
   ): void {
     const { heads, incarnation } = this.state
-    assert(values.length === fetch.keys.length, 'a fetch filled with too few or too many values')
-    assert(ranges.length === fetch.ranges.length, 'a fetch filled with too few or too many ranges')
+    assert(
+      values.length === fetch.keys.length,
+      'a fetch was filled with the wrong number of values',
+    )
+    assert(
+      ranges.length === fetch.ranges.length,
+      'a fetch was filled with the wrong number of ranges',
+    )
     fetch.heads.forEach((place, i) => {
       const value = values[i]
       const version = value && decodeHead(value, incarnation)
@@ -407,9 +421,10 @@ export class ShardMachine {
   }
 
   /**
-   * Applies one committed entry; `batch` undefined = an entry without commands (a new leader's
-   * first). All or nothing. Effects stay in memory until `seal`.
-   * @param answers false = nobody gets the replies, so they lack the rows that were read
+   * Applies one committed entry atomically. Its effects stay in memory until `stage`. `batch` is
+   * undefined for an entry without commands, such as a new leader's first.
+   * @param needsReplies false if no caller waits for the replies, which then omit the rows that
+   *   were read
    */
   apply(index: number, term: number, batch: Batch | undefined, answers = true): ApplyResult {
     const { state } = this
@@ -434,12 +449,15 @@ export class ShardMachine {
       const stamp = timestamp(batch.stamp + i)
       state.lastStamp = stamp
       context.stamp = stamp
-      // Look again for each command: an earlier one of the entry may have split the shard.
+      // Check for each command, because an earlier command of the entry may have split the shard.
       if (!this.isCurrent(batch)) {
         replies.push(STALE_EPOCH)
         continue
       }
-      assert(stamp > state.clockFloor, () => `stamp ${stamp} is not above ${state.clockFloor}`)
+      assert(
+        stamp > state.clockFloor,
+        () => `write timestamp ${stamp} is not above commit timestamp ${state.clockFloor}`,
+      )
       const command = batch.commands[i]!
       replies.push(definitionOf(command).apply(context, command))
       context.logConflicts(command)
@@ -451,15 +469,15 @@ export class ShardMachine {
     return { kind: 'applied', replies, released: context.released, child }
   }
 
-  /** Whether the shard has the range under which the batch was made. */
+  /** Whether the batch was proposed under the shard's current range epoch. */
   private isCurrent({ rangeEpoch }: Batch): boolean {
     return rangeEpoch === this.state.descriptor.epoch.range
   }
 
-  /** A configuration change took effect with entry `index`. */
+  /** Applies the membership change of entry `index`. */
   applyMembership(index: number, term: number, descriptor: Descriptor, confState: ConfState): void {
     this.checkPosition(index, term)
-    assert(descriptor.shard === this.shard, 'a descriptor of another shard')
+    assert(descriptor.shard === this.shard, 'the descriptor belongs to another shard')
     this.state.descriptor = descriptor
     this.state.confState = confState
     this.advance(index, term)
@@ -467,13 +485,19 @@ export class ShardMachine {
 
   private checkPosition(index: number, term: number): void {
     const { appliedIndex, appliedTerm } = this.state
-    assert(index === appliedIndex + 1, () => `entry ${index} after ${appliedIndex}`)
-    assert(term >= appliedTerm, () => `term ${term} after ${appliedTerm}`)
+    assert(
+      index === appliedIndex + 1,
+      () => `entry ${index} does not follow applied index ${appliedIndex}`,
+    )
+    assert(term >= appliedTerm, () => `term ${term} is below applied term ${appliedTerm}`)
   }
 
   private checkBatch(batch: Batch): void {
     const { lastStamp } = this.state
-    assert(batch.stamp > lastStamp, () => `stamp ${batch.stamp} after ${lastStamp}`)
+    assert(
+      batch.stamp > lastStamp,
+      () => `write timestamp ${batch.stamp} is not above the previous one, ${lastStamp}`,
+    )
   }
 
   private advance(index: number, term: number): void {
@@ -488,14 +512,14 @@ export class ShardMachine {
 
   // ---- the engine -------------------------------------------------------------------------------
 
-  /** The `meta` row as `seal` would write it now. */
+  /** The `meta` row as `stage` would write it now. */
   metaBytes(): Buffer {
     return encodeMeta(this.state.meta())
   }
 
   /**
-   * From now on values of so many bytes get rows of their own (rows/large-rows.ts). A replica that
-   * has a rule keeps it.
+   * From now on, stores values of at least `bytes` bytes in separate rows (rows/large-rows.ts). Has
+   * no effect if the replica already has a threshold.
    */
   storeLargeFrom(bytes: number): void {
     const { state } = this
@@ -503,21 +527,22 @@ export class ShardMachine {
   }
 
   /**
-   * Puts every row that changed since the last call into `batch`, number `sequence`; numbers rise.
+   * Adds every row that changed since the last call to `batch`. `sequence` is the batch's number
+   * and must increase.
    */
   seal(sequence: number, batch: WriteBatch): void {
     sealRows(this.state, sequence, batch)
   }
 
   /**
-   * The replica of the shard that was split off does not begin with the versions that lie here: the
-   * next batch deletes them.
+   * Deletes the versions in `range` with the next batch. Call this after a split if the child's
+   * replica on this node does not start from them.
    */
   disown(range: TokenRange): void {
     this.state.disowned.push(range)
   }
 
-  /** The engine has all batches up to number `sequence`. */
+  /** Reports that the engine has written all batches up to `sequence`. */
   cleanUpTo(sequence: number): void {
     this.state.heads.cleanUpTo(sequence)
     this.state.garbage.written(sequence)
@@ -525,7 +550,7 @@ export class ShardMachine {
     this.state.conflicts.cleanUpTo(sequence)
   }
 
-  /** The replica goes: its memory is given back. */
+  /** Releases the replica's cache memory. */
   close(): void {
     this.state.heads.close()
   }
@@ -533,41 +558,47 @@ export class ShardMachine {
   // ---- reading ----------------------------------------------------------------------------------
 
   /**
-   * The newest versions, expiry judged at `now`; waits for every exclusive lock on the keys.
-   * @param fetched what an earlier call asked for, filled
+   * Reads the newest versions, evaluating expiry at `now`. Any exclusive lock on one of the keys
+   * blocks the read.
+   * @param fetched the filled fetch that an earlier call requested
    */
   getNewest(read: GetRead, rules: KeyspaceRules, now: Timestamp, fetched?: RowFetch): PointsResult {
     return newestPoints(this.state, read, rules, now, fetched)
   }
 
   /**
-   * The versions of snapshot time `read.at`; waits for exclusive locks with a prepare stamp at most
-   * that.
-   * @param fetched what an earlier call asked for, filled
+   * Reads the versions at snapshot timestamp `read.at`. Exclusive locks with a prepare timestamp at
+   * or below it block the read.
+   * @param fetched the filled fetch that an earlier call requested
    */
   getAt(read: GetRead, rules: KeyspaceRules, fetched?: RowFetch): PointsResult {
     return pointsAt(this.state, read, rules, fetched)
   }
 
-  /** A scan at snapshot time `at`. Take the engine's snapshot in the same turn. */
+  /**
+   * Plans a scan at snapshot timestamp `at`. Take the engine snapshot in the same event-loop turn.
+   */
   planScan(read: ScanRead, at: Timestamp): ScanPlanResult {
     return planScan(this.state, read, at)
   }
 
   /**
-   * Everything that is ever written at or below this is applied (docs/design/05-transactions.md
-   * "Watch").
+   * The resolved timestamp: every version that will ever be written at or below it has been
+   * applied.
    */
   get resolved(): Timestamp {
     return resolvedOf(this.state)
   }
 
-  /** Whether no version above `since` was ever written here. */
+  /** Whether no version above `since` has been written to this shard. */
   nothingSince(since: Timestamp): boolean {
     return nothingSince(this.state, since)
   }
 
-  /** Versions above `since`, from `position` on. Take the engine's snapshot in the same turn. */
+  /**
+   * Plans a catch-up scan for versions above `since`, starting at `position`. Take the engine
+   * snapshot in the same event-loop turn.
+   */
   planChanges(
     filter: ChangesFilter,
     since: Timestamp,
@@ -576,14 +607,15 @@ export class ShardMachine {
     return planChanges(this.state, filter, since, position)
   }
 
-  /** Apply tells `watcher` of every version that it makes a head; undefined ends that. */
+  /** Calls `watcher` for every version that apply makes a head. Pass undefined to unsubscribe. */
   watch(watcher: ((entry: HeadEntry, version: Version) => void) | undefined): void {
     this.state.watcher = watcher
   }
 
   /**
-   * Whether everything read is still the newest at `now` and nothing of it locked.
-   * @param fetched what an earlier call asked for, filled
+   * Checks that everything a read-only transaction has read is still the newest at `now` and is not
+   * locked.
+   * @param fetched the filled fetch that an earlier call requested
    */
   confirm(
     reads: readonly ReadCheck[],
@@ -595,15 +627,15 @@ export class ShardMachine {
     return confirmReads(this.state, { reads, ranges }, rules, now, fetched)
   }
 
-  /** The recent conflicts of a key. */
+  /** Plans a read of a key's recent conflicts. */
   planConflicts(read: ConflictsRead, rules: KeyspaceRules): ConflictsPlan {
     return planConflicts(this.state, read, rules)
   }
 
   /**
-   * What a command would have to wait for, as far as can be told before it is applied. A leader
-   * asks before it proposes, of the machine's own locks and of a table of prepares that it proposed
-   * and that are not applied yet.
+   * The lock that would block a command, as far as can be determined before apply. Before it
+   * proposes, the leader checks both the machine's own locks and the projected locks of prepares
+   * that are proposed but not yet applied.
    */
   lockedBy(
     command: Command,
@@ -614,8 +646,8 @@ export class ShardMachine {
   }
 
   /**
-   * A leader has promised to stamp nothing at or below `at` any more; it had proposed everything up
-   * to `index` by then.
+   * Records the leader's promise to assign no more timestamps at or below `at`. `index` was the
+   * last entry that it had proposed at that moment.
    */
   closeTimestamp(at: Timestamp, index: number): void {
     const { closed, appliedIndex } = this.state

@@ -1,11 +1,11 @@
 /**
- * How a shard's descriptor follows its Raft membership (docs/design/06-placement.md "Replacing a
- * replica"). The log entry of a change names only what changes, and both epochs that its leader
- * went by. Every replica computes the new descriptor when it applies the entry. If either epoch is
- * another one by then, the entry is void: a split, or another change, came between.
+ * Keeps a shard's descriptor in step with its Raft membership. A configuration-change entry
+ * contains only the delta and the two epoch counters that the leader saw, and every replica
+ * computes the new descriptor at apply. If either counter has changed by then, because a split or
+ * another change came first, the entry is a no-op.
  *
- * Voters are exchanged through a joint membership, which its leader leaves by itself. The entry
- * that leaves it carries nothing, as its descriptor follows from the joint one.
+ * Voters are replaced through joint consensus, which the leader leaves automatically. The entry
+ * that leaves it has no payload, because the new descriptor follows from the joint one.
  */
 import { assert } from '../base/assert.ts'
 import { ByteReader, ByteWriter } from '../base/bytes.ts'
@@ -15,15 +15,16 @@ import { isJointMembership, nextConfig, replicaOn, sameEpoch } from './descripto
 import type { Descriptor, Epoch, ReplicaPlace, ReplicaRole } from './descriptor.ts'
 
 export type MembershipChange =
-  /** The new replica gets the next replica id, and has no vote. */
+  /** Adds a non-voting replica with the next replica id. */
   | { readonly kind: 'add-learner'; readonly node: NodeId }
   | { readonly kind: 'remove-learner'; readonly replica: ReplicaId }
-  /** The learner `add` gets a vote, the voter `remove` goes. 0 = there is none. */
+  /** Promotes the learner `add` and removes the voter `remove`. Either may be 0, for none. */
   | { readonly kind: 'swap'; readonly add: ReplicaId | 0; readonly remove: ReplicaId | 0 }
 
 /**
- * Why the members do not allow the change, as a phrase; undefined when they do. It must not get
- * into the log then: every replica would fail when it applies it, and again after each start.
+ * Why the change is invalid for the current members, as a phrase, or undefined if it is valid. An
+ * invalid change must never be proposed: every replica would crash when applying it, and again
+ * after each restart.
  */
 export function changeProblem(
   descriptor: Descriptor,
@@ -35,19 +36,21 @@ export function changeProblem(
     case 'add-learner':
       return change.node > 0 && replicaOn(descriptor, change.node) === undefined
         ? undefined
-        : `node ${change.node} can get no replica`
+        : `node ${change.node} is invalid or already has a replica`
     case 'remove-learner':
-      return isA('learner', change.replica) ? undefined : `replica ${change.replica} is no learner`
+      return isA('learner', change.replica)
+        ? undefined
+        : `replica ${change.replica} is not a learner`
     case 'swap': {
       const { add, remove } = change
-      if (add === 0 && remove === 0) return 'no voter comes or goes'
-      if (add !== 0 && !isA('learner', add)) return `replica ${add} is no learner`
-      return remove === 0 || isA('voter', remove) ? undefined : `replica ${remove} is no voter`
+      if (add === 0 && remove === 0) return 'the change neither adds nor removes a voter'
+      if (add !== 0 && !isA('learner', add)) return `replica ${add} is not a learner`
+      return remove === 0 || isA('voter', remove) ? undefined : `replica ${remove} is not a voter`
     }
   }
 }
 
-/** The change as the log holds it. */
+/** Converts the change to the Raft configuration change that is logged. */
 export function logChange(descriptor: Descriptor, change: MembershipChange): ConfChange {
   const { epoch, nextReplica } = descriptor
   switch (change.kind) {
@@ -71,8 +74,8 @@ export function logChange(descriptor: Descriptor, change: MembershipChange): Con
 }
 
 /**
- * The descriptor when the logged change is applied; undefined: the change is void, and the Raft
- * core must not be asked to apply it.
+ * The descriptor after the logged change. Undefined means that the change is stale and must not be
+ * passed to the Raft core.
  */
 export function descriptorAfter(before: Descriptor, change: ConfChange): Descriptor | undefined {
   if (leavesJoint(change)) return afterJoint(before)
@@ -81,11 +84,17 @@ export function descriptorAfter(before: Descriptor, change: ConfChange): Descrip
   const node = nodeId(reader.varint())
   reader.expectEnd()
   if (!sameEpoch(epoch, before.epoch)) return undefined
-  assert(!isJointMembership(before), () => `shard ${before.shard} changes while it is joint`)
+  assert(
+    !isJointMembership(before),
+    () => `shard ${before.shard} changes its membership during joint consensus`,
+  )
   let { replicas, nextReplica, settled } = before
   for (const { kind, id } of change.changes) {
     if (kind === 'add-learner') {
-      assert(id === nextReplica, () => `replica ${id} is added, and ${nextReplica} is next`)
+      assert(
+        id === nextReplica,
+        () => `replica ${id} is added, but the next replica id is ${nextReplica}`,
+      )
       replicas = [...replicas, { replica: id, node, role: 'learner' }]
       nextReplica = id + 1
     } else if (kind === 'add-voter') {
@@ -101,7 +110,7 @@ export function descriptorAfter(before: Descriptor, change: ConfChange): Descrip
   return { ...before, epoch: nextConfig(before), replicas, nextReplica, settled }
 }
 
-/** The Raft membership that belongs to the descriptor. */
+/** The Raft membership that corresponds to the descriptor. */
 export function confStateOf(descriptor: Pick<Descriptor, 'replicas'>): ConfState {
   const idsOf = (...roles: ReplicaRole[]) =>
     descriptor.replicas
@@ -118,7 +127,10 @@ export function confStateOf(descriptor: Pick<Descriptor, 'replicas'>): ConfState
   }
 }
 
-/** A new voter takes the place of an old one in the order of preference for the lead. */
+/**
+ * Leaves joint consensus. An incoming voter takes the outgoing voter's position in the leader
+ * preference order.
+ */
 function afterJoint(before: Descriptor): Descriptor {
   assert(isJointMembership(before), () => `shard ${before.shard} leaves a joint membership twice`)
   const incoming = before.replicas.filter(({ role }) => role === 'incoming')
@@ -145,7 +157,7 @@ function withRole(
 ): readonly ReplicaPlace[] {
   assert(
     replicas.some(({ replica }) => replica === id),
-    () => `replica ${id} is no member`,
+    () => `replica ${id} is not a member`,
   )
   return replicas.map((place) => (place.replica === id ? { ...place, role } : place))
 }

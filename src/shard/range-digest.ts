@@ -1,17 +1,19 @@
 /**
- * What a replica holds of a range of keys, in a few bytes, so that replicas can be compared while
- * they work (docs/design/03-storage.md "Replica check").
+ * Digests of a key range for the online consistency check, which compares replicas while they keep
+ * serving.
  *
- * Replicas never stand at the same entry, and each removes garbage and fills rows in its own time.
- * So a digest takes only what is the same on every replica that has applied entry `index`, however
- * much it has applied since:
- * - versions up to `settledAt`: no later entry adds one there;
- * - of these, what a later GC point has not touched either: nothing that ended up to
- *   `collectedUpTo` counts, and a replica whose own point is beyond that gives no digest;
- * - whether a version is a head or lies in history counts as it was at `settledAt`.
+ * Replicas are rarely at the same applied index, and each one deletes garbage and groups history
+ * rows on its own schedule. A digest therefore covers only what is identical on every replica that
+ * has applied entry `index`, however far it has advanced since:
  *
- * Digests of versions are added up. So it does not matter in which order they come, nor how they
- * share rows.
+ * - It covers versions up to `settledAt`, because no later entry writes at or below that
+ *   timestamp.
+ * - It excludes versions that were superseded, deleted or expired at or below `collectedUpTo`. A
+ *   replica whose GC point is beyond that returns no digest.
+ * - It treats a version as a head or as history according to its state at `settledAt`.
+ *
+ * The hashes of the versions are summed, so neither their order nor their grouping into rows
+ * affects the result.
  */
 import { xxh64 } from '@node-rs/xxhash'
 import { MalformedBytes } from '../base/bytes.ts'
@@ -34,15 +36,16 @@ import { decodeHead, encodeHead } from './rows/rows.ts'
 import type { MetaRow } from './state/meta-row.ts'
 import { isCollected } from './state/shard-state.ts'
 
-/** Where a key lies in its keyspace; ranges sort by token, then by key. */
+/** A key's position in its keyspace. Positions sort by token, then by key. */
 export interface KeyPlace {
   readonly token: number
   readonly key: Key
 }
 
-/** A state that every replica reaches, and that can be told from any later one. */
+/** A state that every replica reaches and can still reconstruct after applying later entries. */
 export interface SettledState {
   readonly index: number
+  /** The resolved timestamp at `index`. The field has the name that the wire format uses. */
   readonly settledAt: Timestamp
 }
 
@@ -55,27 +58,28 @@ export interface DigestRequest extends SettledState {
   readonly start: KeyPlace
   /** Exclusive; undefined = the end of the shard. */
   readonly end: KeyPlace | undefined
-  /** The range ends by itself behind so many bytes; 0 = it goes to its end. */
+  /** Ends the range early, after this many bytes; 0 = no limit. */
   readonly cutBytes: number
 }
 
 /**
- * What stands in the way of a digest. `behind`: the engine does not hold the state yet.
- * `collected`: garbage went that the request counts. `gone`: the shard or the keyspace is not what
- * it was.
+ * Why a replica cannot compute a digest. `behind`: its engine has not reached the requested state.
+ * `collected`: it has garbage-collected versions that the request covers. `gone`: the replica or
+ * keyspace no longer exists, or the shard's range has changed.
  */
 export type DigestObstacle = 'behind' | 'collected' | 'gone'
 
 /** The replicated state as of the last applied entry. */
 export function settledState(machine: ShardMachine): SettledState {
   const { appliedIndex: index, lastStamp, clockFloor } = machine
-  // Later stamps are above both. What is prepared commits at its stamp or later.
+  // Later write timestamps are above both values. A prepared transaction commits at or above its
+  // prepare timestamp.
   let settledAt = Math.max(lastStamp, clockFloor)
   for (const held of machine.preparedRecords()) settledAt = Math.min(settledAt, held.stamp - 1)
   return { index, settledAt: timestamp(settledAt) }
 }
 
-/** @param meta of the engine snapshot that is to be read; undefined = there is no replica */
+/** @param meta the `meta` row in the engine snapshot to be read; undefined = there is no replica */
 export function digestObstacle(
   meta: MetaRow | undefined,
   request: DigestRequest,
@@ -88,7 +92,9 @@ export function digestObstacle(
   return gcPoint > request.collectedUpTo ? 'collected' : undefined
 }
 
-/** Rows of heads from `start` up to `end`, exclusive; undefined = the end of the shard. */
+/**
+ * The engine key range of the heads in [start, end). An undefined `end` means the end of the shard.
+ */
 export function headsBetween(
   { segment, descriptor }: MetaRow,
   keyspace: KeyspaceId,
@@ -102,7 +108,7 @@ export function headsBetween(
   }
 }
 
-/** Rows of history of the same keys. */
+/** The engine key range of the history of the same keys. */
 export function historyBetween(
   { segment, descriptor }: MetaRow,
   keyspace: KeyspaceId,
@@ -116,29 +122,29 @@ export function historyBetween(
   }
 }
 
-/** The place right behind that of a head. */
+/** The position immediately after a head. */
 export function placeAfter(head: Row): KeyPlace {
   const { token, key } = decodeHeadKey(head.key)
   return { token, key: `${key}\x00` as Key }
 }
 
 export class RangeDigest {
-  /** Versions that count. */
+  /** Number of versions included in the digest. */
   versions = 0
-  /** The places of the first and the last of them. */
+  /** Positions of the first and the last included version. */
   first: KeyPlace | undefined
   last: KeyPlace | undefined
   private readonly request: DigestRequest
   private readonly meta: MetaRow
   private sum = 0n
 
-  /** @param meta of the engine snapshot from which the rows come */
+  /** @param meta the `meta` row in the engine snapshot that the rows are read from */
   constructor(request: DigestRequest, meta: MetaRow) {
     this.request = request
     this.meta = meta
   }
 
-  /** 16 hexadecimal digits. */
+  /** The digest as 16 hexadecimal digits. */
   get value(): string {
     return this.sum.toString(16).padStart(16, '0')
   }
@@ -167,7 +173,10 @@ export class RangeDigest {
     }
   }
 
-  /** A version that was the head at `settledAt`, if it is as old as that. */
+  /**
+   * Adds a version as the head at `settledAt`, unless it is newer than that or counts as
+   * collected.
+   */
   private addUnlessEnded(place: KeyPlace, version: Version): void {
     const { settledAt, collectedUpTo } = this.request
     if (version.timestamp > settledAt || isCollected(version, collectedUpTo)) return
@@ -178,7 +187,10 @@ export class RangeDigest {
     this.count(place, encodeHead(version, this.meta.descriptor.incarnation), supersededAt)
   }
 
-  /** Bytes that are no row: no other replica has them. */
+  /**
+   * Hashes the raw bytes of a corrupt row, so that the digest differs from those of healthy
+   * replicas.
+   */
   private addDamaged(place: KeyPlace, { key, value }: Row): void {
     this.count(place, Buffer.concat([key.subarray(SEGMENT_OFFSET + SEGMENT_BYTES), value]), 0)
   }
@@ -194,7 +206,7 @@ export class RangeDigest {
   }
 }
 
-/** Negative if `a` comes before `b`. */
+/** Negative if `a` sorts before `b`. */
 export function comparePlaces(a: KeyPlace, b: KeyPlace): number {
   if (a.token !== b.token) return a.token - b.token
   return a.key < b.key ? -1 : a.key > b.key ? 1 : 0

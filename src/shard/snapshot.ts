@@ -1,11 +1,10 @@
 /**
- * Which rows of the engine belong to one replica, and how they travel (docs/design/03-storage.md
- * "Snapshot install"; docs/design/06-placement.md). A sender reads `replicaRanges` from an engine
- * snapshot and packs the rows into chunks without their segment; a receiver unpacks them under a
- * fresh segment of its own and, when all rows are in, writes the `meta` row that makes them live.
+ * The contents and wire format of a shard's Raft snapshot. The sender reads `replicaRanges` from an
+ * engine snapshot and packs the rows into chunks, omitting their segment. The receiver unpacks them
+ * into a fresh segment and, once all rows have arrived, writes the `meta` row that activates them.
  *
- * The ranges follow from the `meta` row *of the same engine snapshot*, whose applied index is the
- * Raft snapshot's index. They are also what is to be deleted when a replica goes.
+ * The ranges must be derived from the `meta` row *of the same engine snapshot*, whose applied index
+ * is the index of the Raft snapshot. The same ranges are deleted when a replica is removed.
  */
 import { crc32 } from '@node-rs/crc32'
 import { ByteReader, ByteWriter, MalformedBytes } from '../base/bytes.ts'
@@ -18,7 +17,7 @@ import { decodeMeta, encodeMeta, type MetaRow } from './state/meta-row.ts'
 const CHUNK_FORMAT = 1
 const CHECKSUM_BYTES = 4
 
-/** All rows of a replica but its `meta` row. */
+/** The key ranges of all rows of a replica except its `meta` row. */
 export function replicaRanges(meta: MetaRow): KeyBounds[] {
   const { segment, descriptor } = meta
   return [
@@ -31,7 +30,7 @@ export function replicaRanges(meta: MetaRow): KeyBounds[] {
   ]
 }
 
-/** Rows as they travel. Their segment stays behind. */
+/** Encodes rows as a snapshot chunk, without their segment. */
 export function encodeChunk(rows: readonly Row[]): Buffer {
   const writer = new ByteWriter(65536).u8(CHUNK_FORMAT).varint(rows.length)
   for (const { key, value } of rows) {
@@ -42,22 +41,22 @@ export function encodeChunk(rows: readonly Row[]): Buffer {
 }
 
 /**
- * The rows of a chunk under the receiver's segment. Values are views of `bytes`.
- * @throws MalformedBytes when the bytes are no chunk, or damaged
+ * Decodes a chunk into rows of the receiver's segment. Values are views of `bytes`.
+ * @throws MalformedBytes if the bytes are not a valid chunk
  */
 export function decodeChunk(bytes: Buffer, segment: Segment): Row[] {
   const end = bytes.length - CHECKSUM_BYTES
   if (end < 0 || bytes.readUInt32BE(end) !== crc32(bytes.subarray(0, end))) {
-    throw new MalformedBytes('the checksum of a snapshot chunk is wrong')
+    throw new MalformedBytes('snapshot chunk checksum mismatch')
   }
   const reader = new ByteReader(bytes, 0, end)
   const format = reader.u8()
-  if (format !== CHUNK_FORMAT) throw new MalformedBytes(`snapshot chunk format ${format}`)
+  if (format !== CHUNK_FORMAT) throw new MalformedBytes(`unknown snapshot chunk format ${format}`)
   const count = reader.varint()
   const rows: Row[] = []
   for (let i = 0; i < count; i++) {
     const rest = reader.bytes()
-    if (rest.length < SEGMENT_OFFSET) throw new MalformedBytes('a row without a table')
+    if (rest.length < SEGMENT_OFFSET) throw new MalformedBytes('a row key has no table byte')
     rows.push({ key: withSegment(rest, segment), value: reader.bytes() })
   }
   reader.expectEnd()
@@ -73,10 +72,11 @@ function withSegment(rest: Buffer, segment: Segment): Buffer {
 }
 
 /**
- * The sender's `meta` row as the receiver writes it.
- * @throws MalformedBytes when `meta` is no `meta` row
+ * Rewrites the sender's `meta` row for the receiver's segment.
+ * @throws MalformedBytes if `meta` is not a `meta` row
  */
 export function metaUnder(meta: Uint8Array, segment: Segment): Buffer {
-  // Lists are inherited inside a segment; senders wait until theirs are complete.
+  // Garbage lists are inherited only within a segment, and a sender waits until it has copied its
+  // own.
   return encodeMeta({ ...decodeMeta(meta), segment, inherits: [] })
 }

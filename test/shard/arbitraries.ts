@@ -1,4 +1,4 @@
-/** Random commands, batches, reads and replies. */
+/** Generators of random commands, batches, reads and replies. */
 import fc from 'fast-check'
 import { ABORT_CODES } from '../../src/txn/abort-codes.ts'
 import { ERROR_TABLE, type ErrorCode } from '../../src/base/errors.ts'
@@ -42,7 +42,7 @@ import {
 } from '../../src/versions/version.ts'
 import { LIMITS } from './replica.ts'
 
-/** Objects as literals make them. */
+/** Generates objects with the ordinary prototype, like object literals. */
 const plain = <T>(model: { [K in keyof T]: fc.Arbitrary<T[K]> }): fc.Arbitrary<T> =>
   fc.record(model, { noNullPrototype: true })
 

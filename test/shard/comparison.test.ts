@@ -1,7 +1,6 @@
 /**
- * Design docs/design/04-versions-and-conflicts.md through the shard's machine: every row of the
- * table under "Every write is compared", every outcome, every reason and every cause. (How each is
- * decided, with all its corners: test/versions.)
+ * Conflict detection and resolution through the shard state machine: every comparison result,
+ * outcome, reason and cause. The edge cases of each are tested in test/versions.
  */
 import assert from 'node:assert/strict'
 import { keyOfText, timestamp } from '../../src/base/ids.ts'
@@ -32,7 +31,7 @@ const list = (...elements: string[]): Value => ({
   value: elements.map((value) => ({ type: 'string', value })),
 })
 
-/** One key, `k`, and its writers. */
+/** A scenario with one key, `k`, and its writers. */
 class Story {
   readonly shard = new TestShard()
   private sequence = 0
@@ -56,7 +55,7 @@ class Story {
     return this.shard.row('k').context
   }
 
-  /** A date for an offline edit, now. */
+  /** The current time, as the dot of an offline edit. */
   get dot(): number {
     this.shard.now += 10
     return this.shard.now
@@ -71,7 +70,10 @@ class Story {
   }
 }
 
-/** A key that was written, and read by a client whose context is stale since. */
+/**
+ * A key that a client has read and another has since overwritten, so that the client's context is
+ * stale.
+ */
 function stale(base: Value | string, theirs: Value | string | undefined) {
   const story = new Story()
   story.put(base)
@@ -94,31 +96,31 @@ function refusedWith(reply: CommandReply) {
   return refused.conflict
 }
 
-describe('every write is compared', () => {
-  it('without a context it overwrites whatever is there', () => {
+describe('conflict detection at apply', () => {
+  it('overwrites unconditionally without a context', () => {
     const story = new Story()
     story.put('a')
     assert.equal(outcomeOf(story.put(int(1))), 'APPLIED')
     assert.equal(story.value, '1')
   })
 
-  it('with the newest context it is accepted', () => {
+  it('accepts a write with the newest context', () => {
     const story = new Story()
     story.put('a')
     assert.equal(outcomeOf(story.put('b', { context: story.context, policy: 'abort' })), 'APPLIED')
   })
 
-  it('with own dots on the newest context it is accepted, and no dot of the store is made', () => {
+  it('accepts own dots on the newest context without adding a dot of the store', () => {
     const story = new Story()
     story.put('a')
     const { context, dot } = story
     const edit = { context, ownDots: [dot], policy: 'abort' } as const
     assert.equal(outcomeOf(story.put('b', edit)), 'APPLIED')
     const next = { context, ownDots: [dot, story.dot], policy: 'abort' } as const
-    assert.equal(outcomeOf(story.put('c', next)), 'APPLIED', 'nobody else wrote in between')
+    assert.equal(outcomeOf(story.put('c', next)), 'APPLIED', 'no other write happened in between')
   })
 
-  it('with the own dot that the key has it is a duplicate: answered as applied, without effect', () => {
+  it('reports a write whose own dot is already stored as applied, without effect', () => {
     const story = new Story()
     story.put('a')
     const edit = { context: story.context, ownDots: [story.dot] }
@@ -128,25 +130,25 @@ describe('every write is compared', () => {
     assert.equal(story.value, 'c')
   })
 
-  it('with a lower own dot it is unknown', () => {
+  it('reports UNKNOWN for an own dot below the stored one', () => {
     const story = new Story()
     const [first, second] = [story.dot, story.dot]
     story.put('b', { ownDots: [second] })
     assert.equal(refusedWith(story.put('a', { ownDots: [first] })).reason, 'UNKNOWN_CONTEXT')
   })
 
-  it('with an older context it is a conflict: STALE', () => {
+  it('reports STALE for an older context', () => {
     const { story, context } = stale('a', 'b')
     assert.equal(refusedWith(story.put('c', { context })).relation, 'STALE')
   })
 
-  it('with own dots on an older context it is a conflict: CONCURRENT', () => {
+  it('reports CONCURRENT for own dots on an older context', () => {
     const { story, context } = stale('a', 'b')
     const { relation } = refusedWith(story.put('c', { context, ownDots: [story.dot] }))
     assert.equal(relation, 'CONCURRENT')
   })
 
-  it('with ifAbsent a live key refuses it under every policy, and absence or a tombstone does not', () => {
+  it('rejects ifAbsent on a live key under every policy, but not on an absent key or a tombstone', () => {
     const story = new Story()
     assert.equal(outcomeOf(story.put('a', { ifAbsent: true })), 'APPLIED')
     for (const policy of ['auto', 'lww', 'abort', 'text'] as const) {
@@ -157,14 +159,14 @@ describe('every write is compared', () => {
     assert.equal(outcomeOf(story.put('b', { ifAbsent: true })), 'APPLIED')
   })
 
-  it('a delete obeys the same table', () => {
+  it('applies the same rules to deletes', () => {
     const { story, context } = stale('a', 'b')
     assert.equal(refusedWith(story.delete({ context })).reason, 'INCOMPATIBLE')
     assert.equal(outcomeOf(story.delete({ context: story.context })), 'APPLIED')
     assert.equal(outcomeOf(story.delete()), 'APPLIED')
   })
 
-  it('operations apply to the newest version and never conflict', () => {
+  it('applies operations to the newest version without conflicts', () => {
     const story = new Story()
     assert.equal(outcomeOf(story.write(increment('k', 5))), 'APPLIED')
     story.delete()
@@ -176,7 +178,7 @@ describe('every write is compared', () => {
     assert.equal(kindOf(story.write(increment('k'))), 'OVERFLOW')
   })
 
-  it('a dot further ahead than the limit is refused, and changes nothing', () => {
+  it('rejects a dot too far in the future and changes nothing', () => {
     const story = new Story()
     story.put('a')
     const ahead = story.shard.now + LIMITS.clockMaxAheadMicros + 10_000
@@ -187,7 +189,7 @@ describe('every write is compared', () => {
   })
 })
 
-describe('every outcome', () => {
+describe('write outcomes', () => {
   const outcomes: Record<WriteOutcome, () => [CommandReply, string | undefined, Story]> = {
     APPLIED: () => {
       const story = new Story()
@@ -208,14 +210,14 @@ describe('every outcome', () => {
   }
 
   for (const [outcome, write] of Object.entries(outcomes)) {
-    it(`${outcome} is answered, and the key holds what it says`, () => {
+    it(`reports ${outcome} and stores the corresponding value`, () => {
       const [reply, value, story] = write()
       assert.equal(outcomeOf(reply), outcome)
       assert.equal(story.value, value)
     })
   }
 
-  it('lists merge by elements, texts by lines where the policy says so', () => {
+  it('merges lists by element, and text by line under the text policy', () => {
     const lists = stale(list('a', 'b'), list('a', 'b', 'c'))
     const reply = lists.story.put(list('x', 'a'), { context: lists.context })
     assert(reply.kind === 'written')
@@ -226,7 +228,7 @@ describe('every outcome', () => {
     assert.equal(texts.story.value, '0\n1\n2\n3\n4\n5')
   })
 
-  it('a resolved write conflicts with neither ancestor again', () => {
+  it('a resolved write does not conflict with either ancestor again', () => {
     const { story, context } = stale(int(10), int(15))
     const edit = { context, ownDots: [story.dot] }
     assert.equal(outcomeOf(story.put(int(12), edit)), 'MERGED')
@@ -235,7 +237,7 @@ describe('every outcome', () => {
   })
 })
 
-describe('every reason to refuse', () => {
+describe('conflict reasons', () => {
   const reasons: Record<
     Exclude<ConflictReason, 'RESOLVED' | 'UNKNOWN_CONTEXT'>,
     () => CommandReply
@@ -278,7 +280,7 @@ describe('every reason to refuse', () => {
   }
 
   for (const [reason, write] of Object.entries(reasons)) {
-    it(`${reason} is told`, () => {
+    it(`reports ${reason}`, () => {
       const conflict = refusedWith(write())
       assert.equal(conflict.reason, reason)
       assert.equal(conflict.mine.author, 'ada')
@@ -286,7 +288,7 @@ describe('every reason to refuse', () => {
     })
   }
 
-  it('a tombstone on one side: deleted if the other side is as the base, else refused', () => {
+  it('merges a deletion only if the other side is unchanged from the base', () => {
     const unchanged = stale('a', undefined)
     assert.equal(outcomeOf(unchanged.story.put('a', { context: unchanged.context })), 'MERGED')
     assert.equal(unchanged.story.value, undefined)
@@ -295,7 +297,7 @@ describe('every reason to refuse', () => {
     assert.equal(reason, 'INCOMPATIBLE')
   })
 
-  it('an edit whose chain is counted already is not merged: BASE_GONE', () => {
+  it('reports BASE_GONE if an earlier edit of the chain was already applied', () => {
     const { story, context } = stale(int(10), int(15))
     const first = story.dot
     assert.equal(outcomeOf(story.put(int(11), { context, ownDots: [first] })), 'MERGED')
@@ -305,7 +307,7 @@ describe('every reason to refuse', () => {
   })
 })
 
-describe('every context that cannot be placed', () => {
+describe('unknown contexts', () => {
   const causes: Record<UnknownCause, () => CommandReply> = {
     MALFORMED: () => {
       const story = new Story()
@@ -364,14 +366,14 @@ describe('every context that cannot be placed', () => {
   }
 
   for (const [cause, write] of Object.entries(causes)) {
-    it(`${cause} is told, whatever the policy, and nothing is written`, () => {
+    it(`reports ${cause} under every policy and writes nothing`, () => {
       const { relation, reason, detail } = refusedWith(write())
       assert.deepEqual([relation, reason], ['UNKNOWN', 'UNKNOWN_CONTEXT'])
       assert.deepEqual(detail, { kind: 'unknown', cause })
     })
   }
 
-  it('a context of another key is malformed here', () => {
+  it('treats the context of another key as malformed', () => {
     const story = new Story()
     story.put('a')
     story.write(put('other', text('x')))

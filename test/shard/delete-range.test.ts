@@ -35,7 +35,7 @@ function deleteRange(sequence: number, start = '', end = '', partition = ''): Co
   }
 }
 
-describe('a delete of a range', () => {
+describe('delete-range', () => {
   let shard: TestShard
   let sequence: number
 
@@ -52,7 +52,7 @@ describe('a delete of a range', () => {
   const left = (): string[] =>
     ['a', 'b', 'c', 'd'].filter((key) => shard.value(key, ORDERED_RULES) !== undefined)
 
-  it('deletes what has a value in it, at one stamp, whether or not the engine had it', () => {
+  it('deletes all live keys in the range at one timestamp, whether flushed or not', () => {
     shard.replica.flush()
     write1('bb', 'not written yet')
     const reply = shard.one(deleteRange(++sequence, 'b', 'd'))
@@ -65,7 +65,7 @@ describe('a delete of a range', () => {
     assert.equal(shard.rowAt('b', reply.timestamp - 1, ORDERED_RULES).value === undefined, false)
   })
 
-  it('does it once: a repeated one is told so, and what came later stays', () => {
+  it('deduplicates a retry and keeps keys written in between', () => {
     const command = deleteRange(++sequence, 'b')
     shard.one(command)
     write1('c', 'again')
@@ -74,7 +74,7 @@ describe('a delete of a range', () => {
     assert.deepEqual(left(), ['a', 'c'])
   })
 
-  it('is the same on replicas that have the rows cached, written, or neither', () => {
+  it('gives the same result whether the rows are cached, flushed or neither', () => {
     const cold = new TestReplica({ cacheBytes: 0 })
     for (const entry of shard.entries) {
       cold.apply(entry)
@@ -93,7 +93,7 @@ describe('a delete of a range', () => {
     assert.deepEqual(left(), ['d'])
   })
 
-  it('counts and deletes no tombstones and no values that expired', () => {
+  it('neither counts nor deletes tombstones and expired values', () => {
     write1('c', 'brief', { expiry: timestamp(shard.now + SECOND) })
     shard.one(deleteRange(++sequence, 'a', 'b'))
     shard.pass(2 * SECOND)
@@ -102,7 +102,7 @@ describe('a delete of a range', () => {
     assert.equal(reply.deleted, 2)
   })
 
-  it('waits for a transaction that writes a key inside, there or not, or reads one', () => {
+  it('waits for a transaction that reads a key in the range or writes one, existing or not', () => {
     for (const [key, parts] of [
       ['b', {}],
       ['new', {}],
@@ -126,7 +126,7 @@ describe('a delete of a range', () => {
     assert.deepEqual(left(), ['a', 'b', 'c', 'd'])
   })
 
-  it('of too much is refused for good, and deletes nothing', () => {
+  it('rejects a range with too many keys permanently and deletes nothing', () => {
     const count = LIMITS.transactionOperations + 1
     for (let i = 0; i < count; i++) write1(`many-${i}`, 'v')
     const command = deleteRange(++sequence, 'many', 'manz')
@@ -135,14 +135,14 @@ describe('a delete of a range', () => {
     assert.notEqual(shard.value('many-3', ORDERED_RULES), undefined)
   })
 
-  it('leaves keys of another partition alone that has the same token', () => {
+  it('leaves keys of another partition with the same token unchanged', () => {
     const reply = shard.one(deleteRange(++sequence, '', '', 'another'))
     assert(reply.kind === 'range-deleted')
     assert.equal(reply.deleted, 0)
     assert.deepEqual(left(), ['a', 'b', 'c', 'd'])
   })
 
-  it('of a dropped keyspace is refused', () => {
+  it('is rejected for a dropped keyspace', () => {
     shard.batchFields = { keyspaces: [] }
     assert.equal(kindOf(shard.one(deleteRange(++sequence))), 'KEYSPACE_UNKNOWN')
   })

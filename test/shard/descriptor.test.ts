@@ -26,7 +26,7 @@ const good: Descriptor = {
 const [voter, learner] = good.replicas
 
 describe('a descriptor', () => {
-  it('owns its start and not its end', () => {
+  it('includes the start of its range and excludes the end', () => {
     assert.ok(rangeContains({ start: 10, end: 20 }, token(10)))
     assert.ok(rangeContains({ start: 10, end: 20 }, token(19)))
     assert.ok(!rangeContains({ start: 10, end: 20 }, token(20)))
@@ -34,7 +34,7 @@ describe('a descriptor', () => {
     assert.ok(rangeContains(good.range, token(TOKEN_END - 1)))
   })
 
-  it('overlaps another where they share a token', () => {
+  it('overlaps another if they share a token', () => {
     const anyRange = fc
       .tuple(fc.integer({ min: 0, max: 12 }), fc.integer({ min: 1, max: 5 }))
       .map(([start, length]) => ({ start, end: start + length }))
@@ -47,7 +47,7 @@ describe('a descriptor', () => {
     )
   })
 
-  it('finds the replica on a node, of either role', () => {
+  it('finds the replica on a node, whatever its role', () => {
     assert.equal(replicaOn(good, nodeId(2)), learner)
     assert.equal(replicaOn(good, nodeId(3)), undefined)
   })
@@ -63,7 +63,7 @@ describe('a descriptor', () => {
     assert.ok(!sameEpoch(epoch, { config: 3, range: 2 }))
   })
 
-  it('survives JSON', () => {
+  it('survives a JSON round trip', () => {
     assert.deepEqual(JSON.parse(JSON.stringify(good)), good)
     assert.equal(descriptorProblem(good), undefined)
   })
@@ -85,7 +85,7 @@ describe('a descriptor', () => {
     ['a shard id that is no number', { shard: '4' }],
   ]
   for (const [what, change] of wrong) {
-    it(`with ${what} is refused`, () => {
+    it(`with ${what} is rejected`, () => {
       assert.equal(typeof descriptorProblem({ ...good, ...change }), 'string')
     })
   }

@@ -1,7 +1,4 @@
-/**
- * Rows that leave the cache for the engine while others are being fetched: what is asked for must
- * come to an end, whatever the engine's writer does meanwhile.
- */
+/** Fetches must not livelock when rows are flushed and evicted while others are being read. */
 import assert from 'node:assert/strict'
 import { keyOfText, timestamp } from '../../src/base/ids.ts'
 import { decodeBatch } from '../../src/shard/entries/command-codec.ts'
@@ -18,7 +15,7 @@ const RULES = {
 
 describe('fetches', () => {
   /**
-   * Key `a` has its first version in the engine's history; that of `b` goes there when the shard is
+   * The first version of `a` is in the engine's history. That of `b` moves there when the shard is
    * flushed.
    */
   function shardWithHistory(): { shard: TestShard; at: number; contexts: Uint8Array[] } {
@@ -33,7 +30,7 @@ describe('fetches', () => {
     return { shard, at, contexts }
   }
 
-  it('of a read bring all its rows together, so that none is missing in turns', () => {
+  it('request all rows of a read together, so that the read terminates', () => {
     const { shard, at } = shardWithHistory()
     const { machine, replica } = shard
     const keys = [keyOfText('a'), keyOfText('b')]
@@ -54,7 +51,7 @@ describe('fetches', () => {
     )
   })
 
-  /** Every time when something is asked for, the cache loses all that it may lose. */
+  /** Counts the fetch rounds, evicting everything evictable after each one. */
   function roundsUntil(
     shard: TestShard,
     ask: (fetched: RowFetch | undefined) => { readonly kind: string; readonly fetch?: RowFetch },
@@ -70,7 +67,7 @@ describe('fetches', () => {
     return result.kind
   }
 
-  /** Of `a` and `b` only `b` is in the cache, which is too small for both. */
+  /** Only `b` is cached, and the cache is too small for both `a` and `b`. */
   function shardWithSmallCache(): TestShard {
     const shard = new TestShard({ cacheBytes: 0 })
     shard.run(write(operationId(1), put('a', 'a1')), write(operationId(2), put('b', 'b1')))
@@ -80,7 +77,7 @@ describe('fetches', () => {
     return shard
   }
 
-  it('of a read bring all heads together, however small the cache is', () => {
+  it('request all heads of a read together, however small the cache is', () => {
     const keys = [keyOfText('a'), keyOfText('b')]
     const shard = shardWithSmallCache()
     const read = { kind: 'get', keyspace: KEYSPACE, keys, at: timestamp(0) } as const
@@ -89,7 +86,7 @@ describe('fetches', () => {
     assert.equal(roundsUntil(shard, ask), 'rows')
   })
 
-  it('of a read in the past bring heads and versions together, however small the cache is', () => {
+  it('request the heads and versions of a snapshot read together, however small the cache is', () => {
     const keys = [keyOfText('a'), keyOfText('b')]
     const shard = shardWithSmallCache()
     const read = { kind: 'get', keyspace: KEYSPACE, keys, at: timestamp(shard.now) } as const
@@ -100,7 +97,7 @@ describe('fetches', () => {
     assert.equal(roundsUntil(shard, ask), 'rows')
   })
 
-  it('of a confirmation bring all heads together, however small the cache is', () => {
+  it('request all heads of a confirmation together, however small the cache is', () => {
     const shard = shardWithSmallCache()
     const reads = ['a', 'b'].map((name) => ({
       keyspace: KEYSPACE,
@@ -115,7 +112,7 @@ describe('fetches', () => {
     assert.equal(roundsUntil(shard, ask), 'unchanged')
   })
 
-  it('of an entry bring all its bases together, so that apply cannot stand still', () => {
+  it('request all merge bases of an entry together, so that apply cannot stall', () => {
     const { shard, contexts } = shardWithHistory()
     const { machine, replica } = shard
     const [contextA, contextB] = contexts

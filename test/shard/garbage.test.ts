@@ -20,7 +20,7 @@ import {
   version as lasting,
 } from './replica.ts'
 
-/** Rows of heads, history and garbage lists. */
+/** Counts the head, history and garbage list rows. */
 function rows(shard: TestShard): { heads: number; history: number; lists: number } {
   const { engine, machine } = shard.replica
   const count = (table: number) =>
@@ -36,7 +36,7 @@ describe('garbage', () => {
   let sequence = 0
   const id = () => operationId(++sequence, T0 + 100_000 * SECOND)
 
-  it('superseded versions, tombstones and expired values go once they are collected, the rest stays', () => {
+  it('deletes superseded versions, tombstones and expired values once collected, and nothing else', () => {
     const shard = new TestShard()
     for (const value of ['1', '2', '3']) shard.one(write(id(), put('overwritten', value)))
     shard.one(write(id(), put('deleted', 'x')))
@@ -45,7 +45,7 @@ describe('garbage', () => {
     shard.one(write(id(), put('long', 'x', { expiry: timestamp(shard.now + 500 * SECOND) })))
     shard.one(write(id(), put('kept', 'x')))
     assert.equal(shard.replica.sweep(), 0, 'nothing is collected yet')
-    // Both versions of the overwritten key lie in one row.
+    // Both superseded versions of the overwritten key are in one row.
     assert.deepEqual(rows(shard), { heads: 5, history: 2, lists: 4 })
     shard.pass(20 * SECOND)
     shard.collect()
@@ -58,7 +58,7 @@ describe('garbage', () => {
     assert.deepEqual(values, ['3', undefined, undefined, 'x', 'x'])
   })
 
-  it('a restart forgets no list, and a restart between collecting and sweeping none either', () => {
+  it('keeps its lists across a restart, including one between collecting and sweeping', () => {
     const shard = new TestShard()
     for (const value of ['1', '2', '3']) shard.one(write(id(), put('a', value)))
     shard.restart()
@@ -70,7 +70,7 @@ describe('garbage', () => {
     assert(shard.machine.garbage.isEmpty)
   })
 
-  it('nothing goes that the GC point has not reached', () => {
+  it('deletes nothing that the GC point has not reached', () => {
     const shard = new TestShard()
     shard.one(write(id(), put('a', '1')))
     shard.one(write(id(), put('a', '2')))
@@ -83,7 +83,7 @@ describe('garbage', () => {
     assert.equal(shard.rowAt('a', between).value?.value, '2')
   })
 
-  it('a row of history goes when the last of its versions is collected', () => {
+  it('deletes a history row once its last version is collected', () => {
     const shard = new TestShard()
     shard.one(write(id(), put('a', '1')))
     shard.one(write(id(), put('a', '2')))
@@ -99,8 +99,8 @@ describe('garbage', () => {
     assert.deepEqual(rows(shard), { heads: 1, history: 0, lists: 0 })
   })
 
-  it('a tombstone that was written over is not taken for the head', () => {
-    for (const moment of ['before the sweep', 'while heads are read', 'before the seal'] as const) {
+  it('does not mistake an overwritten tombstone for the head', () => {
+    for (const moment of ['before the sweep', 'while heads are read', 'before staging'] as const) {
       const shard = new TestShard({ cacheBytes: 0 })
       const { garbage } = shard.machine
       shard.one(write(id(), put('a', '1')))
@@ -116,14 +116,14 @@ describe('garbage', () => {
       const keys = garbage.ask(sweep)
       const values = keys.map((key) => shard.replica.engine.get(key))
       if (moment === 'while heads are read') {
-        // Written, and gone from the cache again.
+        // Flushed and then evicted from the cache.
         again()
         shard.replica.flush()
         shard.replica.budget.enforce()
       }
       garbage.fill(sweep, values)
       garbage.finish(sweep)
-      if (moment === 'before the seal') again()
+      if (moment === 'before staging') again()
       shard.restart()
       assert.equal(shard.value('a'), 'again', moment)
       shard.collect()
@@ -132,7 +132,7 @@ describe('garbage', () => {
     }
   })
 
-  it('lists that are made while others are read are not forgotten', () => {
+  it('does not lose lists that are created while others are being read', () => {
     const shard = new TestShard()
     const { garbage } = shard.machine
     shard.one(write(id(), put('a', '1')))
@@ -153,7 +153,7 @@ describe('garbage', () => {
     assert.deepEqual(rows(shard), { heads: 1, history: 0, lists: 0 })
   })
 
-  it('a list whose batch is still being written when a sweep reads is not forgotten', () => {
+  it('does not lose a list whose batch is still being written when a sweep reads', () => {
     const shard = new TestShard()
     const { garbage } = shard.machine
     shard.one(write(id(), put('a', '1')))
@@ -169,7 +169,7 @@ describe('garbage', () => {
     assert.deepEqual(rows(shard), { heads: 1, history: 0, lists: 0 })
   })
 
-  it('many lists are worked off a few at a time', () => {
+  it('processes many lists a few at a time', () => {
     const shard = new TestShard()
     for (let round = 0; round < 40; round++) {
       for (let key = 0; key < 5; key++) shard.one(write(id(), put(`key-${key}`, `${round}`)))
@@ -187,7 +187,7 @@ describe('garbage', () => {
     assert.deepEqual(rows(shard), { heads: 5, history: 0, lists: 0 })
   })
 
-  it('the point stays below what a prepared transaction will commit', () => {
+  it('keeps the GC point below the commit timestamp of a prepared transaction', () => {
     const shard = new TestShard()
     const transaction = id()
     shard.one(prepare(transaction, [put('a', 'late')]))
@@ -199,10 +199,10 @@ describe('garbage', () => {
     assert.equal(shard.rowAt('a', prepared).value?.value, 'late')
   })
 
-  describe('values that expire', () => {
+  describe('expiring values', () => {
     const version = (expiry: number): Version => ({ ...lasting(T0), expiry: timestamp(expiry) })
 
-    it('are looked at soon after they expire, and those far off on the way too', () => {
+    it('are checked soon after they expire, and also earlier if the expiry is distant', () => {
       const soon = dueOfHead(version(T0 + 60 * SECOND), timestamp(T0))!
       assert(soon >= T0 + 60 * SECOND && soon <= T0 + 70 * SECOND, `${soon - T0}`)
       let after = timestamp(T0)
@@ -214,10 +214,10 @@ describe('garbage', () => {
         after = next
         looks++
       }
-      assert(looks < 14, `${looks} looks`)
+      assert(looks < 14, `${looks} checks`)
     })
 
-    it('before they are committed count as deleted when they are, and stay until then', () => {
+    it('that expire before their commit count as deleted at the commit, and stay until then', () => {
       const shard = new TestShard()
       const transaction = id()
       const expiry = timestamp(shard.now + 5 * SECOND)
@@ -235,7 +235,7 @@ describe('garbage', () => {
       assert.deepEqual(rows(shard), { heads: 0, history: 0, lists: 0 })
     })
 
-    it('gather: many different expiries make few lists', () => {
+    it('are bucketed, so that many different expiries produce few lists', () => {
       const writer = new ListWriter()
       for (let i = 0; i < 1000; i++) {
         const place = { keyspace: KEYSPACE, token: token(7), key: keyOfText(`key-${i}`) }
@@ -249,7 +249,7 @@ describe('garbage', () => {
       assert.equal(named.length, 1000)
     })
 
-    it('one that was overwritten is named no more after the first look', () => {
+    it('are no longer listed after the first check if they were overwritten', () => {
       const shard = new TestShard()
       const far = timestamp(T0 + 1000 * 3600 * SECOND)
       for (let i = 0; i < 20; i++) {
@@ -268,7 +268,7 @@ describe('garbage', () => {
     })
   })
 
-  it('replicas that swept and replicas that did not give the same answers ever after', () => {
+  it('replicas give the same replies whether or not they have swept', () => {
     const swept = new TestShard()
     const unswept = new TestShard()
     const both = (entry: Buffer) => {

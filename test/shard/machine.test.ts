@@ -56,7 +56,7 @@ function versionsDigest(replica: TestReplica, engine = replica.engine): string {
 
 describe('shard machine', () => {
   describe('writes', () => {
-    it('supersede each other and stay readable at their time', () => {
+    it('supersede each other and stay readable at their timestamps', () => {
       const shard = new TestShard()
       const stamps = ['one', 'two', 'three'].map((value, i) => {
         const reply = shard.one(write(operationId(i), put('a', value)))
@@ -71,7 +71,7 @@ describe('shard machine', () => {
       }
     })
 
-    it('of one entry see each other in order', () => {
+    it('in one entry see each other in order', () => {
       const shard = new TestShard()
       const replies = shard.run(
         write(operationId(1), put('n', int(40))),
@@ -82,7 +82,7 @@ describe('shard machine', () => {
       assert.equal(shard.value('n'), '42')
     })
 
-    it('a hot key is one head row, whatever happened to it between two seals', () => {
+    it('write one head row per batch for a hot key', () => {
       const shard = new TestShard()
       const ids = Array.from({ length: 50 }, (_, i) => operationId(i))
       shard.run(...ids.map((id) => write(id, increment('n'))))
@@ -97,7 +97,7 @@ describe('shard machine', () => {
       assert.equal(heads.length, 1)
     })
 
-    it('expire: from then on the key is deleted, with the same timestamp', () => {
+    it('turn into a tombstone with the same timestamp when they expire', () => {
       const shard = new TestShard()
       const expiry = timestamp(T0 + 5 * SECOND)
       shard.one(write(operationId(1), put('a', 'x', { expiry })))
@@ -124,7 +124,7 @@ describe('shard machine', () => {
         [base, theirs, mine].map((side) => plain(side?.value)),
         ['base', 'theirs', 'mine'],
       )
-      // Asked again: the same answer, without the explanation.
+      // A retry gets the same rejection, without the explanation.
       const again = refusalOf(shard.one(stale))
       assert.deepEqual([again.code, again.conflicts], ['CONFLICT', []])
       shard.replica.flush()
@@ -151,7 +151,7 @@ describe('shard machine', () => {
       }
     })
 
-    it('of one entry with one context: the base of the second is the head that the first superseded', () => {
+    it('with one context in one entry: the second merges against the head that the first superseded', () => {
       const shard = new TestShard()
       shard.one(write(operationId(1), put('n', int(10))))
       const { context } = shard.row('n')
@@ -164,7 +164,7 @@ describe('shard machine', () => {
       assert.equal(shard.value('n'), '13')
     })
 
-    it('a base that never was is gone, whatever lies beside it', () => {
+    it('a base that never existed is gone, whatever rows are next to it', () => {
       const shard = new TestShard()
       shard.one(write(operationId(1), put('n', int(10))))
       const { context } = shard.row('n')
@@ -178,7 +178,7 @@ describe('shard machine', () => {
       assert.equal(refusalOf(shard.one(stale)).code, 'CONFLICT')
     })
 
-    it('a base that was collected is gone, whether or not its bytes still lie there', () => {
+    it('a collected base is gone, whether or not its row still exists', () => {
       for (const bytes of ['deleted', 'left', 'in a row with a version that stays'] as const) {
         const shard = new TestShard()
         shard.one(write(operationId(1), put('n', int(10))))
@@ -201,7 +201,7 @@ describe('shard machine', () => {
     })
   })
 
-  it('a tombstone that was collected is no base, whether or not its row still lies there', () => {
+  it('a collected tombstone is not a base, whether or not its row still exists', () => {
     const answers = [false, true].map((swept) => {
       const shard = new TestShard({ cacheBytes: swept ? 0 : 1 << 20 })
       shard.one(write(operationId(1), put('a', 'x')))
@@ -209,7 +209,7 @@ describe('shard machine', () => {
       const { context } = shard.row('a')
       shard.one({ kind: 'collect', keyspace: KEYSPACE, point: timestamp(shard.now) })
       if (swept) assert(shard.replica.sweep() > 0)
-      // Once deleted in the same transaction, the key has something to compare with.
+      // After a delete in the same transaction, the key has a version to compare with.
       const then = [remove('a'), put('a', 'y', { context })]
       const nothing = {
         lowWater: 0,
@@ -225,7 +225,7 @@ describe('shard machine', () => {
     assert.deepEqual(answers[1], answers[0])
   })
 
-  it('the conflict log is bounded, the oldest goes first, and a restart changes nothing of that', () => {
+  it('the conflict log is bounded and drops its oldest rows first, also across a restart', () => {
     const shard = new TestShard()
     const value = 'x'.repeat(3000)
     shard.one(write(operationId(0), put('a', value)))
@@ -257,11 +257,11 @@ describe('shard machine', () => {
       const shard = new TestShard()
       const id = operationId(1)
       const { code } = refusalOf(shard.one(write(id, operation)))
-      assert.equal(kindOf(shard.one(write(id, put('ok', 'x')))), code, 'the refusal is recorded')
+      assert.equal(kindOf(shard.one(write(id, put('ok', 'x')))), code, 'the rejection is recorded')
       return code
     }
 
-    it('a key has 1 to `keyBytes` bytes', () => {
+    it('a key must be 1 to `keyBytes` bytes long', () => {
       assert.equal(refused(put('', 'x')), 'KEY_INVALID')
       assert.equal(refused(put('k'.repeat(LIMITS.keyBytes + 1), 'x')), 'KEY_INVALID')
       const shard = new TestShard()
@@ -269,7 +269,7 @@ describe('shard machine', () => {
       assert.equal(kindOf(shard.one(write(operationId(1), longest))), 'written')
     })
 
-    it('a value has at most `valueBytes` bytes, also one that grows', () => {
+    it('a value must not exceed `valueBytes`, including one that grows', () => {
       assert.equal(refused(put('a', 'x'.repeat(LIMITS.valueBytes))), 'VALUE_TOO_LARGE')
       const elements = [{ type: 'string', value: 'x'.repeat(LIMITS.valueBytes) }] as const
       const append = { op: 'append', keyspace: KEYSPACE, key: keyOfText('a'), elements } as const
@@ -281,7 +281,7 @@ describe('shard machine', () => {
       assert.equal(refused(foreign), 'KEYSPACE_UNKNOWN')
     })
 
-    it('a transaction has bounded operations, bytes and participants', () => {
+    it('a transaction is limited in operations, bytes and participants', () => {
       const shard = new TestShard()
       const many = Array.from({ length: LIMITS.transactionOperations + 1 }, () => increment('n'))
       const codes = [
@@ -299,8 +299,8 @@ describe('shard machine', () => {
     })
   })
 
-  describe('transactions over several shards', () => {
-    it('intents become versions at c, in history too', () => {
+  describe('cross-shard transactions', () => {
+    it('intents become versions at the commit timestamp, also in history', () => {
       const shard = new TestShard()
       shard.one(write(operationId(1), put('a', 'before')))
       const id = operationId(2)
@@ -315,7 +315,7 @@ describe('shard machine', () => {
       assert.equal(kindOf(next), 'written')
     })
 
-    it('a commit repeated changes nothing', () => {
+    it('a duplicate commit changes nothing', () => {
       const shard = new TestShard()
       const id = operationId(2)
       const stamp = stampOf(shard.one(prepare(id, [increment('n', 3)])))
@@ -325,7 +325,7 @@ describe('shard machine', () => {
       assert.equal(shard.value('n'), '4')
     })
 
-    it('several operations on one key make one version, and one result each', () => {
+    it('several operations on one key produce one version and one result each', () => {
       const shard = new TestShard()
       const id = operationId(2)
       const reply = shard.one(prepare(id, [put('n', int(5)), increment('n'), increment('n')]))
@@ -343,7 +343,7 @@ describe('shard machine', () => {
       assert.equal(shard.value('n'), '7')
     })
 
-    it('tells which locks were freed', () => {
+    it('reports which locks were released', () => {
       const shard = new TestShard()
       const id = operationId(2)
       const stamp = stampOf(shard.one(prepare(id, [put('a', 'x')])))
@@ -394,7 +394,7 @@ describe('shard machine', () => {
       return reply.results.map(({ value }) => plain(value))
     }
 
-    it('do the same on a follower, which makes no rows for their reads', () => {
+    it('have the same effect on a follower, which builds no rows for their reads', () => {
       const [leader, follower] = [new TestShard(), new TestShard()]
       follower.replica.answers = false
       const replies = [leader, follower].map((shard) => {
@@ -449,7 +449,7 @@ describe('shard machine', () => {
       assert.equal(shard.row('n').value, undefined)
     })
 
-    it('happen whole or not at all', () => {
+    it('are atomic', () => {
       const shard = new TestShard()
       shard.one(write(operationId(1), put('t', 'text')))
       const then = [put('a', 'x'), increment('t')]
@@ -509,7 +509,7 @@ describe('shard machine', () => {
         shard.one(write(operationId(21), put('d', 'new', inOrder)))
         if (flushed) shard.replica.flush()
         assert.equal(attempt(12), 'RETRY')
-        // Deleted again: still, the range was not all the time as it was read.
+        // Even though the key is deleted again, the range changed after it was read.
         shard.one(write(operationId(22), remove('d', ORDERED)))
         assert.equal(attempt(13), 'RETRY')
       }
@@ -517,7 +517,7 @@ describe('shard machine', () => {
   })
 
   describe('missing rows', () => {
-    it('leave no trace: the entry is applied whole once they are there', () => {
+    it('cause no partial effects: the entry is applied once they are fetched', () => {
       const shard = new TestShard({ cacheBytes: 1 })
       shard.one(write(operationId(1), put('a', 'x')))
       shard.replica.flush()
@@ -536,7 +536,7 @@ describe('shard machine', () => {
       assert.equal(shard.value('n'), '1')
     })
 
-    it('are each asked for once', () => {
+    it('are each requested once', () => {
       const shard = new TestShard()
       const entry = shard.entry(
         write(operationId(1), increment('n')),
@@ -548,7 +548,7 @@ describe('shard machine', () => {
       assert.equal(shard.machine.missingHeads(decodeBatch(entry)), undefined)
     })
 
-    it('heads fetched early do not overwrite what was applied meanwhile', () => {
+    it('prefetched heads do not overwrite what was applied in the meantime', () => {
       const shard = new TestShard()
       const first = shard.entry(write(operationId(1), increment('n')))
       shard.now += 10
@@ -563,17 +563,17 @@ describe('shard machine', () => {
   })
 
   describe('positions', () => {
-    it('entries come in order, once', () => {
+    it('entries must be applied in order, exactly once', () => {
       const shard = new TestShard()
       const { machine } = shard
       machine.apply(1, 1, undefined)
       assert.equal(machine.appliedIndex, 1)
-      assert.throws(() => machine.apply(1, 1, undefined), /after/)
-      assert.throws(() => machine.apply(3, 1, undefined), /after/)
+      assert.throws(() => machine.apply(1, 1, undefined), /does not follow/)
+      assert.throws(() => machine.apply(3, 1, undefined), /does not follow/)
       assert.throws(() => machine.apply(2, 0, undefined), /term/)
     })
 
-    it('stamps rise from entry to entry', () => {
+    it('write timestamps must increase from entry to entry', () => {
       const shard = new TestShard()
       const entry = shard.entry({ kind: 'raise-ceiling' })
       shard.replica.apply(entry)
@@ -588,7 +588,7 @@ describe('shard machine', () => {
       }
     })
 
-    it('an unknown evaluation version stops the node, and says which one is needed', () => {
+    it('an unknown evaluation version stops the node and reports which one is needed', () => {
       const shard = new TestShard()
       const needed = EVALUATION_VERSION + 1
       shard.batchFields = { evaluationVersion: needed }
@@ -597,12 +597,14 @@ describe('shard machine', () => {
         (error: unknown) =>
           error instanceof FatalError &&
           error.kind === 'format-unsupported' &&
-          error.message.includes(`install a RingKV that knows evaluation version ${needed}`),
+          error.message.includes(
+            `install a RingKV release that supports evaluation version ${needed}`,
+          ),
       )
       assert.equal(shard.machine.appliedIndex, 0)
     })
 
-    it('a membership change is a position like any other, and survives a restart', () => {
+    it('a membership change advances the applied index and survives a restart', () => {
       const shard = new TestShard()
       const { machine } = shard
       const replicas = [
@@ -637,7 +639,7 @@ describe('shard machine', () => {
       assert.equal(plain(shard.rowAt('a', at).value), 'x')
     })
 
-    it('a tombstone stays until the GC point passes it, then the key starts anew', () => {
+    it('a tombstone stays until the GC point passes it, after which the key has no version', () => {
       const shard = new TestShard()
       shard.one(write(operationId(1), put('a', 'x')))
       shard.one(write(operationId(2), remove('a')))
@@ -649,13 +651,13 @@ describe('shard machine', () => {
       const before = shard.machine.lastStamp
       shard.one(write(operationId(3), put('a', 'y')))
       shard.replica.flush()
-      // Between the collection and the new value there was nothing, though the old value's row
-      // still lies there.
+      // The key did not exist between the collection and the new value, although the old value's
+      // row still does.
       assert.equal(shard.rowAt('a', before).timestamp, 0)
       assert.equal(shard.value('a'), 'y')
     })
 
-    it('the point never falls, and never reaches what is still to be written', () => {
+    it('the GC point never decreases and never reaches a version that is yet to be written', () => {
       const shard = new TestShard()
       const { machine } = shard
       shard.one({ kind: 'collect', keyspace: KEYSPACE, point: timestamp(Number.MAX_SAFE_INTEGER) })
@@ -700,7 +702,7 @@ describe('shard machine', () => {
       assert.equal(versionsDigest(shard.replica, copy), versionsDigest(shard.replica))
     })
 
-    it('a damaged chunk is refused', () => {
+    it('a corrupt chunk is rejected', () => {
       const chunk = encodeChunk([{ key: Buffer.from('0123456789'), value: Buffer.from('value') }])
       for (let at = 0; at < chunk.length; at++) {
         const damaged = Buffer.from(chunk)
@@ -710,7 +712,7 @@ describe('shard machine', () => {
       }
     })
 
-    it('digests tell a lost head, a lost outcome and another ceiling', () => {
+    it('digests detect a missing head, a missing outcome and a different read bound', () => {
       const shard = populated()
       const other = populated()
       assert.equal(stateDigest(other.machine), stateDigest(shard.machine))
@@ -725,7 +727,7 @@ describe('shard machine', () => {
       assert.notEqual(stateDigest(other.machine), stateDigest(shard.machine))
     })
 
-    it('digests do not see what was collected', () => {
+    it('digests ignore collected versions', () => {
       const shard = populated()
       shard.one({ kind: 'collect', keyspace: KEYSPACE, point: timestamp(shard.now) })
       shard.replica.flush()

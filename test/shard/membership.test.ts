@@ -29,7 +29,7 @@ const FOUNDED: Descriptor = {
 const membersOf = ({ replicas }: Descriptor): string =>
   replicas.map(({ replica, node, role }) => `${replica}@${node} ${role}`).join(', ')
 
-/** As a replica does it: over the bytes of the log, and beside the Raft core. */
+/** Applies a change as a replica does: through its log encoding, and in step with the Raft core. */
 function applied(before: Descriptor, change: MembershipChange | 'leave'): Descriptor {
   const logged = change === 'leave' ? LEAVE_JOINT : logChange(before, change)
   const read = decodeConfChange(encodeConfChange(logged))
@@ -44,7 +44,7 @@ function applied(before: Descriptor, change: MembershipChange | 'leave'): Descri
 }
 
 describe("a shard's members", () => {
-  it('are exchanged one by one, and the new one takes the place of the old', () => {
+  it('are replaced one at a time, and the new voter takes the position of the old one', () => {
     const joined = applied(FOUNDED, { kind: 'add-learner', node: nodeId(9) })
     assert.equal(membersOf(joined), '1@1 voter, 2@2 voter, 3@3 voter, 4@9 learner')
     assert.ok(joined.settled, 'the voters are the same')
@@ -57,7 +57,7 @@ describe("a shard's members", () => {
     assert.ok(settledDescriptor(left).settled)
   })
 
-  it('grow and shrink through a joint membership, too', () => {
+  it('also grow and shrink through joint consensus', () => {
     const joined = applied(FOUNDED, { kind: 'add-learner', node: nodeId(9) })
     const more = applied(applied(joined, { kind: 'swap', add: replicaId(4), remove: 0 }), 'leave')
     assert.equal(membersOf(more), '1@1 voter, 2@2 voter, 3@3 voter, 4@9 voter')
@@ -67,7 +67,7 @@ describe("a shard's members", () => {
     assert.equal(membersOf(applied(joint, 'leave')), '1@1 voter, 3@3 voter, 4@9 voter')
   })
 
-  it('stay settled when a replica without a vote comes and goes', () => {
+  it('stay finalized when a learner is added and removed', () => {
     const joined = applied(FOUNDED, { kind: 'add-learner', node: nodeId(9) })
     const gone = applied(joined, { kind: 'remove-learner', replica: replicaId(4) })
     assert.deepEqual([gone.replicas, gone.settled], [FOUNDED.replicas, true])
@@ -79,13 +79,13 @@ describe("a shard's members", () => {
     ['another change', { config: 2, range: 1 }],
     ['a split', { config: 1, range: 2 }],
   ] as const) {
-    it(`do not change by an entry that ${what} has overtaken`, () => {
+    it(`are unchanged by an entry that ${what} has made stale`, () => {
       const change = logChange(FOUNDED, { kind: 'add-learner', node: nodeId(9) })
       assert.equal(descriptorAfter({ ...FOUNDED, epoch }, change), undefined)
     })
   }
 
-  it('are in both halves of a joint membership, or in one', () => {
+  it('belong to one or both configurations of a joint membership', () => {
     const roles: readonly ReplicaRole[] = ['voter', 'incoming', 'outgoing', 'learner']
     const replicas = roles.map((role, i) => ({
       replica: replicaId(i + 1),

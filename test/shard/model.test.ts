@@ -1,7 +1,8 @@
 /**
- * Random histories against the reference model, on three replicas that differ in everything that
- * must not matter: how much they cache, when they write, when they crash and load, which collected
- * rows they have removed, and from when on their values are large.
+ * Model-based test: random histories are checked against the reference model on three replicas. The
+ * replicas differ in everything that must not matter: cache size, when they flush, when they crash
+ * and reload, which collected rows they have deleted, and when they start storing large values
+ * separately.
  */
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
@@ -37,7 +38,7 @@ import {
 
 const KEYS = ['a', 'b', 'c']
 
-/** One random step; numbers choose among what exists when it runs. */
+/** One random step. Its numbers select among whatever exists when it runs. */
 interface Step {
   readonly what:
     | 'write'
@@ -68,7 +69,7 @@ interface Turn {
   /** The steps of one entry. */
   readonly steps: readonly Step[]
   readonly waitMicros: number
-  /** What happens to the replicas besides, a bit for each: see `disturb`. */
+  /** A bit set of the disturbances to the replicas; see `disturb`. */
   readonly events: number
 }
 
@@ -88,7 +89,7 @@ class History {
   private tiny = new TestReplica({ cacheBytes: 1 })
   private crashing = new TestReplica({ cacheBytes: 2000 })
   private readonly sent: ModelCommand[] = []
-  /** Of every version that was ever read. */
+  /** The context of every version that has been read. */
   private readonly contexts = new Map<string, Uint8Array>()
   private sequence = 0
 
@@ -101,7 +102,7 @@ class History {
     const expected = commands.map((command, i) => this.model.apply(command, first + i))
     assert.deepEqual(replies.map(say), expected)
     for (const replica of [this.tiny, this.crashing]) {
-      assert.deepEqual(replica.apply(entry), replies, 'another replica answers otherwise')
+      assert.deepEqual(replica.apply(entry), replies, 'another replica returned different replies')
     }
     this.compareValues()
     this.disturb(events)
@@ -119,7 +120,7 @@ class History {
     if ((events & 16) !== 0) this.tiny.sweep()
     if ((events & 32) !== 0) this.crashing.sweep()
     if ((events & 8) !== 0) {
-      // What was applied since the last write comes again from the log.
+      // The entries applied since the last flush are replayed from the log.
       this.crashing = this.crashing.restarted(2000)
       const { entries } = this.shard
       for (const entry of entries.slice(this.crashing.machine.appliedIndex))
@@ -159,7 +160,7 @@ class History {
     assert.equal(stateDigest(this.crashing.machine), digest, 'crashing')
   }
 
-  /** At the end: all rows, and what loading them makes. */
+  /** Final check of all rows and of the state loaded from them. */
   finish(): void {
     const digests = [this.shard.replica, this.tiny, this.crashing].map((replica) => {
       replica.flush()
@@ -196,8 +197,8 @@ class History {
       case 'commit': {
         const held = this.model.prepared[numbers[1]! % Math.max(this.model.prepared.length, 1)]
         if (held === undefined) return { kind: 'nothing' }
-        // Decided from votes of this and other shards: at or above the prepare stamp, below every
-        // stamp to come.
+        // The commit timestamp comes from the votes of all shards: at or above the prepare
+        // timestamp, and below every future write timestamp.
         const at = this.shard.now + (numbers[2]! % 3)
         const { leastExpiry } = this.promise(held.id)
         if (leastExpiry !== 0 && at >= leastExpiry) return { kind: 'abort', id: held.id }
@@ -259,7 +260,7 @@ class History {
     }
   }
 
-  /** An edit must have seen a version, and somebody must have read it. */
+  /** An edit needs a version whose context has been read. */
   private editable(key: string, seen: number): number {
     return this.contexts.has(`${key}/${seen}`) ? seen : -1
   }
@@ -348,7 +349,7 @@ function say(reply: CommandReply): string {
 }
 
 describe('a shard of three replicas', () => {
-  it('does what the reference model does, whatever is cached, written or restarted', () => {
+  it('matches the reference model regardless of caching, flushing and restarts', () => {
     fc.assert(
       fc.property(fc.array(turn, { minLength: 1, maxLength: 40 }), (turns) => {
         const history = new History()

@@ -3,7 +3,7 @@ import { TABLE } from '../../src/shard/rows/keys.ts'
 import { targetOf } from '../../src/shard/rows/large-rows.ts'
 import type { Row } from '../../src/storage/engine.ts'
 
-/** Among these stored rows, each pointer has its large row, and each large row one pointer. */
+/** Asserts that the pointers and large rows among the stored rows correspond one to one. */
 export function assertPointersMatch(rows: readonly Row[]): void {
   const targets = rows.flatMap(({ key, value }) => targetOf(key, value) ?? [])
   const large = rows.filter(({ key }) => key[0] === TABLE.large)

@@ -51,7 +51,7 @@ describe('a keyspace that has reached its quota', () => {
     otherwise: [],
   })
 
-  it('refuses new keys and larger values, naming use and limit, and changes nothing', () => {
+  it('rejects new keys and larger values, reports usage and limit, and changes nothing', () => {
     const before = [...shard.machine.usage()]
     assertFull(shard.one(write(operationId(3), put('new', ''))))
     assertFull(shard.one(write(operationId(4), put('large', '123456'))))
@@ -59,28 +59,28 @@ describe('a keyspace that has reached its quota', () => {
     assertFull(shard.one(write(operationId(4), put('large', '123456'))))
   })
 
-  it('takes deletes, values no larger than before, and sums', () => {
+  it('accepts deletes, increments and values that are no larger than before', () => {
     assert.equal(kindOf(shard.one(write(operationId(3), put('large', '54321')))), 'written')
     assert.equal(kindOf(shard.one(write(operationId(4), increment('count', 1e9)))), 'written')
     assert.equal(kindOf(shard.one(write(operationId(5), remove('large')))), 'written')
     assertFull(shard.one(write(operationId(6), put('large', '1'))))
   })
 
-  it('takes a transaction that frees as much as it takes', () => {
+  it('accepts a transaction that frees as much as it adds', () => {
     const moved = transact(3, remove('large'), put('moved', '12345'))
     assert.equal(kindOf(shard.one(moved)), 'transacted')
     assertFull(shard.one(transact(4, put('moved', '1234'), put('other', '1'))))
     assert.equal(shard.value('moved'), '12345')
   })
 
-  it('refuses prepares for good', () => {
+  it('rejects prepares permanently', () => {
     const reply = shard.one(prepare(operationId(3), [put('new', 'v')]))
     assert(reply.kind === 'participant' && reply.answer.kind === 'refused')
     assert.equal(reply.answer.refusal.code, 'QUOTA_EXCEEDED')
     assert.equal(shard.machine.locks.size, 0)
   })
 
-  it('leaves other keyspaces alone', () => {
+  it('does not affect other keyspaces', () => {
     const other = put('new', 'v', { keyspace: ORDERED })
     assert.equal(kindOf(shard.one(write(operationId(3), other))), 'written')
     assert.equal(
@@ -91,7 +91,7 @@ describe('a keyspace that has reached its quota', () => {
     assert.equal(KEYSPACE, RULES.id)
   })
 
-  it('counts a value that expired as none', () => {
+  it('counts an expired value as absent', () => {
     shard.batchFields = {}
     const expiry = shard.now + SECOND
     shard.one(write(operationId(3), put('brief', '12345', { expiry: expiry as never })))

@@ -1,4 +1,4 @@
-/** Digests of ranges; that replicas agree on them whatever they do is tested in model.test.ts. */
+/** Range digests. model.test.ts checks that replicas agree on them under random histories. */
 import assert from 'node:assert/strict'
 import { timestamp, TOKEN_END, type Key } from '../../src/base/ids.ts'
 import {
@@ -46,7 +46,7 @@ function requestOf({ machine }: TestShard, parts: Partial<DigestRequest> = {}): 
 }
 
 describe('the digest of a range', () => {
-  it('is that of the range alone, from one key to the next', () => {
+  it('covers only the keys in the range', () => {
     const shard = filled()
     const heads = shard.replica.engine.read(tableBounds('heads'))
     const counts: string[] = []
@@ -60,7 +60,7 @@ describe('the digest of a range', () => {
     assert.match(digestOf(shard.replica, requestOf(shard))!, / of 12$/)
   })
 
-  it('stays what it was when a transaction commits that was prepared', () => {
+  it('does not change when a prepared transaction commits', () => {
     const shard = filled()
     const id = operationId(100, T0 + 100 * SECOND)
     shard.one(prepare(id, [put('key-1', 'prepared')]))
@@ -74,7 +74,7 @@ describe('the digest of a range', () => {
     assert.equal(digestOf(shard.replica, request), before)
   })
 
-  it('is another one when a row is damaged, readable or not', () => {
+  it('changes when a row is corrupt, whether or not it still decodes', () => {
     const shard = filled()
     const request = requestOf(shard)
     const whole = digestOf(shard.replica, request)
@@ -92,7 +92,7 @@ describe('the digest of a range', () => {
     assert.equal(digestOf(shard.replica, request), whole)
   })
 
-  it('is not given by a replica that has been split since', () => {
+  it('is unavailable from a replica that has split since', () => {
     const shard = filled()
     const request = requestOf(shard)
     assert.notEqual(digestOf(shard.replica, request), undefined)

@@ -1,8 +1,8 @@
 /**
- * The shard's semantics once more, as naively as possible: every version of every key in a list,
- * every outcome kept for ever and asked by rule whether it still counts, locks found by looking
- * through the prepared transactions. It knows plain values only, and of conflicts only that a stale
- * context is one.
+ * A deliberately naive reference model of the shard. It keeps every version of every key in a list,
+ * keeps every outcome forever and decides by rule whether it still counts, and finds locks by
+ * scanning the prepared transactions. It supports only plain values, and the only conflict it knows
+ * is a stale context.
  */
 import { operationKey, type OperationId } from '../../src/base/ids.ts'
 
@@ -18,7 +18,7 @@ export type ModelWrite =
   | { readonly op: 'increment'; readonly key: string; readonly by: number }
   | { readonly op: 'create'; readonly key: string; readonly value: string }
   /**
-   * A put under the policy `abort` that has seen the version `seen`; −1 = its context is nonsense.
+   * A put under the `abort` policy that has read the version `seen`; −1 = its context is invalid.
    */
   | { readonly op: 'edit'; readonly key: string; readonly value: string; readonly seen: number }
 
@@ -66,7 +66,7 @@ export class ReferenceModel {
   private readonly outcomes: ModelOutcome[] = []
   private readonly marks = new Map<string, { mark: number; expiry: number }>()
 
-  /** What the machine must answer, in one word (with a timestamp where there is one). */
+  /** The expected reply, as one word followed by a timestamp if there is one. */
   apply(command: ModelCommand, stamp: number): string {
     switch (command.kind) {
       case 'nothing':
@@ -110,7 +110,10 @@ export class ReferenceModel {
     return expired ? { ...version, value: undefined } : version
   }
 
-  /** Never up to what a command still writes, or a prepared transaction will. */
+  /**
+   * The GC point stays below every version that a command or a prepared transaction has yet to
+   * write.
+   */
   private collect(point: number, stamp: number): void {
     const least = Math.min(stamp, ...this.prepared.map((held) => held.stamp))
     this.gcPoint = Math.max(this.gcPoint, Math.min(point, least - 1))
@@ -177,7 +180,7 @@ export class ReferenceModel {
         return { value: String(Number(before) + write.by), expiry }
       }
       case 'edit': {
-        // What the transaction itself wrote before, no context has seen.
+        // No context has seen the transaction's own earlier writes.
         const newest = this.head(write.key, stamp)?.timestamp
         const equal = mine === undefined && newest === write.seen
         return equal ? { value: write.value, expiry: 0 } : { code: 'CONFLICT' }
@@ -241,7 +244,7 @@ export class ReferenceModel {
     this.marks.set(id.client, { mark: Math.max(before, lowWater), expiry: greatest })
   }
 
-  /** @param whole whether it is the answer to a write or transaction of this shard alone */
+  /** @param whole whether the reply is to a single-shard write or transaction */
   private known(id: OperationId, stamp: number, whole = false): string | undefined {
     const found = this.outcomes.findLast((outcome) => same(outcome.id, id))
     if (found === undefined) return undefined

@@ -1,6 +1,7 @@
 /**
- * One replica for tests: a machine over a synchronous engine of sorted rows. Fetches are answered
- * at once, unless a test takes them into its own hands; engine writes happen when the test says so.
+ * A test replica: a shard machine on a synchronous engine of sorted rows. Fetches are served
+ * immediately unless a test handles them itself, and the engine is written only when the test
+ * flushes.
  */
 import assert from 'node:assert/strict'
 import {
@@ -53,10 +54,10 @@ import type { Value } from '../../src/versions/value.ts'
 
 export const KEYSPACE = keyspaceId(1)
 export const SHARD = shardId(7)
-/** What is split off from it. */
+/** The right-hand shard of its splits. */
 export const CHILD = shardId(70)
 export const SECOND = 1_000_000
-/** Where the tests' time begins. */
+/** The start time of the tests. */
 export const T0 = 1_700_000_000 * SECOND
 
 export const LIMITS: Limits = {
@@ -77,7 +78,7 @@ export const RULES: KeyspaceRules = {
   full: undefined,
 }
 
-/** One partition for the whole keyspace, for range scans. */
+/** A keyspace that is a single partition, for range scans. */
 export const ORDERED = keyspaceId(2)
 export const ORDERED_RULES: KeyspaceRules = { ...RULES, id: ORDERED, partition: { kind: 'all' } }
 
@@ -100,7 +101,7 @@ export function descriptorOf(range = { start: 0, end: TOKEN_END }): Descriptor {
 
 export const CONF_STATE = { ...NO_MEMBERS, voters: [replicaId(1)] }
 
-/** Rows in order, with the reads that a fetch asks for. */
+/** Sorted rows, with the reads that a fetch needs. */
 export class SyncEngine {
   private rows = new Map<string, Buffer>()
   private sorted: string[] | undefined
@@ -112,7 +113,7 @@ export class SyncEngine {
     return joined(value!, this.get(target.key) ?? assert.fail('a pointer without its row'))
   }
 
-  /** All rows, and not joined. */
+  /** All rows as stored, with large-value pointers unresolved. */
   stored(): Row[] {
     return [...this.rows].map(([key, value]) => ({ key: Buffer.from(key, 'latin1'), value }))
   }
@@ -163,7 +164,7 @@ export interface ReplicaOptions {
   readonly descriptor?: Descriptor
 }
 
-/** A version as the store makes them, with a text of `size` characters. */
+/** A version written by the store, with a string of `size` characters. */
 export function version(at: number, size = 10): Version {
   return {
     timestamp: timestamp(at),
@@ -182,7 +183,7 @@ export class TestReplica {
   released: readonly ReleasedLocks[] = []
   /** False on a follower. */
   answers = true
-  /** What the last entry split off. */
+  /** The right-hand shard, if the last entry was a split. */
   child: ShardMachine | undefined
   private sequence = 0
 
@@ -201,7 +202,7 @@ export class TestReplica {
     this.flush()
   }
 
-  /** Applies an entry as it comes out of the log, answering fetches from the engine. */
+  /** Applies an encoded log entry, serving its fetches from the engine. */
   apply(entry: Buffer | undefined, term = 1): readonly CommandReply[] {
     const index = this.machine.appliedIndex + 1
     for (let tries = 0; tries < 4; tries++) {
@@ -238,7 +239,7 @@ export class TestReplica {
     this.written(this.seal())
   }
 
-  /** What a process finds that starts with the rows that the engine has now. */
+  /** The replica that a restart would load from the engine's current rows. */
   restarted(cacheBytes = 1 << 20): TestReplica {
     const replica = new TestReplica({ cacheBytes })
     replica.engine = this.engine.copy()
@@ -250,8 +251,8 @@ export class TestReplica {
   }
 
   /**
-   * The replica of the half that the last entry split off, on the same engine; by default both are
-   * written, in one batch.
+   * The replica of the right-hand shard of the last split, on the same engine. By default both
+   * halves are flushed in one batch.
    */
   childReplica(written = true): TestReplica {
     assert(this.child !== undefined, 'nothing was split off')
@@ -268,7 +269,7 @@ export class TestReplica {
     return replica
   }
 
-  /** Removes what was collected, as far as `lists` lists name it. Returns how many rows went. */
+  /** Sweeps up to `lists` garbage lists. Returns the number of rows deleted. */
   sweep(lists = Infinity): number {
     const { garbage } = this.machine
     this.flush()
@@ -301,7 +302,7 @@ export class TestReplica {
     )
   }
 
-  /** One page of a scan, from `pageRows` engine rows at most. */
+  /** One page of a scan, from at most `pageRows` engine rows. */
   scan(read: ScanRead, at: number, pageRows = Infinity): ScanPage {
     const planned = this.machine.planScan(read, timestamp(at))
     assert(planned.kind === 'plan', `scan: ${planned.kind}`)
@@ -329,10 +330,10 @@ export class TestReplica {
   }
 }
 
-/** Makes entries as a leader does, with rising stamps, and applies them to one replica. */
+/** Builds entries as a leader does, with increasing timestamps, and applies them to one replica. */
 export class TestShard {
   replica: TestReplica
-  /** The next entry's stamp, at least. */
+  /** Lower bound on the next entry's write timestamp. */
   now = T0
   readonly entries: Buffer[] = []
   batchFields: Partial<Batch> = {}
@@ -366,7 +367,7 @@ export class TestShard {
     return entry
   }
 
-  /** Replies to the commands of one entry. */
+  /** Applies the commands as one entry and returns their replies. */
   run(...commands: Command[]): readonly CommandReply[] {
     return this.replica.apply(this.entry(...commands))
   }
@@ -377,18 +378,18 @@ export class TestShard {
     return reply
   }
 
-  /** The process ends after everything was written, and begins again. */
+  /** Flushes everything and restarts the replica. */
   restart(): void {
     this.replica.flush()
     this.replica = this.replica.restarted()
   }
 
-  /** What was superseded, deleted or expired up to now is collected. */
+  /** Advances the GC point to the present. */
   collect(keyspace = KEYSPACE): void {
     this.one({ kind: 'collect', keyspace, point: timestamp(this.now) })
   }
 
-  /** Shard time moves on. */
+  /** Advances shard time. */
   pass(micros: number): void {
     this.now += micros
     this.one({ kind: 'raise-ceiling' })
@@ -406,13 +407,13 @@ export class TestShard {
     return result.rows[0]!
   }
 
-  /** The text or number that the key holds now. */
+  /** The key's current value, as text. */
   value(name: string, rules = RULES): string | undefined {
     return plain(this.row(name, rules).value)
   }
 }
 
-/** A command that splits the shard as it is. */
+/** A command that splits the shard at its current epoch. */
 export function split(
   { descriptor }: ShardMachine,
   token: number,
@@ -552,7 +553,7 @@ export function scanOf(parts: Partial<ScanRead> = {}): ScanRead {
   }
 }
 
-/** The stamp of a yes vote. */
+/** The prepare timestamp of a yes vote. */
 export function stampOf(reply: CommandReply | undefined): Timestamp {
   assert(reply?.kind === 'participant' && reply.answer.kind === 'prepared', kindOf(reply))
   return reply.answer.stamp

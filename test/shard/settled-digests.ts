@@ -1,6 +1,6 @@
 /**
- * The rule by which replicas of a running cluster are compared (src/shard/range-digest.ts): asked
- * about a settled state, every replica gives one digest, now and at any later time, or none.
+ * Checks the invariant behind the online consistency check (src/shard/range-digest.ts): for a given
+ * resolved state, every replica returns the same digest, now or at any later time, or none at all.
  */
 import assert from 'node:assert/strict'
 import { timestamp, type Key } from '../../src/base/ids.ts'
@@ -16,7 +16,7 @@ import { metaKey } from '../../src/shard/rows/keys.ts'
 import { decodeMeta } from '../../src/shard/state/meta-row.ts'
 import { KEYSPACE, SHARD, type TestReplica } from './replica.ts'
 
-/** So many states are asked about at the same time. */
+/** Maximum number of states that are tracked at once. */
 const REQUESTS_MAX = 12
 
 interface Asked {
@@ -26,10 +26,13 @@ interface Asked {
 
 export class SettledDigests {
   private asked: Asked[] = []
-  /** Digests that were compared with an earlier one. */
+  /** Number of digests that were compared with an earlier one. */
   compared = 0
 
-  /** Asks all replicas about the state of the first one as it is now, and about earlier states. */
+  /**
+   * Requests digests from all replicas for the first replica's current state and for earlier
+   * states.
+   */
   look(replicas: readonly TestReplica[]): void {
     const { machine } = replicas[0]!
     const settled = settledState(machine)
@@ -54,7 +57,7 @@ export class SettledDigests {
   }
 }
 
-/** Undefined: the replica's engine can't show this state. */
+/** Returns undefined if the replica's engine cannot provide this state. */
 export function digestOf({ engine }: TestReplica, request: DigestRequest): string | undefined {
   const meta = decodeMeta(engine.get(metaKey(SHARD))!)
   if (digestObstacle(meta, request) !== undefined) return undefined

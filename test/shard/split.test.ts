@@ -1,7 +1,4 @@
-/**
- * A shard becomes two (design docs/design/06-placement.md "Split"; docs/design/12-model-check.md):
- * what both halves inherit, and when nothing happens.
- */
+/** Shard splits: what both halves inherit, and when a split has no effect. */
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import {
@@ -55,7 +52,7 @@ const upper = names.filter((name) => tokenOfName(name) >= MIDDLE)
 const [low = '', otherLow = ''] = lower
 const [high = '', otherHigh = ''] = upper
 
-/** Splits in the middle. The child as a shard of its own, on the same engine. */
+/** Splits the shard in the middle and returns the child as a separate shard on the same engine. */
 function splitShard(shard: TestShard, parts: Parameters<typeof split>[2] = {}): TestShard {
   assert.equal(kindOf(shard.one(split(shard.machine, MIDDLE, parts))), 'done')
   const child = new TestShard()
@@ -95,7 +92,7 @@ describe('a split', () => {
     }
   })
 
-  it('gives the child what the engine does not have yet, versions that were superseded too', () => {
+  it('gives the child its unflushed heads and superseded versions', () => {
     const shard = filled()
     const before = shard.row(high).timestamp
     shard.one(write(operationId(100), put(high, 'newer')))
@@ -135,7 +132,7 @@ describe('a split', () => {
     assert.deepEqual(child.machine.confState.learners, [13])
   })
 
-  it('does not happen when the epoch is another one', () => {
+  it('has no effect if the epoch has changed', () => {
     for (const epoch of [
       { config: 2, range: 1 },
       { config: 1, range: 2 },
@@ -148,7 +145,7 @@ describe('a split', () => {
     }
   })
 
-  it('does not happen while the membership changes', () => {
+  it('has no effect during a membership change', () => {
     const joint = { ...CONF_STATE, votersOutgoing: [replicaId(1)] }
     const leaving = { ...CONF_STATE, learnersNext: [replicaId(1)] }
     const strange = { ...CONF_STATE, voters: [replicaId(1), replicaId(5)] }
@@ -160,7 +157,7 @@ describe('a split', () => {
     }
   })
 
-  it('does not happen while a transaction is prepared', () => {
+  it('has no effect while a transaction is prepared', () => {
     const shard = filled()
     const id = operationId(100)
     const at = stampOf(shard.one(prepare(id, [put(high, 'new')])))
@@ -171,7 +168,7 @@ describe('a split', () => {
     assert.equal(child.value(high), 'new')
   })
 
-  it('does not happen at a bound of the range', () => {
+  it('has no effect at a boundary of the range', () => {
     const descriptor = descriptorOf({ start: 10, end: 20 })
     for (const token of [0, 10, 20, 30]) {
       const shard = new TestShard({ descriptor })
@@ -180,7 +177,7 @@ describe('a split', () => {
     }
   })
 
-  it('leaves commands behind it in the same entry without effect', () => {
+  it('invalidates later commands in the same entry', () => {
     const shard = filled()
     const replies = shard.run(
       write(operationId(100), put(low, 'before')),
@@ -196,7 +193,7 @@ describe('a split', () => {
     assert.equal(child.value(high), high)
   })
 
-  it('leaves entries of the old epoch without effect, fences and commits too', () => {
+  it('invalidates entries of the old epoch, including fences and commits', () => {
     const shard = filled()
     const id = operationId(100)
     const old = [
@@ -215,7 +212,7 @@ describe('a split', () => {
     assert.equal(kindOf(child.one(prepare(id, [put(high, 'new')]))), 'prepared')
   })
 
-  it('lets a fence land only in the half that has its token', () => {
+  it('lets a fence take effect only in the half that owns its token', () => {
     const shard = filled()
     const child = splitShard(shard)
     const id = operationId(100)
@@ -226,7 +223,7 @@ describe('a split', () => {
 })
 
 describe('both halves of a split', () => {
-  it('answer a retry with what was recorded before', () => {
+  it('reply to a retry with the outcome recorded before the split', () => {
     const shard = filled()
     shard.one(write(operationId(100), increment('n')))
     shard.one(write(operationId(101), increment(low)))
@@ -238,7 +235,7 @@ describe('both halves of a split', () => {
     }
   })
 
-  it('keep the fences that were there', () => {
+  it('keep existing abort records', () => {
     const shard = filled()
     const id = operationId(100)
     assert.equal(kindOf(shard.one(resolve(id))), 'refused')
@@ -247,7 +244,7 @@ describe('both halves of a split', () => {
     assert.equal(kindOf(child.one(prepare(id, [put(high, 'late')]))), 'refused')
   })
 
-  it('know what a client has seen', () => {
+  it("keep the clients' low-water marks", () => {
     const shard = filled()
     shard.one(write(operationId(100), put(low, 'new'), 90))
     const child = splitShard(shard)
@@ -257,7 +254,7 @@ describe('both halves of a split', () => {
     }
   })
 
-  it('have the time, what was promised by then, and what was collected', () => {
+  it('inherit the shard time, the read bound and the GC points', () => {
     const shard = filled()
     const id = operationId(100)
     const at = stampOf(shard.one(prepare(id, [put(low, 'new')])))
@@ -284,7 +281,7 @@ describe('both halves of a split', () => {
     assert.notEqual(deleted.timestamp, 0)
   })
 
-  it('have the conflicts that were met, whether the engine had them or not', () => {
+  it('inherit the conflict log, whether flushed or not', () => {
     const shard = filled()
     const stale = shard.row(high).context
     shard.one(write(operationId(100), put(high, 'other')))
@@ -308,7 +305,7 @@ describe('both halves of a split', () => {
     assert.equal(stateDigest(child.machine), before)
   })
 
-  it('have all counts together that the shard had, whatever is estimated', () => {
+  it("have usage counts that add up to the parent's, whatever the estimated shares", () => {
     for (const millionths of [0, 333_333, 1_000_000]) {
       const shard = filled()
       shard.one(write(operationId(100), put(low, 'new', { expiry: timestamp(T0 + 100 * SECOND) })))
@@ -334,10 +331,10 @@ describe('both halves of a split', () => {
     }
   })
 
-  it('forget a commit at its expiry where no participant lies, and keep it where one does', () => {
+  it('drop a commit at its expiry if they have no participant, and keep it otherwise', () => {
     const shard = filled()
     const id = operationId(100)
-    // A participant's token says where it lies, not the keys.
+    // The participant's token determines its half, not the keys.
     const participants = [
       { shard: SHARD, token: tokenId(MIDDLE - 1) },
       { shard: shardId(8), token: tokenId(MIDDLE - 2) },
@@ -358,7 +355,7 @@ describe('both halves of a split', () => {
 })
 
 describe('garbage of a shard that was split', () => {
-  /** Old versions of every key, and the GC point behind them. */
+  /** A shard with superseded versions of every key and a GC point above them. */
   function littered(): TestShard {
     const shard = filled()
     names.forEach((name, i) => shard.one(write(operationId(1_000 + i), put(name, 'newer'))))
@@ -369,7 +366,7 @@ describe('garbage of a shard that was split', () => {
   const historyRows = ({ replica }: TestShard) =>
     replica.engine.read({ gte: Buffer.from([0x11]), lt: Buffer.from([0x12]) }).length
 
-  it('stays until the child has its part of the lists', () => {
+  it('stays until the child has copied its part of the lists', () => {
     const shard = littered()
     const child = splitShard(shard)
     shard.collect()
@@ -378,7 +375,7 @@ describe('garbage of a shard that was split', () => {
     assert.equal(historyRows(shard), names.length)
     shard.machine.garbage.listsCopied(CHILD)
     shard.replica.sweep()
-    // What is left is the child's.
+    // The remaining rows belong to the child.
     assert.equal(historyRows(shard), upper.length)
     child.now = shard.now
     assert.equal(child.value(otherHigh), 'newer')
@@ -405,7 +402,7 @@ describe('replicas that apply a split', () => {
       step.kind === 'remove' ? remove(step.name) : increment(step.name, step.by),
     )
 
-  it('come to the same halves, with any cache, any batches and restarts, and lose nothing', () => {
+  it('produce the same halves and lose nothing, regardless of caches, batches and restarts', () => {
     fc.assert(
       fc.property(
         fc.array(aStep, { maxLength: 40 }),
@@ -454,7 +451,7 @@ describe('replicas that apply a split', () => {
     )
   })
 
-  it('drop what is being read of keys that leave', () => {
+  it('discard in-flight reads of keys that move to the child', () => {
     const shard = filled()
     shard.replica.flush()
     shard.restart()

@@ -1,7 +1,4 @@
-/**
- * docs/design/05-transactions.md "Time to live": one test for each of its sentences that a shard
- * alone can keep.
- */
+/** The TTL rules that a single shard enforces. */
 import assert from 'node:assert/strict'
 import { timestamp } from '../../src/base/ids.ts'
 import {
@@ -41,7 +38,7 @@ describe('a value with an expiry', () => {
     shard.now = EXPIRY
   }
 
-  it('is there up to its expiry and from then on is a tombstone, for newest reads and reads at T', () => {
+  it('is live until its expiry and a tombstone from then on, for latest and snapshot reads', () => {
     run(put('k', 'v', { expiry: EXPIRY }))
     const { timestamp: at } = shard.row('k')
     const read = (now: number) => {
@@ -52,7 +49,7 @@ describe('a value with an expiry', () => {
     assert.deepEqual(read(EXPIRY), [at, undefined, undefined])
   })
 
-  it('is judged by T for a reader at T, whatever time it is now, also out of history', () => {
+  it('is evaluated at the snapshot timestamp, whatever the current time, also from history', () => {
     run(put('k', 'v', { expiry: EXPIRY }))
     shard.now = LATER
     assert.equal(plain(shard.rowAt('k', EXPIRY - 1).value), 'v')
@@ -67,7 +64,7 @@ describe('a value with an expiry', () => {
     assert.equal(found.rows[0]!.value, undefined)
   })
 
-  it('falls out of scans at its expiry, not sooner', () => {
+  it('disappears from scans at its expiry, not sooner', () => {
     run(put('k', 'v', { expiry: EXPIRY, keyspace: ORDERED }))
     const rows = (at: number) => shard.replica.scan(scanOf(), at).rows.length
     shard.now = LATER
@@ -75,7 +72,7 @@ describe('a value with an expiry', () => {
     assert.equal(shard.value('k', ORDERED_RULES), undefined)
   })
 
-  it('that expired is absent for `ifAbsent`, and the key’s clock goes on', () => {
+  it('counts as absent for `ifAbsent` once expired, and the key’s clock continues', () => {
     run(put('k', 'v', { expiry: EXPIRY }))
     const before = shard.row('k')
     const early = run(put('k', 'w', { ifAbsent: true }))
@@ -87,7 +84,7 @@ describe('a value with an expiry', () => {
     assert.equal(kindOf(stale), 'CONFLICT', 'the old context is older than the new version')
   })
 
-  it('that expired can be built on with its context, as nothing came after it', () => {
+  it('can be overwritten with its context once expired, because nothing was written since', () => {
     run(put('k', 'v', { expiry: EXPIRY }))
     const { context } = shard.row('k')
     expire()
@@ -95,7 +92,7 @@ describe('a value with an expiry', () => {
     assert.equal(shard.value('k'), 'w')
   })
 
-  it('keeps its expiry under operations, takes the incoming one when it is written over', () => {
+  it('keeps its expiry under operations, and takes the new expiry when overwritten', () => {
     run(put('n', { type: 'int', value: 5n }, { expiry: EXPIRY }))
     run(increment('n', 2))
     assert.deepEqual([shard.value('n'), shard.row('n').expiry], ['7', EXPIRY])
@@ -105,14 +102,14 @@ describe('a value with an expiry', () => {
     assert.equal(shard.row('n').expiry, 0)
   })
 
-  it('that expired is nothing for an operation, which then lasts', () => {
+  it('counts as absent for an operation once expired, and the result never expires', () => {
     run(put('n', { type: 'int', value: 5n }, { expiry: EXPIRY }))
     expire()
     run(increment('n', 2))
     assert.deepEqual([shard.value('n'), shard.row('n').expiry], ['2', 0])
   })
 
-  it('read alive must not have expired by the stamp of who validates it', () => {
+  it('fails validation if it was read live and has expired by the write timestamp', () => {
     run(put('k', 'v', { expiry: EXPIRY }))
     const reads = [readCheck('k', shard.row('k').timestamp, shard.now)]
     const prepared = shard.one(prepare(operationId(++sequence), [], { reads }))
@@ -124,7 +121,7 @@ describe('a value with an expiry', () => {
     assert.equal(late.answer.refusal.code, 'RETRY')
   })
 
-  it('read as expired counts as read at its expiry, and stays valid', () => {
+  it('stays valid if it had already expired when it was read', () => {
     run(put('k', 'v', { expiry: EXPIRY }))
     expire()
     const reads = [readCheck('k', shard.row('k').timestamp, EXPIRY)]
@@ -133,7 +130,7 @@ describe('a value with an expiry', () => {
     assert.equal(prepared.answer.leastExpiry, 0)
   })
 
-  it('that has passed when it is written is a tombstone at once', () => {
+  it('is a tombstone immediately if it is written with an expiry in the past', () => {
     shard.now = LATER
     run(put('k', 'v', { expiry: EXPIRY }))
     assert.equal(shard.value('k'), undefined)

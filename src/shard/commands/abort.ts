@@ -1,6 +1,6 @@
 /**
- * The end of a transaction that does not commit (docs/design/05-transactions.md "Commit"): its
- * prepare record goes, and a refusal row stays.
+ * The `abort` command ends a transaction that will not commit. It removes the prepare record,
+ * releases its locks and writes an abort record, so that a delayed copy of the prepare is rejected.
  */
 import { ABORT_CODES } from '../../txn/abort-codes.ts'
 import { voteOf } from '../../txn/participant.ts'

@@ -1,5 +1,6 @@
 /**
- * Moves the GC point of a keyspace: versions superseded at or below it are gone for every reader.
+ * The `collect` command advances a keyspace's MVCC GC point. Versions superseded at or below the
+ * point become invisible to all readers; each replica deletes their rows later (state/garbage.ts).
  */
 import { timestamp } from '../../base/ids.ts'
 import { DONE } from '../evaluation/answers.ts'
@@ -22,8 +23,8 @@ export const collect: CommandDefinition<CommandOf<'collect'>> = {
     visitor.keyspace(keyspace)
   },
   apply({ state, stamp }, command) {
-    // Do not collect at or above the stamp of a version that is still to be written. The versions
-    // of a prepared transaction are, and get at least its prepare stamp.
+    // Keep the GC point below every version that has yet to be written. That includes the intents
+    // of prepared transactions, which commit at or above their prepare timestamp.
     let least = stamp
     for (const held of state.prepared.all()) if (held.stamp < least) least = held.stamp
     const point = timestamp(Math.min(command.point, least - 1))

@@ -1,6 +1,6 @@
 /**
- * The second phase of a transaction (docs/design/05-transactions.md "Commit"): what was prepared
- * becomes the newest versions, at the commit timestamp, and the locks go.
+ * The `commit` command is the second phase of two-phase commit. It turns the transaction's write
+ * intents into the newest versions, at the commit timestamp, and releases its locks.
  */
 import { assert } from '../../base/assert.ts'
 import { keyText, type Timestamp } from '../../base/ids.ts'
@@ -37,20 +37,25 @@ export const commit: CommandDefinition<Commit> = {
 function applyCommit(context: EntryContext, command: Commit): CommandReply {
   const { state, index, stamp } = context
   const { id, at } = command
-  // Also where nothing is left to do: another participant may have answered reads at `at`.
+  // Advance this even if nothing is prepared here: another participant may already have served
+  // reads at `at`.
   if (at > state.clockFloor) state.clockFloor = at
   const held = state.prepared.find(id)
   if (held === undefined) return DONE
-  assert(at >= held.stamp, () => `commit at ${at} of what was prepared at ${held.stamp}`)
+  assert(
+    at >= held.stamp,
+    () => `commit timestamp ${at} is below the prepare timestamp ${held.stamp}`,
+  )
   assert(
     held.leastExpiry === 0 || at < held.leastExpiry,
-    () => `commit at ${at} of what was read alive only until ${held.leastExpiry}`,
+    () =>
+      `commit timestamp ${at} is not below ${held.leastExpiry}, when a value that was read expires`,
   )
   for (const intent of held.intents) {
     const entry = state.heads.get(intent.keyspace, intent.key)
     assert(entry !== undefined, () => `head of ${keyText(intent.key)} was not fetched`)
     const before = entry.timestamp ?? 0
-    assert(before < at, () => `commit at ${at} on a head of ${before}`)
+    assert(before < at, () => `commit timestamp ${at} is not above the head's timestamp ${before}`)
     state.writeHead(entry, restamp(intent.version, at, intent.storeDot, state.incarnation))
   }
   for (const conflict of held.conflicts) context.noteConflict(madeAt(conflict, at))
@@ -67,7 +72,7 @@ function outcomesOf(results: readonly WriteResult[]): readonly WriteOutcome[] {
   return results.map(({ outcome }) => outcome)
 }
 
-/** A resolved conflict of what was prepared: its result is of the commit timestamp. */
+/** Moves the merged version of a conflict that was resolved at prepare to the commit timestamp. */
 function madeAt(conflict: MetConflict, at: Timestamp): MetConflict {
   const { merged } = conflict
   return merged === undefined ? conflict : { ...conflict, merged: { ...merged, timestamp: at } }

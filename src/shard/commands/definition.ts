@@ -1,7 +1,8 @@
 /**
- * All that the shard knows about one kind of command. Each file of this folder has the definition
- * of one; index.ts is their table. What works on commands of every kind asks the table: the codec,
- * the search for rows, for locks and for keyspaces (entries/), and apply (machine.ts).
+ * The interface that every kind of command implements. Each file in this directory defines one
+ * command, and index.ts holds the table of definitions. Code that handles all commands dispatches
+ * through that table: the codec, the searches for needed rows, locks and keyspaces (entries/), and
+ * apply (machine.ts).
  */
 import type { ByteReader, ByteWriter } from '../../base/bytes.ts'
 import type { KeyspaceId, OperationId } from '../../base/ids.ts'
@@ -11,36 +12,40 @@ import type { Command, RecordedCommand, TransactOperation } from '../messages/co
 import type { CommandReply } from '../messages/request.ts'
 
 export interface CommandDefinition<C extends Command = Command> {
-  /** The first byte of the command. Logs hold it, so it never changes. */
+  /** First byte of the encoded command. It is stored in Raft logs, so it must never change. */
   readonly number: number
-  /** The evaluation version that brought it; missing = the first one. */
+  /** Evaluation version that introduced the command. Defaults to 1. */
   readonly since?: number
-  /** Whether the outcome is kept under the command's operation id. */
+  /** Whether the outcome is recorded under the command's operation id, for deduplication. */
   readonly recorded: C extends RecordedCommand ? true : false
-  /** Writes what follows the number. */
+  /** Writes the fields that follow the command number. */
   encode(writer: ByteWriter, command: C): void
-  /** @throws MalformedBytes when `encode` did not write these bytes */
+  /** @throws MalformedBytes if the bytes are not a valid encoding of this command */
   decode(reader: ByteReader): C
   /**
-   * Tells `visitor` what the command touches, in the order in which apply looks at it. From that
-   * follow the keyspaces and rows that the command needs, and the locks that it waits for.
+   * Reports to `visitor` everything that the command accesses, in the order in which apply accesses
+   * it. Callers derive from this the keyspaces and rows that the command needs and the locks that
+   * it waits for.
    */
   visit(command: C, visitor: CommandVisitor): void
-  /** Changes the state, and answers; the same on every replica. */
+  /** Applies the command to the state and returns the reply. Must be deterministic. */
   apply(context: EntryContext, command: C): CommandReply
 }
 
-/** Is told what a command touches. */
+/** Receives the keys, ranges and other state that a command accesses. */
 export interface CommandVisitor {
-  /** The command names the keyspace, but no key of it. */
+  /** The command refers to the keyspace as a whole, not to a key in it. */
   keyspace(keyspace: KeyspaceId): void
   /** The command reads the newest version of a key. */
   read(place: LockKey): void
   /** The command reads the newest versions of a range. */
   range(range: LockRange): void
-  /** The command may run the operation; of a transaction's two branches only one runs. */
+  /**
+   * The command may run the operation. Both branches of a transaction are reported, although only
+   * one runs.
+   */
   operation(operation: TransactOperation): void
-  /** The command writes what the transaction has prepared. */
+  /** The command writes the intents of this prepared transaction. */
   prepared(id: OperationId): void
   /** The command reads the whole conflict log. */
   conflictLog(): void

@@ -1,10 +1,11 @@
 /**
- * Deletes the keys of a range of one partition that have a value at the command's stamp
- * (docs/design/07-interfaces.md, `DeleteRange`): one entry, so all of them at once, and under one
- * operation id, so once. It reads the range, so it waits for exclusive locks inside; and it writes
- * what it finds, so it waits for readers of that, of keys and of ranges.
+ * The `delete-range` command deletes every key in a range of one partition that has a value at the
+ * command's timestamp. It is atomic because it is one log entry, and it is deduplicated by its
+ * operation id. As a reader of the range, it waits for exclusive locks inside it. As a writer of
+ * the keys that it finds, it also waits for shared key and range locks on those.
  *
- * Two partitions can have one token: keys of another one that lie between are left alone.
+ * Two partitions can hash to the same token. Keys of the other partition that fall inside the range
+ * are left unchanged.
  */
 import { timestamp, token, type Key } from '../../base/ids.ts'
 import { partitionOf } from '../../base/token.ts'
@@ -87,7 +88,10 @@ function applyDeleteRange(context: EntryContext, command: DeleteRange): CommandR
   return { kind: 'range-deleted', deleted: doomed.length, timestamp: stamp }
 }
 
-/** What a refusal says of a range with too much in it. */
+/**
+ * The rejection message for a range with too many keys. It is stored in abort records and must not
+ * change (see txn/stored-messages.ts).
+ */
 export function tooManyRows(found: number, limit: number): string {
   return `the range holds ${found} keys or more, and one call deletes at most ${limit}: divide it, as the SDK does`
 }

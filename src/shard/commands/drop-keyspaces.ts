@@ -1,4 +1,6 @@
-/** Removes all that is left of dropped keyspaces. */
+/**
+ * The `drop-keyspaces` command removes all data that dropped keyspaces still have in this shard.
+ */
 import type { KeyspaceId } from '../../base/ids.ts'
 import { DONE } from '../evaluation/answers.ts'
 import type { CommandOf } from '../messages/command.ts'
@@ -21,8 +23,8 @@ export const dropKeyspaces: CommandDefinition<CommandOf<'drop-keyspaces'>> = {
   apply({ state }, command) {
     const isDropped = ({ keyspace }: { keyspace: KeyspaceId }) => inKeyspaceRange(command, keyspace)
     for (const { reads, ranges, intents } of state.prepared.all()) {
-      // A client may have heard that this transaction is committed. New ones do not come, as
-      // leaders refuse them.
+      // This transaction may already have been reported as committed, so let it finish first.
+      // Leaders reject new transactions in the keyspace, so the wait ends.
       if (reads.some(isDropped) || ranges.some(isDropped) || intents.some(isDropped)) return DONE
     }
     state.dropKeyspaces(command)

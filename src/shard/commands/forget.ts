@@ -1,4 +1,7 @@
-/** Lets go of commits that every participant has applied, so that their outcomes can expire. */
+/**
+ * The `forget` command marks cross-shard commits that every participant has applied, so that their
+ * outcome records can be removed.
+ */
 import { DONE } from '../evaluation/answers.ts'
 import type { CommandOf } from '../messages/command.ts'
 import { readList, readOperationId, writeList, writeOperationId } from '../rows/field-codecs.ts'

@@ -1,7 +1,7 @@
 /**
- * The table of commands, in the order of their numbers. To add a command, add its fields to
- * messages/command.ts, a file here, and a line at the end of the table; the compiler asks for
- * whatever is missing.
+ * The table of command definitions, ordered by command number. To add a command, add its fields to
+ * messages/command.ts, a file to this directory and an entry to the end of the table. The compiler
+ * reports whatever else is missing.
  */
 import { assert } from '../../base/assert.ts'
 import type { Command, CommandKind, CommandOf, RecordedCommand } from '../messages/command.ts'
@@ -36,21 +36,23 @@ const COMMANDS: { readonly [Kind in CommandKind]: CommandDefinition<CommandOf<Ki
   settle,
 }
 
-/** Each definition stands at its number. */
+/** The definitions, indexed by command number. */
 export const COMMANDS_BY_NUMBER: readonly CommandDefinition[] = Object.values(COMMANDS)
-COMMANDS_BY_NUMBER.forEach(({ number }, i) => assert(number === i, `command ${i} has ${number}`))
+COMMANDS_BY_NUMBER.forEach(({ number }, i) =>
+  assert(number === i, `the command at index ${i} has the number ${number}`),
+)
 
-/** The definition of the command's own kind: pass no other command to it. */
+/** Returns the definition for the command's kind. Pass only commands of that kind to it. */
 export function definitionOf(command: Command): CommandDefinition {
   return COMMANDS[command.kind]
 }
 
-/** The least evaluation version of an entry with this command. */
+/** The lowest evaluation version of an entry that may contain this command. */
 export function evaluationNeededBy(command: Command): number {
   return definitionOf(command).since ?? 1
 }
 
-/** Whether clients send such a command, so that its outcome is kept under its id. */
+/** Whether this is a client command, whose outcome is recorded under its operation id. */
 export function isRecorded(command: Command): command is RecordedCommand {
   return definitionOf(command).recorded
 }

@@ -1,7 +1,8 @@
 /**
- * This shard's part of a transaction over several (docs/design/05-transactions.md "Commit"). It is
- * evaluated like a whole one, but changes no data: its result is a prepare record with its locks.
- * The record is the shard's yes vote.
+ * The `prepare` command is the first phase of two-phase commit: this shard's part of a cross-shard
+ * transaction. It is evaluated like a single-shard transaction but changes no data. Instead it
+ * stores a prepare record with write intents and takes locks. That record is the shard's durable
+ * yes vote.
  */
 import { voteOf } from '../../txn/participant.ts'
 import type { PrepareRecord } from '../../txn/types.ts'

@@ -1,6 +1,7 @@
 /**
- * Does nothing itself. An idle shard that must serve reads at a time proposes it, because the entry
- * around it has a ceiling.
+ * A no-op command (kind `raise-ceiling`). Every entry's header carries a read-timestamp bound, so
+ * the leader of an idle shard proposes this command when it must raise the bound to serve a read at
+ * a timestamp.
  */
 import { DONE } from '../evaluation/answers.ts'
 import type { CommandOf } from '../messages/command.ts'

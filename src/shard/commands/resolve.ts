@@ -1,6 +1,7 @@
 /**
- * Says what became of an operation id in this shard (docs/design/05-transactions.md "Recovery, by
- * anyone"). Where nothing is known, it leaves a refusal row, so that a late prepare is refused.
+ * The `resolve` command reports this shard's record of an operation id, for transaction recovery.
+ * If there is no record, it fences the id: it writes an abort record, so that a delayed prepare is
+ * rejected.
  */
 import { token } from '../../base/ids.ts'
 import { voteOf } from '../../txn/participant.ts'
@@ -49,5 +50,6 @@ function applyResolve(context: EntryContext, command: Resolve): CommandReply {
   if (held !== undefined) return participantReply(voteOf(held, participants))
   const found = state.outcomes.find(id, stamp)
   if (found !== undefined) return participantReply(outcomeAnswer(found))
+  // The message is stored in the abort record and must not change (see txn/stored-messages.ts).
   return fence(context, id, 'RETRY', 'the transaction was not prepared here when it was resolved')
 }

@@ -1,8 +1,9 @@
 /**
- * Every earlier membership is left for good (docs/design/06-placement.md "Replacing a replica").
- * The leader proposes this when it has applied the entry that left them. Whoever has this entry on
- * its disk has the commit index of that one with it, and so believes in no earlier membership any
- * more, not even after a restart. As this entry is committed, a majority has it.
+ * The `settle` command finalizes a membership change, after which removed replicas can be destroyed
+ * safely. The leader proposes it after applying the entry that left the previous membership. A
+ * replica that has persisted this command has also persisted a commit index that covers that entry,
+ * so it cannot act on an earlier membership, even after a restart. Once the command is committed,
+ * this is true of a majority.
  */
 import { isJointMembership, settledDescriptor } from '../descriptor.ts'
 import { DONE } from '../evaluation/answers.ts'

@@ -1,21 +1,21 @@
 /**
- * Splits (docs/design/06-placement.md): the tokens of a shard from one token on become another
- * shard, the child, on the same nodes.
+ * The `split` command moves the tokens from a split point upward into a new shard on the same
+ * nodes: the right-hand shard, or child.
  *
- * The command names both epoch counters and takes effect at apply only if they are still those, the
- * membership is not changing and nothing is prepared. So the halves begin without locks, and a
- * transaction that is under way has either all or nothing of its records in what is inherited.
- * Later entries that were made under the old range epoch have no effect.
+ * The command carries both epoch counters. It takes effect only if, at apply, they still match, no
+ * membership change is in progress and no transaction is prepared. Both halves therefore start
+ * without locks, and the child inherits either all or none of the records of an in-flight
+ * transaction. Later entries that were proposed under the old range epoch have no effect.
  *
- * The child's history is the parent's: it inherits the last stamp and the clock, the ceiling, what
- * is closed, GC points, dropped keyspaces, the incarnation, all outcomes and marks and the conflict
- * log. Versions are not rewritten: both halves lie in one segment, told apart by their tokens;
- * heads that the engine does not have yet go over with the cache. Both copies of an outcome count,
- * since a retry may look for it in either half.
+ * The child continues the parent's history. It inherits the last write and commit timestamps, the
+ * read-timestamp bound, the closed timestamp, GC points, dropped keyspaces, the incarnation, all
+ * outcomes and low-water marks, and the conflict log. Versions are not rewritten: both halves share
+ * one segment and are distinguished by token, and dirty heads move to the child's cache. Both
+ * copies of an outcome remain valid, because a retry may be routed to either half.
  *
- * Rows: the child's first `seal` writes everything that the engine lacks of it, and belongs into
- * the same engine batch as the parent's next one. Otherwise a parent that is replayed from before
- * the split could write old heads over the child's.
+ * The child's first `stage` writes everything of the child that the engine lacks. It must use the
+ * same write batch as the parent's next `stage`. Otherwise a parent that replays its log from
+ * before the split could overwrite the child's heads with older ones.
  */
 import { assert } from '../../base/assert.ts'
 import { replicaId, shardId, token, type KeyspaceId, type ReplicaId } from '../../base/ids.ts'
@@ -63,7 +63,8 @@ export const split: CommandDefinition<Split> = {
 }
 
 /**
- * The parent shrinks at once. So later commands meet its new epoch, also those of this very entry.
+ * Shrinks the parent immediately, so all later commands see the new epoch, including those in the
+ * same entry.
  */
 function applySplit(context: EntryContext, command: Split): CommandReply {
   const { state } = context
@@ -71,9 +72,12 @@ function applySplit(context: EntryContext, command: Split): CommandReply {
   if (!sameEpoch(command.epoch, descriptor.epoch)) return { kind: 'stale-epoch' }
   const { range } = descriptor
   if (command.token <= range.start || command.token >= range.end) {
-    return notSplit(`token ${command.token} does not divide ${range.start}–${range.end}`)
+    return notSplit(
+      `token ${command.token} is not a valid split point in ${range.start}–${range.end}`,
+    )
   }
-  if (!isMembershipSettled(confState, descriptor)) return notSplit('its membership is changing')
+  if (!isMembershipSettled(confState, descriptor))
+    return notSplit('a membership change is in progress')
   if (state.prepared.size > 0) return notSplit(`${state.prepared.size} transactions are prepared`)
   const { parent, child, childConfState } = splitDescriptor(descriptor, confState, command)
   state.descriptor = parent
@@ -87,14 +91,20 @@ interface SplitDescriptors {
   readonly childConfState: ConfState
 }
 
-/** The halves of a shard. The child's replicas get ids that no replica of the parent ever had. */
+/**
+ * Computes the descriptors of both halves. The child's replicas get ids that the parent has never
+ * used.
+ */
 function splitDescriptor(
   descriptor: Descriptor,
   confState: ConfState,
   { child, token }: Pick<Split, 'child' | 'token'>,
 ): SplitDescriptors {
   const { range, nextReplica, replicas } = descriptor
-  assert(token > range.start && token < range.end, () => `split at ${token} outside of the range`)
+  assert(
+    token > range.start && token < range.end,
+    () => `split token ${token} is outside the range`,
+  )
   const epoch = { config: descriptor.epoch.config, range: descriptor.epoch.range + 1 }
   const heirs = new Map<ReplicaId, ReplicaId>()
   replicas.forEach(({ replica }, i) => heirs.set(replica, replicaId(nextReplica + i)))
@@ -123,7 +133,7 @@ function splitDescriptor(
   }
 }
 
-/** Whether the membership is that of the descriptor, and no change of it is under way. */
+/** Whether the Raft membership matches the descriptor and no membership change is in progress. */
 function isMembershipSettled(confState: ConfState, { replicas }: Descriptor): boolean {
   const { voters, votersOutgoing, learners, learnersNext } = confState
   if (votersOutgoing.length + learnersNext.length > 0) return false
@@ -135,13 +145,16 @@ function notSplit(why: string): CommandReply {
   return { kind: 'refused', refusal: refusal('CONFLICT', `not split: ${why}`), recorded: false }
 }
 
-/** The child as of the split entry, which the parent has applied to its end. */
+/**
+ * Creates the child's state as of the split entry. The parent must have applied that entry
+ * completely.
+ */
 export function splitOff(context: EntryContext, planned: PlannedSplit): ShardState {
   const { state, fetched } = context
   const { descriptor, confState, shares } = planned
   const { shard, range } = descriptor
   const conflicts = fetched?.conflicts
-  assert(conflicts?.found !== undefined, 'a split without the rows of the conflict log')
+  assert(conflicts?.found !== undefined, 'the conflict log was not fetched before the split')
   const meta: MetaRow = {
     ...state.meta(),
     descriptor,

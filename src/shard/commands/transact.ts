@@ -1,6 +1,7 @@
 /**
- * A whole transaction on this one shard. It validates what was read, evaluates the writes of one
- * branch on top of each other, and only then changes anything.
+ * The `transact` command runs a single-shard transaction as one log entry (one-phase commit). It
+ * validates the read set, evaluates the writes of one branch in order, and changes the state only
+ * if all of them succeed.
  */
 import { knownReply, record } from '../evaluation/answers.ts'
 import type { EntryContext } from '../evaluation/entry-context.ts'

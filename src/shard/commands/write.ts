@@ -1,4 +1,4 @@
-/** One single-key write (docs/design/05-transactions.md "One identity for every write"). */
+/** The `write` command applies one single-key write, deduplicated by its operation id. */
 import {
   APPLIED_ONCE,
   knownReply,

@@ -1,9 +1,10 @@
 /**
- * Bytes of commands and of log entries. A gateway encodes a command once; the leader puts those
- * bytes, untouched, behind a header into a batch (`encodeBatch`), and that is the Raft entry on
- * every replica. Layout: docs/FORMATS.md, "Log entries". Every malformed input makes the decoders
- * throw `MalformedBytes`. An entry of newer software is not malformed: it stops the node, which
- * would otherwise have another state than its peers.
+ * The binary encoding of commands and log entries (see docs/internals/formats.md). A gateway
+ * encodes each command once. The leader appends those bytes unchanged to a header (`encodeBatch`),
+ * and the resulting batch is the payload of a Raft entry.
+ *
+ * The decoders throw `MalformedBytes` for any malformed input. An entry written by a newer release
+ * is not malformed: it stops the node, whose state would otherwise diverge from that of its peers.
  */
 import { ByteReader, ByteWriter, MalformedBytes } from '../../base/bytes.ts'
 import { FatalError } from '../../base/errors.ts'
@@ -27,7 +28,7 @@ import {
   writePartitionRule,
 } from '../rows/field-codecs.ts'
 
-/** First byte of every entry: how the rest is laid out. 2: keyspaces may be full. */
+/** Layout version, the first byte of every entry. Format 2 added the quota state of keyspaces. */
 export const BATCH_FORMAT = 2
 
 const commandWriter = new ByteWriter(4096)
@@ -44,7 +45,7 @@ export function encodeCommand(command: Command): Buffer {
   return writer.finish()
 }
 
-/** @throws MalformedBytes when the bytes are not exactly one command */
+/** @throws MalformedBytes if the bytes are not exactly one command */
 export function decodeCommand(bytes: Uint8Array): Command {
   const reader = new ByteReader(bytes)
   const command = readCommand(reader)
@@ -52,7 +53,7 @@ export function decodeCommand(bytes: Uint8Array): Command {
   return command
 }
 
-/** The entry: `header`, then the bytes of each command as `encodeCommand` made them. */
+/** Encodes an entry: `header`, followed by each command as `encodeCommand` returned it. */
 export function encodeBatch(header: BatchHeader, commands: readonly Uint8Array[]): Buffer {
   const writer = batchWriter.reset()
   writer
@@ -69,21 +70,22 @@ export function encodeBatch(header: BatchHeader, commands: readonly Uint8Array[]
 }
 
 /**
- * Byte strings of the commands are views of `bytes`, which must never be overwritten.
- * @param newest the newest evaluation version that this software knows
- * @throws MalformedBytes when the bytes are not exactly one entry
- * @throws FatalError `format-unsupported` when only newer software can evaluate the entry
+ * Decodes an entry. Byte strings in the commands are views of `bytes`, which must never be
+ * overwritten.
+ * @param newest the newest evaluation version that this release supports
+ * @throws MalformedBytes if the bytes are not exactly one entry
+ * @throws FatalError `format-unsupported` if only a newer release can evaluate the entry
  */
 export function decodeBatch(bytes: Uint8Array, newest = EVALUATION_VERSION): Batch {
   const reader = new ByteReader(bytes)
   const format = reader.u8()
   if (format > BATCH_FORMAT) throw ofNewerSoftware('format', format, BATCH_FORMAT)
-  if (format !== BATCH_FORMAT) throw new MalformedBytes(`entry format ${format}`)
+  if (format !== BATCH_FORMAT) throw new MalformedBytes(`unknown entry format ${format}`)
   const stamp = readTimestamp(reader)
   const ceiling = readTimestamp(reader)
   const rangeEpoch = reader.varint()
   const evaluationVersion = reader.varint()
-  // Look at it first: newer rules may come with commands that are unknown here.
+  // Check this first, because a newer version may contain commands that this release cannot decode.
   if (evaluationVersion > newest) {
     throw ofNewerSoftware('evaluation version', evaluationVersion, newest)
   }
@@ -97,9 +99,9 @@ export function decodeBatch(bytes: Uint8Array, newest = EVALUATION_VERSION): Bat
 function ofNewerSoftware(what: string, found: number, known: number): FatalError {
   return new FatalError(
     'format-unsupported',
-    `the log has an entry of ${what} ${found}, and this program knows ${what} ${known} at most: ` +
-      `install a RingKV that knows ${what} ${found}, such as the one that the other nodes run, ` +
-      'then start this node again; its data is intact',
+    `the log contains an entry with ${what} ${found}, but this release supports only up to ${what} ${known}: ` +
+      `install a RingKV release that supports ${what} ${found}, such as the one that the other nodes run, ` +
+      'and restart this node; its data is intact',
   )
 }
 
@@ -107,7 +109,8 @@ function readDelimitedCommand(reader: ByteReader): Command {
   const size = reader.varint()
   const end = reader.offset + size
   const command = readCommand(reader)
-  if (reader.offset !== end) throw new MalformedBytes(`command of ${size} bytes ends elsewhere`)
+  if (reader.offset !== end)
+    throw new MalformedBytes(`command does not match its declared size of ${size} bytes`)
   return command
 }
 
@@ -151,7 +154,7 @@ function readKeyspaceRules(reader: ByteReader): KeyspaceRules {
   const id = readKeyspace(reader)
   const partition = readPartitionRule(reader)
   const policy = policyOfNumber(reader.u8())
-  if (policy === undefined) throw new MalformedBytes('a keyspace without a policy')
+  if (policy === undefined) throw new MalformedBytes('keyspace rules have no conflict policy')
   const retentionMicros = reader.varint()
   const full = reader.bool()
     ? { name: reader.utf8(), usedBytes: reader.varint(), quotaBytes: reader.varint() }

@@ -1,7 +1,7 @@
 /**
- * What a command reads and writes, as far as can be told without evaluating it, against a lock
- * table. A transaction's branch is not known before apply, so both count. It only saves work: apply
- * checks again, exactly.
+ * Checks a command's read and write sets against a lock table without evaluating the command. Both
+ * branches of a transaction count, because the branch is chosen at apply. The check only avoids
+ * useless proposals: apply repeats it exactly.
  */
 import { tokenOf } from '../../base/token.ts'
 import { LockTable, type LockBlock, type LockKey, type LockRange } from '../../txn/locks.ts'
@@ -10,7 +10,7 @@ import { definitionOf } from '../commands/index.ts'
 import type { Command, TransactOperation } from '../messages/command.ts'
 import type { RulesLookup } from '../reads/reads.ts'
 
-/** Finds the first lock that a command would meet. */
+/** Finds the first lock that would block a command. */
 class LockSearch implements CommandVisitor {
   found: LockBlock | undefined
   table = new LockTable()
@@ -37,7 +37,7 @@ class LockSearch implements CommandVisitor {
   }
 
   keyspace(): void {
-    // Locks are on keys and ranges.
+    // Only keys and ranges can be locked.
   }
 
   prepared(): void {
@@ -45,14 +45,14 @@ class LockSearch implements CommandVisitor {
   }
 
   conflictLog(): void {
-    // Nothing locks it.
+    // The conflict log cannot be locked.
   }
 }
 
-/** One for all calls, as a leader asks for every command. */
+/** Reused across calls, because the leader checks every command. */
 const search = new LockSearch()
 
-/** The first lock that `command` would meet in `table`; undefined = none. */
+/** The first lock in `table` that would block `command`, or undefined if there is none. */
 export function commandBlocker(
   table: LockTable,
   command: Command,

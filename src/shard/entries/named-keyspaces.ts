@@ -1,4 +1,7 @@
-/** Which keyspaces a command names: a leader writes their rules into the entry. */
+/**
+ * Finds the keyspaces that a command refers to, so that the leader can write their rules into the
+ * entry's header.
+ */
 import type { KeyspaceId } from '../../base/ids.ts'
 import type { CommandVisitor } from '../commands/definition.ts'
 import { definitionOf } from '../commands/index.ts'
@@ -28,18 +31,18 @@ class NamedKeyspaces implements CommandVisitor {
   }
 
   prepared(): void {
-    // Commit needs no rules: the writes were evaluated when they were prepared.
+    // A commit needs no rules, because its writes were evaluated at prepare.
   }
 
   conflictLog(): void {
-    // It is the shard's, not a keyspace's.
+    // The conflict log belongs to the shard, not to a keyspace.
   }
 }
 
-/** One for all calls, as a leader asks for every command. */
+/** Reused across calls, because the leader visits every command. */
 const visitor = new NamedKeyspaces()
 
-/** Adds the keyspaces that `command` names to `into`. */
+/** Adds the keyspaces that `command` uses to the set `into`. */
 export function collectKeyspaces(command: Command, into: Set<KeyspaceId>): void {
   visitor.into = into
   definitionOf(command).visit(command, visitor)

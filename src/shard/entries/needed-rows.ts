@@ -1,11 +1,11 @@
 /**
- * Which rows an entry's evaluation will read, found before anything is evaluated: so apply needs no
- * way back. It errs on the side of too much (a base that turns out not to matter) and never on the
- * other: evaluation asserts that.
+ * Determines which rows an entry will read before any of it is evaluated, so that apply never has
+ * to roll back. The result may include too much (a merge base that turns out not to matter) but
+ * never too little, which evaluation asserts.
  *
- * What an entry's own earlier commands change does not make other rows necessary: a context names a
- * version that was newest before (then it is in the cache, and stays findable there when a command
- * of this entry supersedes it) or an older one (then it is named here).
+ * Earlier commands of the same entry never make additional rows necessary. A context refers either
+ * to the version that was newest before the entry, which is cached and stays in the cache when the
+ * entry supersedes it, or to an older version, which is requested here.
  */
 import type { Key, KeyspaceId, OperationId } from '../../base/ids.ts'
 import { tokenOf } from '../../base/token.ts'
@@ -20,8 +20,8 @@ import { RowFetch } from '../reads/row-fetch.ts'
 import type { ShardState } from '../state/shard-state.ts'
 
 /**
- * Heads that the entry names and the cache lacks. For prefetching: entries before it may not be
- * applied yet.
+ * The heads that the entry uses and that are not cached. This is for prefetching, so earlier
+ * entries need not be applied yet.
  */
 export function missingHeads(state: ShardState, batch: Batch): RowFetch | undefined {
   const search = new RowSearch(state, batch, undefined)
@@ -29,7 +29,10 @@ export function missingHeads(state: ShardState, batch: Batch): RowFetch | undefi
   return search.fetch
 }
 
-/** All rows that the entry, which is the next to be applied, may read and that are not at hand. */
+/**
+ * All rows that the entry may read and that are not in memory. The entry must be the next one to
+ * apply.
+ */
 export function missingRows(
   state: ShardState,
   batch: Batch,
@@ -37,7 +40,7 @@ export function missingRows(
 ): RowFetch | undefined {
   const search = new RowSearch(state, batch, fetched)
   search.lookFor('heads')
-  // Which versions are missing shows only when all heads are there.
+  // The missing versions can be determined only once all heads are cached.
   if (search.fetch !== undefined || search.headsAreAll) return search.fetch
   search.lookFor('versions')
   search.lookFor('ranges')
@@ -45,24 +48,26 @@ export function missingRows(
   return search.isMissing ? search.fetch : undefined
 }
 
-/** What one pass over the commands looks for; a fetch names rows in this order. */
+/**
+ * The kind of row that one pass over the commands searches for. A fetch lists rows in this order.
+ */
 type Sought = 'heads' | 'versions' | 'ranges' | 'conflicts'
 
 /**
- * Versions and ranges of one entry come from one fetch: while one is read, another may leave the
- * cache for the engine, and rows fetched one after the other would be missing in turns for ever. So
- * `fetch` names all that the cache lacks, and `isMissing` says whether the last fetch lacks some of
- * it too.
+ * All versions and ranges of an entry come from a single fetch. Fetching them one by one could
+ * livelock, because one row can be flushed and leave the cache while another is being read. So
+ * `fetch` lists everything that is not cached, and `isMissing` reports whether the previous fetch
+ * lacks any of it too.
  */
 class RowSearch implements CommandVisitor {
   fetch: RowFetch | undefined
   isMissing = false
-  /** The pass for heads has met nothing that the other passes look for. */
+  /** True if the pass over heads found nothing that needs the other passes. */
   headsAreAll = true
   private sought: Sought = 'heads'
   private readonly state: ShardState
   private readonly batch: Batch
-  /** What an earlier search asked for, filled. */
+  /** The filled fetch of an earlier search, if any. */
   private readonly fetched: RowFetch | undefined
 
   constructor(state: ShardState, batch: Batch, fetched: RowFetch | undefined) {
@@ -77,7 +82,7 @@ class RowSearch implements CommandVisitor {
   }
 
   keyspace(): void {
-    // No row is named.
+    // A keyspace as a whole needs no rows.
   }
 
   read({ keyspace, key }: LockKey): void {
@@ -103,7 +108,10 @@ class RowSearch implements CommandVisitor {
     if (this.fetched?.foundRange(range) === undefined) this.isMissing = true
   }
 
-  /** At start a prepare record comes back without the heads that its commit will change. */
+  /**
+   * A prepare record that was loaded at startup does not bring the heads that its commit will
+   * change into the cache.
+   */
   prepared(id: OperationId): void {
     if (this.sought !== 'heads') return
     const { prepared, heads } = this.state
@@ -133,7 +141,7 @@ class RowSearch implements CommandVisitor {
     }
   }
 
-  /** The version that the writer had read. */
+  /** Requests the merge base: the version that the writer had read. */
   private base({ keyspace, key, context }: WithContext): void {
     const entry = this.state.heads.get(keyspace, key)
     const at = decodeContext(keyspace, key, context)?.timestamp

@@ -1,11 +1,15 @@
 /**
- * What apply answers, and what it records under an operation id (docs/design/05-transactions.md
- * "One identity for every write").
+ * Deduplication at apply: builds replies and records outcomes under operation ids, so that a write
+ * takes effect exactly once however often it is retried.
  *
- * Commands with an operation id are looked up in the outcome table first, in the order known →
- * answered → expired → evaluate. A command that meets a lock, or a key of another shard, has no
- * effect, records nothing and is no vote. Every other refusal is recorded in the same entry, so it
- * is final.
+ * A command with an operation id goes through these checks in order: is its outcome recorded, has
+ * the client acknowledged it, has the id expired. Only then is it evaluated. A command that is
+ * blocked by a lock or uses a key of another shard has no effect, records nothing and does not
+ * count as a vote. Any other rejection writes an abort record in the same entry, which makes it
+ * final.
+ *
+ * An abort record contains the rejection's message, so every message that reaches `reject` or
+ * `writeAbortRecord` is replicated state and must not change (see txn/stored-messages.ts).
  */
 import type { OperationId } from '../../base/ids.ts'
 import type { LockBlock } from '../../txn/locks.ts'
@@ -18,12 +22,15 @@ import { refusal, type EntryContext } from './entry-context.ts'
 
 export const STALE_EPOCH: CommandReply = { kind: 'stale-epoch' }
 export const DONE: CommandReply = { kind: 'done' }
-/** The outcomes of nearly all transactions. They are kept for a while, so they share this list. */
+/**
+ * The outcome list of nearly every transaction. Outcome records share this array to save memory.
+ */
 export const APPLIED_ONCE: readonly WriteOutcome[] = ['APPLIED']
 
 /**
- * Leaves a refusal row where nothing is known of the id, so that a late prepare is refused. Past
- * the id's expiry no prepare can come any more.
+ * Fences an id that has no record by writing an abort record, so that a delayed prepare is
+ * rejected. An id that has expired or was acknowledged needs none, because its prepare is rejected
+ * anyway.
  */
 export function fence(
   context: EntryContext,
@@ -38,7 +45,7 @@ export function fence(
   return refuseForGood(context, id, code, message)
 }
 
-/** Records a refusal that no later command can change. */
+/** Writes an abort record, which no later command can change. */
 export function refuseForGood(
   { state, index, stamp }: EntryContext,
   id: OperationId,
@@ -50,7 +57,10 @@ export function refuseForGood(
   return participantReply(outcomeAnswer(outcome))
 }
 
-/** The answer to a command whose id is known, answered or expired; undefined = evaluate it. */
+/**
+ * The reply to a command whose id is recorded, acknowledged or expired. Undefined means that the
+ * command must be evaluated.
+ */
 export function knownReply(context: EntryContext, id: OperationId): CommandReply | undefined {
   const { state, stamp } = context
   const found = state.outcomes.find(id, stamp)
@@ -74,7 +84,7 @@ function recordedReply(id: OperationId, outcome: Outcome): CommandReply {
   return { kind: 'recorded', succeeded, outcomes, at, id }
 }
 
-/** The answer to a repeated prepare; undefined = evaluate it. */
+/** The reply to a duplicate prepare. Undefined means that the prepare must be evaluated. */
 export function knownVote(
   context: EntryContext,
   id: OperationId,
@@ -101,12 +111,12 @@ function lostRefusal(code: 'ALREADY_ANSWERED' | 'OUTCOME_EXPIRED'): Refusal {
   return refusal(
     code,
     code === 'ALREADY_ANSWERED'
-      ? 'the client has said that it saw the outcome of this operation'
-      : 'the operation id expired: nothing happens now, an earlier attempt may have happened',
+      ? 'the client has already acknowledged the outcome of this operation'
+      : 'the operation id has expired: this attempt had no effect, but an earlier one may have been applied',
   )
 }
 
-/** An outcome is the answer under any participant list. */
+/** Converts a recorded outcome to a response. An outcome is valid under any participant list. */
 export function outcomeAnswer(outcome: Outcome): ParticipantAnswer {
   switch (outcome.kind) {
     case 'applied':
@@ -133,7 +143,7 @@ export function record(
   state.outcomes.record(index, id, lowWater, outcome, stamp)
 }
 
-/** A refusal at apply is recorded in the same entry. */
+/** Rejects a command and writes its abort record in the same entry. */
 export function refuse(context: EntryContext, command: Identified, refused: Refusal): CommandReply {
   const { code, message } = refused
   record(context, command, { kind: 'refused', code, message: recordable(message) })
@@ -142,7 +152,10 @@ export function refuse(context: EntryContext, command: Identified, refused: Refu
 
 const MESSAGE_CHARACTERS_MAX = 200
 
-/** A refusal row is small, and reads back exactly as it was written. */
+/**
+ * Keeps abort records small, and replaces lone surrogates so that the message survives a round trip
+ * through UTF-8.
+ */
 function recordable(message: string): string {
   return message.slice(0, MESSAGE_CHARACTERS_MAX).replace(/\p{Surrogate}/gu, '?')
 }

@@ -1,4 +1,7 @@
-/** Conditions of one-shot transactions on the newest version of a key. */
+/**
+ * Evaluates the conditions of one-shot transactions (compare-and-swap) against the newest version
+ * of a key.
+ */
 import { unreachable } from '../../base/assert.ts'
 import { valueOrder, valuesEqual } from '../../versions/value-codec.ts'
 import type { Value } from '../../versions/value.ts'
@@ -6,8 +9,8 @@ import type { Version } from '../../versions/version.ts'
 import type { Compare } from '../messages/command.ts'
 
 /**
- * @param head the key's newest version as of the command's stamp; a tombstone counts as absent, but
- * has a timestamp
+ * @param head the key's newest version at the command's timestamp; a tombstone counts as absent but
+ *   has a timestamp
  */
 export function compareHolds(
   compare: Compare,
@@ -31,8 +34,8 @@ export function compareHolds(
 type Relation = Extract<Compare, { kind: 'value' }>['relation']
 
 /**
- * An absent key equals nothing and is neither less nor greater; likewise values of different types,
- * and lists.
+ * An absent key is not equal to, less than or greater than any value. Lists, and values of
+ * different types, have no order either.
  */
 function valueRelation(relation: Relation, found: Value | undefined, wanted: Value): boolean {
   if (relation === '=') return found !== undefined && valuesEqual(found, wanted)

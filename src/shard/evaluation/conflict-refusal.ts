@@ -1,16 +1,17 @@
 /**
- * The refusal of a command whose writes conflict. Its message names the keys, because the
- * explanations are not kept with a recorded refusal.
+ * Builds the rejection of a command whose writes conflict. The message lists the keys, because the
+ * abort record stores only the message and not the explanations. Since it is stored, the message
+ * must not change (see txn/stored-messages.ts).
  */
 import { keyText } from '../../base/ids.ts'
 import { shown } from '../../base/shown.ts'
 import type { Refusal, RefusedWrite } from '../../txn/types.ts'
 import { cutExplanation, sideBoundsOf } from '../../versions/cut-explanation.ts'
 
-/** How many keys the message names at most; a refusal row has room for about as many. */
+/** Maximum number of keys listed in the message, about as many as fit in an abort record. */
 const NAMED_MAX = 3
 
-/** @param refused one per key that could not be resolved, at least one */
+/** @param rejected one item per key whose conflict could not be resolved; at least one */
 export function conflictRefusal(refused: readonly RefusedWrite[]): Refusal {
   const bounds = sideBoundsOf(refused.length)
   const conflicts = refused.map((each) => ({

@@ -1,9 +1,13 @@
 /**
- * What one command is evaluated in: the shard's state, the entry's header, and the command's stamp.
+ * The context in which a command is evaluated: the shard's state, the entry's header and the
+ * command's write timestamp.
  *
- * It also finds the head of a key, or says why the command cannot touch the key: the entry has no
- * rules of the keyspace, the key is not valid, or it belongs to another shard. A cached head knows
- * its token, so a token is computed only for keys that are not cached.
+ * It also locates the head of a key, or reports why the command cannot access the key: the entry
+ * has no rules for the keyspace, the key is invalid, or the key belongs to another shard. A cached
+ * head stores its token, so only keys that are not cached are hashed.
+ *
+ * The rejection messages in this file are stored in abort records and must not change (see
+ * txn/stored-messages.ts).
  */
 import { assert } from '../../base/assert.ts'
 import { keyText, timestamp, type Key, type KeyspaceId, type Timestamp } from '../../base/ids.ts'
@@ -20,16 +24,16 @@ import { rulesIn, versionInCache } from '../reads/cached-rows.ts'
 import type { RowFetch } from '../reads/row-fetch.ts'
 import { isCollected, type ShardState } from '../state/shard-state.ts'
 
-/** Locks that an entry freed: commands that wait for them may try again. */
+/** Locks that an entry released. Commands that wait for them can be retried. */
 export interface ReleasedLocks {
   readonly holder: LockHolder
   readonly footprint: Footprint
 }
 
-/** Why there is no head: the key lies in another shard, or the command is refused. */
+/** Why a key cannot be accessed: it belongs to another shard, or the command is rejected. */
 export type Misplaced = 'elsewhere' | Refusal
 
-/** A child that is to be made, once its entry is applied. */
+/** The right-hand shard to create once the split entry has been applied. */
 export interface PlannedSplit {
   readonly descriptor: Descriptor
   readonly confState: ConfState
@@ -42,14 +46,17 @@ export class EntryContext {
   readonly index: number
   readonly fetched: RowFetch | undefined
   readonly released: ReleasedLocks[] = []
-  /** Whether anybody gets the replies. No state may depend on it: it differs between replicas. */
+  /**
+   * Whether a caller waits for the replies. It differs between replicas, so no state may depend on
+   * it.
+   */
   answers = true
   /** Set once a command has split the shard. */
   split: PlannedSplit | undefined = undefined
-  /** The stamp of the present command. */
+  /** Write timestamp of the current command. */
   stamp: Timestamp = timestamp(0)
   private conflicts: MetConflict[] = []
-  /** The change counter of the heads when the entry began. */
+  /** The head cache's change counter at the start of the entry. */
   private readonly began: number
 
   constructor(state: ShardState, batch: Batch, index: number, fetched: RowFetch | undefined) {
@@ -60,15 +67,18 @@ export class EntryContext {
     this.began = state.heads.changeCounter
   }
 
-  /** The key's version of exactly `at`; `gone` if there is none, or if it was collected. */
+  /**
+   * The key's version with exactly the timestamp `at`, or `gone` if it does not exist or was
+   * garbage-collected.
+   */
   pastVersion(entry: HeadEntry, at: Timestamp): Version | 'gone' {
     const { keyspace } = entry
     const gcPoint = this.state.gcPoint(keyspace)
     const head = entry.timestamp === at ? entry.version : undefined
-    // Other replicas may have removed a head that was collected.
+    // Treat a collected head as gone, because other replicas may already have deleted it.
     if (head !== undefined) return isCollected(head, gcPoint) ? 'gone' : head
     const found = versionInCache(entry, at) ?? this.fetchedVersion(entry, at)
-    // If its own row is gone, the row that was found instead differs between replicas.
+    // If the version's own row was deleted, the row found in its place differs between replicas.
     if (found?.version.timestamp !== at || found.supersededAt <= gcPoint) return 'gone'
     return found.version
   }
@@ -77,7 +87,7 @@ export class EntryContext {
     const { keyspace, key, hasHead, changed } = entry
     const found = this.fetched === undefined ? 'missing' : this.fetched.found(keyspace, key, at)
     if (found !== 'missing') return found
-    // The search for rows skips a key without a head: what lies in its history was collected.
+    // The row search skips keys without a head, because all of their history has been collected.
     const hadHead = hasHead && changed <= this.began
     assert(!hadHead, () => `version ${at} of ${keyText(key)} was not fetched`)
     return undefined
@@ -87,7 +97,7 @@ export class EntryContext {
     return rulesIn(this.state, this.batch, keyspace)
   }
 
-  /** The key's entry in the cache, where it must be by now. */
+  /** Returns the key's cache entry, which must have been fetched already. */
   locate(keyspace: KeyspaceId, key: Key): HeadEntry | Misplaced {
     const rules = this.rules(keyspace)
     if (rules === undefined) return unknownKeyspace(keyspace)
@@ -102,28 +112,31 @@ export class EntryContext {
     return 'elsewhere'
   }
 
-  /** The head as the present command sees it. */
+  /** The head as the current command sees it. */
   head(entry: HeadEntry): Version | undefined {
     return this.state.headAt(entry, this.stamp)
   }
 
-  /** The transaction is over: its record and locks go. */
+  /** Removes the prepare record of a finished transaction and releases its locks. */
   release(held: PrepareRecord): void {
     const footprint = this.state.prepared.release(held)
     this.released.push({ holder: held, footprint })
   }
 
-  /** The present command met a conflict. */
+  /** Records a conflict that the current command encountered. */
   noteConflict(conflict: MetConflict): void {
     this.conflicts.push(conflict)
   }
 
-  /** The present command is refused: what it resolved did not happen. */
+  /**
+   * Discards the resolved conflicts of the current command: it was rejected, so the resolutions
+   * never took effect.
+   */
   dropResolved(): void {
     this.conflicts = this.conflicts.filter(({ outcome }) => outcome === undefined)
   }
 
-  /** Returns the conflicts that the present command noted, and forgets them. */
+  /** Returns the conflicts recorded for the current command and clears the list. */
   takeConflicts(): readonly MetConflict[] {
     const taken = this.conflicts
     this.conflicts = []
@@ -131,12 +144,12 @@ export class EntryContext {
   }
 
   /**
-   * Puts the conflicts of the present command into the log, in the order of their rows. Of several
-   * on one key it takes the first.
+   * Appends the current command's conflicts to the conflict log, in row order. Only the first
+   * conflict of each key is logged.
    */
   logConflicts(command: Command): void {
     if (this.conflicts.length === 0) return
-    assert('id' in command, 'only commands with an id meet conflicts')
+    assert('id' in command, 'only commands with an operation id can have conflicts')
     const { id } = command
     const sorted = this.conflicts.sort(byPlace)
     sorted.forEach((conflict, i) => {
@@ -162,14 +175,14 @@ export function unknownKeyspace(keyspace: KeyspaceId): Refusal {
 }
 
 /**
- * Gateways turn names into ids. So a keyspace that a shard does not know by its id was dropped
- * while the request was on its way.
+ * Gateways resolve keyspace names to ids, so an id that the shard does not know belongs to a
+ * keyspace that was dropped while the request was in flight.
  */
 export function droppedMessage(keyspace: KeyspaceId): string {
   return `the keyspace was dropped (its id was ${keyspace})`
 }
 
-/** Why `key` is no valid key; undefined = it is one. */
+/** The rejection for an invalid key, or undefined if the key is valid. */
 function keyProblem(key: Key, keyBytesMax: number): Refusal | undefined {
   if (key.length >= 1 && key.length <= keyBytesMax) return undefined
   return refusal('KEY_INVALID', `a key has 1 to ${keyBytesMax} bytes, this one has ${key.length}`)

@@ -1,7 +1,9 @@
 /**
- * Evaluates one operation on one key at apply: first the limits, then comparison and resolution
- * (docs/design/04-versions-and-conflicts.md, src/versions). It changes nothing: the caller writes
- * the result.
+ * Evaluates one operation on one key at apply: first the size limits, then conflict detection and
+ * resolution (src/versions). It does not change the shard's state; the caller writes the result.
+ *
+ * The rejection messages in this file are stored in abort records and must not change (see
+ * txn/stored-messages.ts).
  */
 import { keyText, timestamp, type Timestamp } from '../../base/ids.ts'
 import { shown } from '../../base/shown.ts'
@@ -25,12 +27,12 @@ export type Evaluated =
       readonly version: Version
       readonly outcome: WriteOutcome
       readonly storeDot: boolean
-      /** Whether the client wants the value back: of operations and merges. */
+      /** Whether the reply includes the new value. True for increments, list edits and merges. */
       readonly returnsValue: boolean
-      /** Least expiry of the live versions that the result was built on; 0 = none. */
+      /** Earliest expiry of the live versions that the result was derived from; 0 = none. */
       readonly builtOnExpiry: Timestamp
     }
-  /** Applied before: no effect. */
+  /** The write was already applied and has no effect. */
   | { readonly kind: 'duplicate'; readonly version: Version }
   | { readonly kind: 'conflict'; readonly refused: RefusedWrite }
   | { readonly kind: 'refused'; readonly refusal: Refusal }
@@ -39,8 +41,8 @@ const NEVER = timestamp(0)
 const NO_CONTEXT = new Uint8Array(0)
 
 /**
- * @param staged what earlier operations of the same transaction made of the key, with a timestamp
- *   below the stamp; undefined = the operation applies to the head
+ * @param tentative the version that earlier operations of the same transaction produced for the
+ *   key, with a timestamp below the write timestamp; undefined = the operation applies to the head
  */
 export function evaluateOperation(
   context: EntryContext,
@@ -147,7 +149,8 @@ function evaluateCompared(
         const merged = outcome === 'MERGED' ? sideOf(version) : undefined
         context.noteConflict({ keyspace, key, policy, outcome, explanation: conflict, merged })
       }
-      // A write that follows takes nothing from the value before it; a resolved one does.
+      // A write without a conflict does not depend on the previous value, but a resolved write
+      // does.
       if (outcome !== 'APPLIED') builtOnExpiry = lesserExpiry(builtOnExpiry, liveExpiry(current))
       const returnsValue = outcome === 'MERGED'
       return { kind: 'write', version, outcome, storeDot, returnsValue, builtOnExpiry }
@@ -171,7 +174,7 @@ function evaluateCompared(
   }
 }
 
-/** What a reader of the key takes away now. */
+/** The context that a read of the key would return now. */
 function newest(context: EntryContext, entry: HeadEntry): Uint8Array {
   const version = context.head(entry)
   if (version === undefined) return NO_CONTEXT
@@ -185,12 +188,12 @@ function contextOf({ keyspace, key, context }: Compared): Context | 'none' | 'in
   return context.length === 0 ? 'none' : (decodeContext(keyspace, key, context) ?? 'invalid')
 }
 
-/** The expiry of a version that is alive, 0 if it is a tombstone or never expires. */
+/** The expiry of a live version; 0 if it is a tombstone or never expires. */
 function liveExpiry(version: Version | undefined): Timestamp {
   return version?.value === undefined ? NEVER : version.expiry
 }
 
-/** A transaction has many keys: which one it was is part of the answer. */
+/** Prefixes the message with the key, because a transaction can have many. */
 function refused({ key }: WriteOperation, code: Refusal['code'], message: string): Evaluated {
   return { kind: 'refused', refusal: refusal(code, `key "${shown(keyText(key))}": ${message}`) }
 }

@@ -1,8 +1,11 @@
 /**
- * Quotas at apply (docs/design/06-placement.md; docs/decisions/0011). Placement adds up what the
- * shards' leaders report and says which keyspaces are full. Leaders write that into entries, with
- * the keyspace's other rules. In a full keyspace no write may leave more live bytes than it found:
- * values can be read, replaced by others no larger, and deleted.
+ * Keyspace quota enforcement at apply. Placement sums the usage that shard leaders report and marks
+ * keyspaces as full. Leaders copy that mark into each entry with the keyspace's other rules, so all
+ * replicas decide alike. In a full keyspace a write must not increase the live bytes: values can
+ * still be read, deleted, or replaced by values that are no larger.
+ *
+ * The rejection message is stored in abort records and must not change (see
+ * txn/stored-messages.ts).
  */
 import type { KeyspaceId } from '../../base/ids.ts'
 import type { Refusal } from '../../txn/types.ts'
@@ -11,12 +14,12 @@ import type { Version } from '../../versions/version.ts'
 import { refusal, type EntryContext } from './entry-context.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
 
-/** Bytes of a key and its value that count; 0 without a value. */
+/** Bytes of a key and its value that count toward the quota; 0 if there is no value. */
 function liveBytes(entry: HeadEntry, version: Version | undefined): number {
   return version?.value === undefined ? 0 : entry.key.length + valueBytes(version.value)
 }
 
-/** The refusal of one write that a full keyspace has no room for. */
+/** Returns a rejection if the write would grow a full keyspace. */
 export function writeOverQuota(
   context: EntryContext,
   entry: HeadEntry,
@@ -28,8 +31,8 @@ export function writeOverQuota(
 }
 
 /**
- * The refusal of writes that happen together: what some of them free counts for the others of the
- * same keyspace.
+ * The same check for writes that commit together. Space that one write frees is available to the
+ * others in the same keyspace.
  */
 export function writesOverQuota(
   context: EntryContext,

@@ -1,7 +1,11 @@
 /**
- * A transaction at apply: a whole one of this shard (`transact`), or this shard's part of one over
- * several (`prepare`). Both validate what was read and evaluate the writes on top of each other.
- * Several operations on one key make one version. The state changes only after that.
+ * Optimistic concurrency control at apply, shared by single-shard transactions (`transact`) and by
+ * this shard's part of cross-shard transactions (`prepare`). Both validate the read set and then
+ * evaluate the writes in order, each seeing the previous ones. Several operations on one key
+ * produce one version. The state changes only after all of them have succeeded.
+ *
+ * The rejection messages in this file are stored in abort records and must not change (see
+ * txn/stored-messages.ts).
  */
 import { keyText, timestamp, type Key, type KeyspaceId, type Timestamp } from '../../base/ids.ts'
 import { appended } from '../../base/short-list.ts'
@@ -31,20 +35,20 @@ import type { CommandReply, ReadRow } from '../messages/request.ts'
 import { writesOverQuota } from './quota.ts'
 import { validateRange, validateRead } from '../reads/validation.ts'
 
-/** Why a transaction stops: keys of another shard, a lock, or a refusal. */
+/** Why a transaction cannot proceed: a key of another shard, a lock, or a rejection. */
 type Stop =
   | { readonly kind: 'stale-epoch' }
   | { readonly kind: 'locked'; readonly block: LockBlock }
   | { readonly kind: 'refused'; readonly refusal: Refusal }
 
-/** What a transaction's operations on one key have come to so far. */
+/** The result so far of a transaction's operations on one key. */
 interface Staged {
   readonly entry: HeadEntry
   version: Version
   storeDot: boolean
 }
 
-/** The answer to a transaction that stops. */
+/** The reply for a transaction that cannot proceed. */
 export function stopReply(
   context: EntryContext,
   command: CommandOf<'transact'> | CommandOf<'prepare'>,
@@ -63,13 +67,16 @@ export function stopReply(
   }
 }
 
-/** One transaction on its way through: reads validated, writes staged. */
+/** The evaluation of one transaction: validates its reads and buffers its writes. */
 export class TransactionWork {
-  /** One per operation, in order. Rows are left out where nobody gets the reply. */
+  /**
+   * One result per operation, in order. Rows of reads are omitted if no caller waits for the reply.
+   */
   readonly results: (WriteResult | ReadRow)[] = []
   writeResults: WriteResult[] = []
   /**
-   * Keys whose write had been applied before: nothing is written, but they must not change either.
+   * Keys whose write was already applied. They are not written again, but must not change before
+   * the commit.
    */
   readonly duplicates: ReadCheck[] = []
   leastExpiry: Timestamp = timestamp(0)
@@ -95,7 +102,7 @@ export class TransactionWork {
     return bytes <= transactionBytes ? undefined : tooLarge('bytes', transactionBytes, bytes)
   }
 
-  /** Locks of everything that was read, then whether it still holds. */
+  /** Checks the read set for blocking locks, then validates that it is unchanged. */
   read(reads: readonly ReadCheck[], ranges: readonly RangeCheck[]): Stop | undefined {
     const { state, stamp, fetched } = this.context
     for (const check of ranges) {
@@ -130,13 +137,13 @@ export class TransactionWork {
     return undefined
   }
 
-  /** After `lockCompares`. */
+  /** Evaluates a condition. Call `lockCompares` first. */
   holds(compare: Compare): boolean {
     const entry = this.readable(compare.keyspace, compare.key)
     return !isStop(entry) && compareHolds(compare, this.context.head(entry))
   }
 
-  /** Evaluates operations in order; each sees what those before it made. */
+  /** Evaluates the operations in order. Each one sees the results of those before it. */
   run(operations: readonly TransactOperation[]): Stop | undefined {
     const conflicts: RefusedWrite[] = []
     for (const operation of operations) {
@@ -211,8 +218,8 @@ export class TransactionWork {
   }
 
   /**
-   * The version that the transaction itself has made of the key, if any. It counts as older than
-   * the stamp, so that the next one made at the same stamp can take its place.
+   * The transaction's own tentative version of the key, if any. It is dated just below the write
+   * timestamp, so that the next version at the same timestamp can replace it.
    */
   private earlier(entry: HeadEntry): Version | undefined {
     const staged = this.staged.get(entry)
@@ -261,7 +268,7 @@ function tooLarge(what: string, limit: number, value: number): Stop {
   return { kind: 'refused', refusal: refusal('TXN_TOO_LARGE', message) }
 }
 
-/** Bytes of an operation that count against the limit of a transaction. */
+/** Bytes of an operation that count toward the transaction size limit. */
 function operationBytes(operation: TransactOperation): number {
   switch (operation.op) {
     case 'put':

@@ -1,9 +1,8 @@
 /**
- * What a key-value shard's log holds: batches of commands. A gateway encodes a command once; the
- * leader puts those bytes into a batch under a header with everything else that evaluation may
- * depend on (docs/design/01-architecture.md "Replicated state machines are evaluated at apply
- * time"): stamps, ceiling, range epoch, limits, keyspace settings, evaluation version. Apply reads
- * nothing but the entry and the shard's replicated state.
+ * The contents of a key-value shard's Raft log: batches of commands. Commands are evaluated at
+ * apply, on every replica, so evaluation may depend only on the entry and the shard's replicated
+ * state. The leader therefore puts every other input into the batch header: write timestamp,
+ * read-timestamp bound, range epoch, limits, keyspace rules and evaluation version.
  */
 import type { Key, KeyspaceId, OperationId, ShardId, Timestamp, Token } from '../../base/ids.ts'
 import type { PartitionRule } from '../../base/token.ts'
@@ -15,7 +14,7 @@ import type { KeyspaceRange } from '../state/dropped-keyspaces.ts'
 import type { Scalar, Value } from '../../versions/value.ts'
 import type { Policy } from '../../versions/version.ts'
 
-/** One change of one key. */
+/** A write to one key. */
 export type WriteOperation =
   | {
       readonly op: 'put'
@@ -24,11 +23,14 @@ export type WriteOperation =
       readonly value: Value
       /** Absolute expiry, 0 = never. */
       readonly expiry: Timestamp
-      /** Opaque context bytes as the client brought them; empty = none. */
+      /** The opaque causal context that the client sent; empty = none. */
       readonly context: Uint8Array
-      /** Own dots' counters of `actor`, rising, for an offline edit; empty = none. */
+      /**
+       * For an offline edit, the counters of the author's own dots in ascending order; empty =
+       * none.
+       */
       readonly ownDots: readonly number[]
-      /** The writer's own conflict policy; undefined = the keyspace's. */
+      /** The conflict policy for this write; undefined = the keyspace's policy. */
       readonly policy: Policy | undefined
       readonly ifAbsent: boolean
     }
@@ -47,9 +49,7 @@ export type WriteOperation =
       readonly by: bigint
     }
   | {
-      /**
-       * Add at the end, add at the front (keeping the given order), or remove every equal element.
-       */
+      /** Append, prepend (keeping the given order), or remove all equal elements. */
       readonly op: 'append' | 'prepend' | 'remove'
       readonly keyspace: KeyspaceId
       readonly key: Key
@@ -64,7 +64,7 @@ export type Compare =
       readonly keyspace: KeyspaceId
       readonly key: Key
       /**
-       * Both must have the same type for `<` and `>`; lists and mixed types are only equal or
+       * `<` and `>` require two values of the same type. Lists and mixed types are only equal or
        * unequal.
        */
       readonly relation: '=' | '!=' | '<' | '>'
@@ -83,22 +83,24 @@ export type TransactOperation =
 
 interface Identified {
   readonly id: OperationId
-  /** The client has seen every outcome below this sequence. */
+  /**
+   * The client's low-water mark: it has received the outcome of every sequence number below this
+   * one.
+   */
   readonly lowWater: number
   /**
-   * The name of the client that writes, empty if it has none. It is kept beside versions and in
-   * conflicts, and is the actor of own dots.
+   * Name of the writing client, or empty. It is stored with versions and conflicts, and is the
+   * actor of the write's own dots.
    */
   readonly author: string
 }
 
 export type Command =
-  /** One single-key write. */
+  /** A single-key write. */
   | (Identified & { readonly kind: 'write'; readonly write: WriteOperation })
   /**
-   * A whole transaction on this one shard: `reads` and `ranges` must still hold, then `compares`
-   * choose the branch. Reads see the state before the transaction with its own earlier operations
-   * on top.
+   * A single-shard transaction. `reads` and `ranges` are validated, then `compares` select the
+   * branch. Each read in the branch sees the transaction's earlier writes.
    */
   | (Identified & {
       readonly kind: 'transact'
@@ -112,8 +114,8 @@ export type Command =
       readonly kind: 'prepare'
       readonly age: Timestamp
       /**
-       * Which branch of a one-shot transaction this is; true for everything else. It is kept to
-       * answer copies of the command.
+       * Which branch of a one-shot transaction this is; true for other transactions. It is stored
+       * for replies to duplicates.
        */
       readonly succeeded: boolean
       readonly plan: Plan
@@ -122,16 +124,16 @@ export type Command =
       readonly ranges: readonly RangeCheck[]
       readonly writes: readonly WriteOperation[]
     })
-  /** Deletes the keys of a range of one partition that have a value. */
+  /** Deletes all live keys in a range of one partition. */
   | (Identified &
       LockRange & {
         readonly kind: 'delete-range'
-        /** The bytes that make the partition: another partition may have the same token. */
+        /** The partition key. The token is not enough, because two partitions may share one. */
         readonly partition: Key
       })
   | { readonly kind: 'commit'; readonly id: OperationId; readonly at: Timestamp }
   | {
-      /** Drops the prepare record; without one, leaves a refusal row. */
+      /** Removes the prepare record, if any, and writes an abort record. */
       readonly kind: 'abort'
       readonly id: OperationId
       readonly participants: readonly Participant[]
@@ -142,46 +144,52 @@ export type Command =
     }
   | {
       /**
-       * Says what became of the id in this shard. If nothing is known, a refusal row fences a late
-       * prepare.
+       * Reports this shard's record of the id. If there is none, it writes an abort record to fence
+       * a delayed prepare.
        */
       readonly kind: 'resolve'
       readonly id: OperationId
-      /** The asker's participant list; empty when a client asks by keys. */
+      /** The caller's participant list; empty if a client resolves the id by its keys. */
       readonly participants: readonly Participant[]
-      /** Tokens that must belong to this shard for the fence to land (checked at apply). */
+      /** Tokens that this shard must own at apply; otherwise the command has no effect. */
       readonly tokens: readonly Token[]
     }
-  /** Every participant of these committed ids has applied them. */
+  /** Reports that every participant has applied these commits. */
   | { readonly kind: 'forget'; readonly ids: readonly OperationId[] }
   /**
-   * Has no effect but the ceiling of its batch: an idle shard must serve reads at a time, too.
+   * A no-op whose batch raises the read-timestamp bound, so that an idle shard can serve reads at a
+   * timestamp.
    */
   | { readonly kind: 'raise-ceiling' }
-  /** From now on versions superseded at or below `point` are gone for all readers of `keyspace`. */
+  /**
+   * Advances the GC point of `keyspace`: versions superseded at or below `point` become invisible
+   * to all readers.
+   */
   | { readonly kind: 'collect'; readonly keyspace: KeyspaceId; readonly point: Timestamp }
   /**
-   * These keyspaces were dropped: nothing of them is left from now on. While a transaction is
-   * prepared in one of them, the command has no effect, and its leader sends it again.
+   * Removes all data of dropped keyspaces. The command has no effect while a transaction is
+   * prepared in one of them, and the leader proposes it again.
    */
   | ({ readonly kind: 'drop-keyspaces' } & KeyspaceRange)
   /**
-   * Tokens from `token` on become the shard `child` (docs/design/06-placement.md "Split"). Nothing
-   * happens if the shard's epoch is not `epoch` any more, its membership is changing, or a
-   * transaction is prepared.
+   * Moves the tokens from `token` upward to the new shard `child`. It has no effect if the shard's
+   * epoch is no longer `epoch`, a membership change is in progress, or a transaction is prepared.
    */
   | {
       readonly kind: 'split'
       readonly child: ShardId
       readonly token: number
       readonly epoch: Epoch
-      /** About how much of each keyspace goes to the child; half of those that are not named. */
+      /**
+       * The estimated share of each keyspace that moves to the child. Unlisted keyspaces are split
+       * in half.
+       */
       readonly shares: readonly KeyspaceShare[]
     }
-  /** Every membership before that of this epoch is left for good. */
+  /** Finalizes the membership of configuration epoch `config`. */
   | { readonly kind: 'settle'; readonly config: number }
 
-/** The part of a keyspace's rows that a split gives to the child, in millionths. */
+/** The share of a keyspace's rows that a split moves to the child, in millionths. */
 export interface KeyspaceShare {
   readonly keyspace: KeyspaceId
   readonly millionths: number
@@ -190,30 +198,30 @@ export interface KeyspaceShare {
 export type CommandKind = Command['kind']
 export type CommandOf<Kind extends CommandKind> = Extract<Command, { readonly kind: Kind }>
 
-/** Commands that clients send, and whose outcomes are kept. */
+/** Client commands, whose outcomes are recorded for deduplication. */
 export type RecordedCommand = Extract<Command, Identified>
 
-/** The rules that a keyspace had when the leader made the batch. */
+/** A keyspace's rules at the time the leader built the batch. */
 export interface KeyspaceRules {
   readonly id: KeyspaceId
   readonly partition: PartitionRule
   readonly policy: Policy
   readonly retentionMicros: number
-  /** Set while the keyspace may not grow. */
+  /** Set while the keyspace has reached its quota and must not grow. */
   readonly full: FullKeyspace | undefined
 }
 
-/** A keyspace that has reached its quota: what the refusal of a write says. */
+/** The details that the rejection of a write to a full keyspace reports. */
 interface FullKeyspace {
   readonly name: string
-  /** When placement last found it full. */
+  /** The usage, in bytes, when placement last found the keyspace full. */
   readonly usedBytes: number
   readonly quotaBytes: number
 }
 
 /**
- * The limits in force (docs/design/07-interfaces.md, docs/design/05-transactions.md "Limits"); a
- * command over a limit is refused at apply with a typed error.
+ * The limits in effect for a batch. A command that exceeds one is rejected at apply with a typed
+ * error.
  */
 export interface Limits {
   readonly keyBytes: number
@@ -225,7 +233,11 @@ export interface Limits {
   readonly clockMaxAheadMicros: number
 }
 
-/** One Raft entry of a key-value shard. Command `i` has the stamp `stamp + i`. */
+/**
+ * One Raft entry of a key-value shard. Command `i` is applied at `writeTimestamp + i`. `readBound`
+ * is the read-timestamp bound: reads may be served up to it, and later leaders assign write
+ * timestamps above it.
+ */
 export interface Batch {
   readonly stamp: Timestamp
   readonly ceiling: Timestamp
@@ -234,17 +246,18 @@ export interface Batch {
   readonly evaluationVersion: number
   readonly limits: Limits
   /**
-   * Rules of every keyspace that a command names; a name without rules is refused with
-   * `KEYSPACE_UNKNOWN`.
+   * The rules of every keyspace that the commands use. A command whose keyspace is missing is
+   * rejected with `KEYSPACE_UNKNOWN`.
    */
   readonly keyspaces: readonly KeyspaceRules[]
   readonly commands: readonly Command[]
 }
 
 /**
- * The newest evaluation version: the number of the rules by which commands are evaluated. A change
- * of any result, also one that a library makes, needs the next number. Logs keep entries of older
- * versions. Each is evaluated by the rules of its own version: a rule that changed looks at
- * `Batch.evaluationVersion`. An entry of a newer version stops the node with advice.
+ * The newest version of the rules by which commands are evaluated. Any change to a result requires
+ * a new version, including a change caused by a dependency or to a stored message. Logs still
+ * contain older entries, and each is evaluated by the rules of its own version, so a changed rule
+ * must check `Batch.evaluationVersion`. An entry with a newer version stops the node with upgrade
+ * instructions.
  */
 export const EVALUATION_VERSION = 1

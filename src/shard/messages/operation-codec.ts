@@ -1,6 +1,6 @@
 /**
- * Bytes of what several commands have in common: their identity, operations, and the conditions of
- * one-shot transactions.
+ * The binary encoding of the parts that several commands share: the operation identity, operations,
+ * and the conditions of one-shot transactions.
  */
 import { unreachable } from '../../base/assert.ts'
 import { MalformedBytes, type ByteReader, type ByteWriter } from '../../base/bytes.ts'
@@ -24,10 +24,12 @@ export function writeIdentity(writer: ByteWriter, command: RecordedCommand): voi
   writer.varint(command.lowWater).utf8(command.author)
 }
 
-/** The place of an operation is its byte in logs: add new ones at the end. */
+/** An operation's index is its byte in the log, so only append to this list. */
 const OPERATIONS = ['put', 'delete', 'increment', 'append', 'prepend', 'remove', 'get'] as const
 
-/** Which optional parts of a put or delete follow; a policy's number lies above these bits. */
+/**
+ * Flags for the optional fields of a put or delete. The policy number occupies the bits above them.
+ */
 const HAS_EXPIRY = 1
 const HAS_CONTEXT = 2
 const HAS_OWN_DOTS = 4
@@ -82,7 +84,7 @@ function writeComparedParts(
   if (ownDots.length > 0) writeList(writer, ownDots, (to, counter) => to.varint(counter))
 }
 
-/** @throws MalformedBytes when the bytes are no operation */
+/** @throws MalformedBytes if the bytes are not an operation */
 export function readTransactOperation(reader: ByteReader): TransactOperation {
   const op = readMember(reader, OPERATIONS, 'operation')
   const keyspace = readKeyspace(reader)
@@ -100,7 +102,8 @@ export function readTransactOperation(reader: ByteReader): TransactOperation {
     }
     case 'delete': {
       const flags = reader.u8()
-      if ((flags & (HAS_EXPIRY | IF_ABSENT)) !== 0) throw new MalformedBytes('flags of a delete')
+      if ((flags & (HAS_EXPIRY | IF_ABSENT)) !== 0)
+        throw new MalformedBytes('a delete has flags that only a put allows')
       const context = (flags & HAS_CONTEXT) === 0 ? NO_CONTEXT : reader.bytes()
       const ownDots = readOwnDots(reader, flags)
       return { op, keyspace, key, context, ownDots, policy: policyOfNumber(flags >> POLICY_SHIFT) }
@@ -118,10 +121,10 @@ export function readTransactOperation(reader: ByteReader): TransactOperation {
   }
 }
 
-/** @throws MalformedBytes when the bytes are no write */
+/** @throws MalformedBytes if the bytes are not a write */
 export function readWriteOperation(reader: ByteReader): WriteOperation {
   const operation = readTransactOperation(reader)
-  if (operation.op === 'get') throw new MalformedBytes('a get among writes')
+  if (operation.op === 'get') throw new MalformedBytes('expected a write, found a get')
   return operation
 }
 
@@ -150,7 +153,7 @@ export function writeCompare(writer: ByteWriter, compare: Compare): void {
   }
 }
 
-/** @throws MalformedBytes when the bytes are no condition */
+/** @throws MalformedBytes if the bytes are not a condition */
 export function readCompare(reader: ByteReader): Compare {
   const kind = readMember(reader, COMPARES, 'condition')
   const keyspace = readKeyspace(reader)

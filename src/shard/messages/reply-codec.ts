@@ -1,4 +1,4 @@
-/** Bytes of answers, between the leader and a gateway on another node. */
+/** The wire encoding of the replies that a shard leader sends to a gateway on another node. */
 import { unreachable } from '../../base/assert.ts'
 import { ByteReader, ByteWriter, MalformedBytes } from '../../base/bytes.ts'
 import { ERROR_TABLE, errorCodeOfWire } from '../../base/errors.ts'
@@ -32,7 +32,7 @@ import {
 import type { WriteOutcome } from '../../versions/version.ts'
 import type { CommandReply, ReadReply, ReadRow } from './request.ts'
 
-/** Positions are wire numbers: append only. */
+/** The index is the wire value, so only append to these lists. */
 const REPLIES = [
   'written',
   'transacted',
@@ -99,7 +99,7 @@ export function encodeCommandReply(reply: CommandReply): Buffer {
   return writer.finish()
 }
 
-/** @throws MalformedBytes when the bytes are not exactly one reply */
+/** @throws MalformedBytes if the bytes are not exactly one reply */
 export function decodeCommandReply(bytes: Uint8Array): CommandReply {
   const reader = new ByteReader(bytes)
   const reply = readCommandReply(reader)
@@ -165,7 +165,7 @@ export function encodeReadReply(reply: ReadReply): Buffer {
   return writer.finish()
 }
 
-/** @throws MalformedBytes when the bytes are not exactly one reply to a read */
+/** @throws MalformedBytes if the bytes are not exactly one read reply */
 export function decodeReadReply(bytes: Uint8Array): ReadReply {
   const reader = new ByteReader(bytes)
   const kind = readMember(reader, READ_REPLIES, 'read reply')
@@ -230,7 +230,7 @@ function readResultOrRow(reader: ByteReader): WriteResult | ReadRow {
   const which = reader.u8()
   if (which === RESULT) return readWriteResult(reader)
   if (which === ROW) return readRow(reader)
-  throw new MalformedBytes(`result ${which}`)
+  throw new MalformedBytes(`unknown result kind ${which}`)
 }
 
 function writeRefusal(to: ByteWriter, refusal: Refusal): void {

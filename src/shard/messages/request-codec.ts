@@ -1,4 +1,4 @@
-/** Bytes of reads, between a gateway and the leader on another node. */
+/** The wire encoding of the read requests that a gateway sends to a replica on another node. */
 import { unreachable } from '../../base/assert.ts'
 import { ByteReader, ByteWriter, MalformedBytes, UnknownKind } from '../../base/bytes.ts'
 import {
@@ -14,14 +14,14 @@ import {
 } from '../rows/field-codecs.ts'
 import { isOfAnyReplica, type Read } from './request.ts'
 
-/** Positions are wire numbers: append only. */
+/** The index is the wire value, so only append to this list. */
 const KINDS = ['get', 'scan', 'confirm', 'conflicts', 'changes'] as const
 
 const HAS_TOKEN = 1
 const HAS_AFTER = 2
 const KEYS_ONLY = 4
 const FLAGS_ALL = 7
-/** In the byte of the kind. */
+/** Flag in the kind byte: any replica may serve the read. */
 const ANY_REPLICA = 0x80
 
 const writer = new ByteWriter(1024)
@@ -69,7 +69,7 @@ export function encodeRead(read: Read): Buffer {
   return writer.finish()
 }
 
-/** @throws MalformedBytes when the bytes are not exactly one read */
+/** @throws MalformedBytes if the bytes are not exactly one read request */
 export function decodeRead(bytes: Uint8Array): Read {
   const reader = new ByteReader(bytes)
   const read = readRead(reader)
@@ -97,7 +97,7 @@ function readRead(reader: ByteReader): Read {
     return { kind, keyspace, at, range, ...bounds, watcher, received, maxBytes: reader.varint() }
   }
   const flags = reader.u8()
-  if (flags > FLAGS_ALL) throw new MalformedBytes(`scan flags ${flags}`)
+  if (flags > FLAGS_ALL) throw new MalformedBytes(`invalid scan flags ${flags}`)
   return {
     kind,
     keyspace,

@@ -1,6 +1,6 @@
 /**
- * What a gateway asks of a shard's leader, and what the leader answers. A request is either a
- * command (logged, see command.ts) or a read (never logged).
+ * The reads that a gateway sends to a shard, and the replies to reads and commands. Commands
+ * (command.ts) go through the Raft log; reads never do.
  */
 import type { Key, KeyspaceId, OperationId, Timestamp } from '../../base/ids.ts'
 import type {
@@ -16,77 +16,85 @@ import type { TokenRange } from '../descriptor.ts'
 
 export type Read =
   | {
-      /** Points: the newest versions (`at` 0), or those of snapshot time `at`. */
+      /**
+       * Point reads: the newest versions if `at` is 0, otherwise the versions at snapshot timestamp
+       * `at`.
+       */
       readonly kind: 'get'
       readonly keyspace: KeyspaceId
       readonly keys: readonly Key[]
       readonly at: Timestamp
-      /** Any replica for which `at` is closed may answer; default: only the leader. */
+      /**
+       * Follower read: any replica whose closed timestamp covers `at` may serve it. By default only
+       * the leader may.
+       */
       readonly anyReplica?: boolean
     }
   | {
       /**
-       * Rows of [start, end) of this shard's part of a keyspace at snapshot time `at`, in (token,
+       * The keyspace's rows in [start, end) in this shard at snapshot timestamp `at`, in (token,
        * key) order.
        */
       readonly kind: 'scan'
       readonly keyspace: KeyspaceId
-      /** Only this partition's token; undefined = all tokens of the shard. */
+      /** Restricts the scan to one partition's token; undefined = all tokens of the shard. */
       readonly token: number | undefined
       readonly start: Key
       /** Exclusive; empty = unbounded. */
       readonly end: Key
-      /** Continue behind this row; undefined = from the beginning. */
+      /** Resume after this row; undefined = start at the beginning. */
       readonly after: { readonly token: number; readonly key: Key } | undefined
-      /** Rows from this token on are of no use. Only a hint: it does not travel to other nodes. */
+      /**
+       * The caller does not need rows at or above this token. This is only a hint and is not sent
+       * to other nodes.
+       */
       readonly until?: number
-      /** 0 = the leader chooses its current time. */
+      /** 0 = the leader uses its current time. */
       readonly at: Timestamp
       readonly limit: number
       readonly maxBytes: number
       readonly keysOnly: boolean
-      /** As of a `get`. */
+      /** See `get`. */
       readonly anyReplica?: boolean
     }
   | {
       /**
-       * Whether what a transaction without writes has read is still the newest
-       * (docs/design/05-transactions.md "Strict read-only transactions"). Asked after the last of
-       * its reads has ended.
+       * Validates a strict read-only transaction: checks that everything it read is still the
+       * newest. It is sent after the transaction's last read has completed.
        */
       readonly kind: 'confirm'
       readonly reads: readonly ReadCheck[]
       readonly ranges: readonly RangeCheck[]
       /**
-       * Greatest of all timestamps read, and of all clock readings by which an expiry was judged.
+       * The maximum of all timestamps read and of all clock readings used to evaluate an expiry.
        */
       readonly at: Timestamp
     }
   | {
       /**
-       * What has changed since `at`, a resolved timestamp; 0 = from now on. The leader answers when
-       * there is something, or after a while (docs/design/05-transactions.md "Watch"). It remembers
-       * the watcher and what it was sent, so that the next request, which names the last answer,
-       * gets what came since. If it does not remember, it begins again behind `at`.
+       * A long poll for the changes since the resolved timestamp `at` (0 = from now on). The leader
+       * responds when there are changes or after a timeout. It tracks what it has sent to each
+       * watcher, so the next request, which acknowledges the last response, receives only newer
+       * changes. A leader that does not know the watcher restarts after `at`.
        */
       readonly kind: 'changes'
       readonly keyspace: KeyspaceId
-      /** Tokens that are watched; those beyond the shard's are left out. */
+      /** The watched tokens. Those outside the shard's range are ignored. */
       readonly range: TokenRange
       readonly start: Key
       /** Exclusive; empty = unbounded. */
       readonly end: Key
       readonly at: Timestamp
-      /** Chosen by the gateway, unique. */
+      /** A unique watcher id, chosen by the gateway. */
       readonly watcher: string
-      /** Number of the last answer that was received; 0 = none. */
+      /** Sequence number of the last response received; 0 = none. */
       readonly received: number
       readonly maxBytes: number
     }
   | {
       /**
-       * The newest conflicts of a key in the shard's log, or (`at` above 0) the one that was logged
-       * at that stamp.
+       * A key's most recent conflicts from the shard's conflict log or, if `at` is above 0, the
+       * conflict logged at that timestamp.
        */
       readonly kind: 'conflicts'
       readonly keyspace: KeyspaceId
@@ -95,15 +103,12 @@ export type Read =
       readonly limit: number
     }
 
-/** Whether not only the leader may answer. */
+/** Whether a follower may serve the read. */
 export function isOfAnyReplica(read: Read): boolean {
   return (read.kind === 'get' || read.kind === 'scan') && read.anyReplica === true
 }
 
-/**
- * One row that a read found. A tombstone or an expired version is reported with its timestamp and
- * no value.
- */
+/** One row returned by a read. A tombstone or an expired version has a timestamp but no value. */
 export interface ReadRow {
   readonly key: Key
   /** 0 = the key never had a version (or it was collected). */
@@ -111,7 +116,7 @@ export interface ReadRow {
   readonly value: Value | undefined
   readonly expiry: Timestamp
   readonly author: string
-  /** Opaque context to bring back with a later write; empty for a key without a version. */
+  /** The opaque causal context to send with a later write; empty if the key has no version. */
   readonly context: Uint8Array
 }
 
@@ -121,32 +126,35 @@ export type ReadReply =
       readonly kind: 'page'
       readonly rows: readonly ReadRow[]
       readonly readAt: Timestamp
-      /** Last position looked at, to continue behind; undefined = the shard's end was reached. */
+      /**
+       * The last position examined, after which the scan resumes; undefined = the end of the shard
+       * was reached.
+       */
       readonly next: { readonly token: number; readonly key: Key } | undefined
     }
-  /** `changed`: a key that is not as it was read; undefined = there is none. */
+  /** `changed` is a key that has changed since it was read, or undefined if none has. */
   | { readonly kind: 'confirmed'; readonly changed: Key | undefined; readonly readAt: Timestamp }
   | {
       readonly kind: 'conflicts'
       /** Newest first. */
       readonly records: readonly ConflictRecord[]
-      /** When the oldest conflict of the shard was logged that is still kept; 0 = none is. */
+      /** Timestamp of the oldest conflict that the shard still retains; 0 = none. */
       readonly since: Timestamp
       readonly readAt: Timestamp
     }
   | {
       readonly kind: 'changes'
-      /** New versions, those of a key in the order in which they were made. */
+      /** New versions. The versions of each key are in timestamp order. */
       readonly rows: readonly ReadRow[]
-      /** Resolved: with this answer, everything at or below it has been sent. */
+      /** The resolved timestamp: with this response, all changes at or below it have been sent. */
       readonly readAt: Timestamp
-      /** Number of this answer. */
+      /** Sequence number of this response. */
       readonly sent: number
-      /** First token that was not watched. */
+      /** The first token that this response does not cover. */
       readonly end: number
     }
 
-/** What apply answers to a command. */
+/** The result of applying a command. */
 export type CommandReply =
   | { readonly kind: 'written'; readonly result: WriteResult }
   | {
@@ -158,9 +166,9 @@ export type CommandReply =
       readonly timestamp: Timestamp
     }
   /**
-   * The id is known, and this was recorded for it. `at` is the commit timestamp: the gateway reads
-   * the values of operations and merges again at that time. Values that were collected since are
-   * missing in the answer.
+   * The command is a duplicate, and this is its recorded outcome. `at` is the commit timestamp, at
+   * which the gateway re-reads the values of increments, list edits and merges. Values that have
+   * since been garbage-collected are missing from the response.
    */
   | {
       readonly kind: 'recorded'
@@ -170,15 +178,17 @@ export type CommandReply =
       readonly id: OperationId
     }
   /**
-   * `recorded`: whether this is final also after a second send (docs/design/05-transactions.md):
-   * the refusal is in the outcome table, or (`ALREADY_ANSWERED`, `OUTCOME_EXPIRED`) every later
-   * answer to the id will be the same.
+   * `recorded` is true if a retry with the same id gets the same rejection: either an abort record
+   * exists, or the code is `ALREADY_ANSWERED` or `OUTCOME_EXPIRED`.
    */
   | { readonly kind: 'refused'; readonly refusal: Refusal; readonly recorded: boolean }
-  /** `deleted`: so many keys had a value. */
+  /** `deleted` is the number of keys that had a value. */
   | { readonly kind: 'range-deleted'; readonly deleted: number; readonly timestamp: Timestamp }
   | { readonly kind: 'participant'; readonly answer: ParticipantAnswer }
-  /** Locked by a prepared transaction: no effect, nothing recorded; the leader queues it again. */
+  /**
+   * A prepared transaction holds a conflicting lock. The command had no effect and recorded
+   * nothing; the leader queues it again.
+   */
   | {
       readonly kind: 'locked'
       readonly holder: OperationId
@@ -187,5 +197,5 @@ export type CommandReply =
       readonly key: Key
     }
   | { readonly kind: 'stale-epoch' }
-  /** Of commit, forget, raise-ceiling, collect. */
+  /** Success of a command without a result, such as `commit`, `forget` or `collect`. */
   | { readonly kind: 'done' }

@@ -1,4 +1,7 @@
-/** What can be said of an entry's keys without the engine: their rules, and what is in memory. */
+/**
+ * Lookups that need no engine read: the keyspace rules in an entry, and versions that are in
+ * memory.
+ */
 import type { KeyspaceId } from '../../base/ids.ts'
 import { insideRange, type LockRange } from '../../txn/locks.ts'
 import type { Batch, KeyspaceRules } from '../messages/command.ts'
@@ -8,8 +11,8 @@ import type { ShardState } from '../state/shard-state.ts'
 import type { RangeRow } from './row-fetch.ts'
 
 /**
- * The keyspace's rules as the entry brings them; none of one that was dropped, whatever the entry's
- * leader had heard.
+ * The keyspace's rules from the entry's header. Returns undefined for a dropped keyspace, even if
+ * the proposing leader did not yet know about the drop.
  */
 export function rulesIn(
   { dropped }: ShardState,
@@ -22,13 +25,16 @@ export function rulesIn(
   return undefined
 }
 
-/** The superseded version of exactly `at`, if the engine may not have it in history yet. */
+/**
+ * The superseded version with exactly the timestamp `at`, if it is still in memory awaiting its
+ * engine write.
+ */
 export function versionInCache(entry: HeadEntry, at: number): HistoryVersion | undefined {
   const past = entry.pastAt(at)
   return past?.version.timestamp === at ? past : undefined
 }
 
-/** Heads inside a range that the engine may not have. */
+/** The heads in a range that the engine may not have written yet. */
 export function dirtyInRange(state: ShardState, range: LockRange): RangeRow[] {
   const rows: RangeRow[] = []
   for (const entry of state.heads.dirty()) {

@@ -1,19 +1,20 @@
 /**
- * What has changed in a part of a shard since a timestamp (docs/design/05-transactions.md "Watch").
+ * The shard's side of a watch (change feed): resolved timestamps and catch-up scans.
  *
- * **Resolved.** Everything that will ever be written at or below `resolvedOf(state)` is applied:
- * later entries are stamped above the last stamp applied, and a commit's timestamp is at least its
- * prepare stamp, which is either that of an open prepare or also still to come. It follows from
- * replicated state alone. So it holds under every later leader, and a watch may resume from it.
+ * **Resolved timestamp.** Every version that will ever be written at or below `resolvedOf(state)`
+ * has been applied. Later entries have higher write timestamps, and a transaction commits at or
+ * above its prepare timestamp, which belongs either to an open prepare or to a future one. The
+ * value depends only on replicated state, so it stays valid under every later leader and a watch
+ * can resume from it.
  *
- * **Catching up.** Versions above a timestamp are the heads above it and what their history has
- * above it. The search works as a scan does: the turn that takes the engine's snapshot also freezes
- * what the machine knows better than the engine, so that a page shows the state at one applied
- * index. Heads are read in (token, key) order, a key's versions in the order
- * of their timestamps. A page may end inside a key that changed often.
+ * **Catch-up scan.** The versions above a timestamp are the heads above it plus the part of their
+ * history above it. As in a range scan, the plan freezes the dirty heads in the event-loop turn
+ * that takes the engine snapshot, so a page reflects exactly one applied index. Heads are read in
+ * (token, key) order and each key's versions in timestamp order. A page may end in the middle of a
+ * frequently updated key.
  *
- * Nothing at or below the timestamp is missed as long as the GC point is not above it: what is
- * collected was superseded, or deleted, or expired, at or below that point.
+ * No change is missed as long as the GC point is not above the start timestamp, because every
+ * collected version was superseded, deleted or expired at or below the GC point.
  */
 import {
   timestamp,
@@ -42,7 +43,7 @@ import { decodeHistoryRow } from '../rows/history-rows.ts'
 import { decodeHead } from '../rows/rows.ts'
 import type { ShardState } from '../state/shard-state.ts'
 
-/** Which keys are watched: those in [start, end) whose tokens are in the range. */
+/** Selects the watched keys: those in [start, end) whose tokens are in `range`. */
 export interface ChangesFilter {
   readonly keyspace: KeyspaceId
   readonly range: TokenRange
@@ -51,30 +52,33 @@ export interface ChangesFilter {
   readonly end: Key
 }
 
-/** One version that a watcher is to hear of. */
+/** One version to deliver to a watcher. */
 export interface Change {
   readonly token: number
   readonly key: Key
   readonly version: Version
 }
 
-/** The search is done before this key; of the key itself, up to version `since`. */
+/**
+ * Where a catch-up scan resumes: all earlier keys are done, and so are this key's versions up to
+ * `since`.
+ */
 export interface ChangesPosition {
   readonly token: number
   readonly key: Key
   readonly since: Timestamp | undefined
 }
 
-/** What one look into the engine brings at most: of heads, and of the history of one key. */
+/** Limits of one engine read, for heads and for the history of one key. */
 const HEADS_LOOK = { limit: 512, maxBytes: 1 << 20 }
 const VERSIONS_LOOK = { limit: 256, maxBytes: 1 << 18 }
-/** Estimated bytes of a change, besides key and value. */
+/** Estimated bytes of a change, excluding key and value. */
 const CHANGE_BYTES = 128
 
-/** A timestamp below all others; 0 means "from now on" in a request. */
+/** The lowest resolved timestamp. It cannot be 0, which means "from now on" in a request. */
 const FIRST = 1
 
-/** A key whose head is above the timestamp. */
+/** A key whose head is above the start timestamp. */
 export interface ChangedKey {
   readonly token: number
   readonly key: Key
@@ -83,16 +87,17 @@ export interface ChangedKey {
   readonly history: readonly PackedVersion[]
 }
 
-/** Everything at or below this is applied; every later version is above it. */
+/**
+ * The resolved timestamp: all versions at or below it are applied, and every future version is
+ * above it.
+ */
 export function resolvedOf(state: ShardState): Timestamp {
   let resolved = Math.max(state.lastStamp, FIRST)
   for (const { stamp } of state.prepared.all()) resolved = Math.min(resolved, stamp - 1)
   return timestamp(resolved)
 }
 
-/**
- * Whether nothing above `since` can be found here: everything that was written is at or below it.
- */
+/** Whether every version written to this shard is at or below `since`. */
 export function nothingSince(state: ShardState, since: Timestamp): boolean {
   return state.lastStamp <= since && state.clockFloor <= since
 }
@@ -101,7 +106,7 @@ export function isWatched(filter: ChangesFilter, token: number, key: Key): boole
   return token >= filter.range.start && token < filter.range.end && insideRange(filter, key)
 }
 
-/** Whether a page that goes on at `position` has the key behind it. */
+/** Whether the key sorts before `position`, so that an earlier page has covered it. */
 export function isBefore(token: number, key: Key, position: ChangesPosition): boolean {
   return token !== position.token ? token < position.token : key < position.key
 }
@@ -111,7 +116,7 @@ export function bytesOfChange({ key, version }: Change): number {
   return CHANGE_BYTES + key.length + (value === undefined ? 0 : valueBytes(value))
 }
 
-/** Take the engine's snapshot in the same turn. */
+/** Plans one page of a catch-up scan. Take the engine snapshot in the same event-loop turn. */
 export function planChanges(
   state: ShardState,
   filter: ChangesFilter,
@@ -157,7 +162,7 @@ export class ChangesPlan {
     this.incarnation = state.incarnation
   }
 
-  /** Heads to read from the engine's snapshot. */
+  /** The heads to read from the engine snapshot. */
   get heads(): ScanRange {
     const needsValue = (rowKey: Buffer): boolean => {
       const { token, key } = decodeHeadKey(rowKey)
@@ -167,7 +172,8 @@ export class ChangesPlan {
   }
 
   /**
-   * The keys that changed, in order, by what was read of `heads`; and where the next page begins.
+   * Given the rows read for `heads`, returns the changed keys in order and the start of the next
+   * page.
    */
   changed(rows: readonly Row[]): {
     readonly keys: readonly ChangedKey[]
@@ -178,8 +184,8 @@ export class ChangesPlan {
   }
 
   /**
-   * What to read of the history of a key that changed: the row that may reach over the timestamp,
-   * and those above it.
+   * The history to read for a changed key: the row that may straddle the start timestamp, and the
+   * rows above it.
    */
   historyOf({ token, key }: ChangedKey): readonly [around: ScanRange, above: ScanRange] {
     const { segment, filter } = this
@@ -192,7 +198,10 @@ export class ChangesPlan {
     ]
   }
 
-  /** The versions of a key above the timestamp, oldest first, by what was read of its history. */
+  /**
+   * Given the history rows read, returns the key's versions above the start timestamp, oldest
+   * first.
+   */
   versionsOf(
     { token, key, head, history }: ChangedKey,
     around: readonly Row[],
@@ -225,7 +234,7 @@ export class ChangesPlan {
     return { gte: Buffer.compare(gte, bounds.gte) > 0 ? gte : bounds.gte, lt: bounds.lt }
   }
 
-  /** The engine's heads with the frozen ones in their places, as far as the look went. */
+  /** Overlays the frozen heads on the engine's heads, up to the last row that was read. */
   private merge(
     rows: readonly Row[],
     exhausted: boolean,
@@ -254,7 +263,7 @@ export class ChangesPlan {
   }
 }
 
-/** Whether a look brought all there is. */
+/** Whether a read returned all rows of its range, rather than stopping at a limit. */
 function isAll(rows: readonly Row[], look: { limit: number; maxBytes: number }): boolean {
   if (rows.length >= look.limit) return false
   let bytes = 0

@@ -1,7 +1,6 @@
 /**
- * Reads of the conflict log (docs/design/04-versions-and-conflicts.md "What the client learns"):
- * the recent conflicts of one key. They are as fresh as any newest read: a client that was answered
- * with a conflict finds it here.
+ * Reads the recent conflicts of one key from the conflict log. These reads are as fresh as a read
+ * of the newest version, so a client that has received a conflict finds it here.
  */
 import { timestamp, type Timestamp } from '../../base/ids.ts'
 import { tokenOf } from '../../base/token.ts'
@@ -18,29 +17,29 @@ import type { ShardState } from '../state/shard-state.ts'
 
 export type ConflictsRead = Extract<Read, { kind: 'conflicts' }>
 
-/** What the log holds of a key. */
+/** The logged conflicts of one key. */
 export interface FoundConflicts {
   /** Newest first. */
   readonly records: readonly ConflictRecord[]
-  /** When the oldest conflict was logged that the shard still keeps, of any key; 0 = none is. */
+  /** Timestamp of the oldest conflict, of any key, that the shard still retains; 0 = none. */
   readonly since: Timestamp
 }
 
 export type ConflictsPlan =
   | {
       readonly kind: 'plan'
-      /** The rows to read from the engine, now or later. */
+      /** The rows to read from the engine. They may be read at any later time. */
       readonly bounds: KeyBounds
-      /** @throws MalformedBytes when a row is damaged */
+      /** @throws MalformedBytes if a row is corrupt */
       readonly found: (rows: readonly Row[]) => FoundConflicts
     }
   | ReadLocked
   | ReadElsewhere
 
 /**
- * Waits for exclusive locks on the key, since a transaction that is committed already may have a
- * conflict to log. With `read.at` there is one record, and it is whole. Without it there are
- * several, cut to what one answer holds.
+ * Plans the read. An exclusive lock on the key blocks it, because the holder may already be
+ * committed and have a conflict to log. If `read.at` is set, the result is that one record, as
+ * stored. Otherwise it is a list of records, truncated to fit in one response.
  */
 export function planConflicts(
   state: ShardState,

@@ -1,4 +1,4 @@
-/** Makes the rows that readers get from versions. */
+/** Converts versions to the rows that reads return. */
 import { timestamp, type Key, type KeyspaceId } from '../../base/ids.ts'
 import { encodeContext } from '../../versions/context.ts'
 import type { Version } from '../../versions/version.ts'
@@ -7,7 +7,7 @@ import type { ReadRow } from '../messages/request.ts'
 const NEVER = timestamp(0)
 const NO_CONTEXT = new Uint8Array(0)
 
-/** The row of a key. `version`: as the reader sees it, so a tombstone where it has expired. */
+/** The row for a key. `version` is as the reader sees it, so an expired version is a tombstone. */
 export function readRowOf(
   keyspace: KeyspaceId,
   key: Key,

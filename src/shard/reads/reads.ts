@@ -1,8 +1,7 @@
 /**
- * Reads of single keys on a leader or, at a closed timestamp, on any replica
- * (docs/design/05-transactions.md "Timestamps"). The machine answers for what is applied. The
- * caller makes sure that the read may be answered at all: it looks at lease, ceiling, and proposals
- * below the read's time.
+ * MVCC point reads, served by the leader or, at a closed timestamp, by any replica. These functions
+ * see only applied state. The caller must first establish that the read is safe to serve, by
+ * checking the lease, the read-timestamp bound and in-flight proposals below the read timestamp.
  */
 import { timestamp, type Key, type KeyspaceId, type Timestamp } from '../../base/ids.ts'
 import { tokenOf } from '../../base/token.ts'
@@ -23,7 +22,7 @@ import { validateRange, validateRead } from './validation.ts'
 export type GetRead = Extract<Read, { kind: 'get' }>
 export type RulesLookup = ReadonlyMap<number, KeyspaceRules>
 
-/** A prepared transaction holds a key: wait for its outcome, then read everything again. */
+/** A prepared transaction has locked a key. Wait for its outcome, then repeat the whole read. */
 export interface ReadLocked {
   readonly kind: 'locked'
   readonly holder: LockHolder
@@ -31,20 +30,21 @@ export interface ReadLocked {
 }
 
 /**
- * Rows are missing: read them, `fill` them, and ask again in the same turn, with the same fetch.
+ * Rows are missing. Read them, `fill` them, and repeat the call with the same fetch in the same
+ * event-loop turn.
  */
 interface ReadNeeds {
   readonly kind: 'needs'
   readonly fetch: RowFetch
 }
 
-/** History below `gcPoint` is gone. */
+/** The read timestamp is below `gcPoint`, so its versions may have been garbage-collected. */
 export interface ReadTooOld {
   readonly kind: 'too-old'
   readonly gcPoint: Timestamp
 }
 
-/** A key is not, or not any more, in the shard's range. */
+/** A key is not, or is no longer, in the shard's range. */
 export interface ReadElsewhere {
   readonly kind: 'stale-epoch'
 }
@@ -65,7 +65,10 @@ export type ConfirmResult =
 
 const ELSEWHERE: ReadElsewhere = { kind: 'stale-epoch' }
 
-/** The newest versions, expiry judged at `now`. Waits for every exclusive lock on the keys. */
+/**
+ * Reads the newest versions, evaluating expiry at `now`. Any exclusive lock on one of the keys
+ * blocks the read.
+ */
 export function newestPoints(
   state: ShardState,
   read: GetRead,
@@ -83,8 +86,8 @@ export function newestPoints(
 }
 
 /**
- * The versions of snapshot time `read.at`. Waits for exclusive locks whose prepare stamp is at most
- * that.
+ * Reads the versions at snapshot timestamp `read.at`. Exclusive locks with a prepare timestamp at
+ * or below it block the read.
  */
 export function pointsAt(
   state: ShardState,
@@ -106,8 +109,8 @@ export function pointsAt(
       rows.push(readRowOf(keyspace, entry.key, cached, state.incarnation))
       continue
     }
-    // All rows of one answer come from one fetch: while one is read, another may leave the cache
-    // for the engine, and rows fetched one after the other would be missing in turns for ever.
+    // Request all rows in one fetch. Fetching them one by one could livelock, because one row can
+    // leave the cache while another is being read.
     fetch ??= new RowFetch(state.segment, state.heads.changeCounter, false)
     fetch.wantVersion(keyspace, entry.key, entry.token, at)
     const found = fetched === undefined ? 'missing' : fetched.found(keyspace, entry.key, at)
@@ -118,8 +121,8 @@ export function pointsAt(
 }
 
 /**
- * The version that was newest at `at`, if it is still in memory; `past` if only the engine's
- * history can tell.
+ * The version that was newest at `at` if it is in memory, or `past` if the engine's history must be
+ * read.
  */
 function cachedAt(
   entry: HeadEntry,
@@ -133,15 +136,15 @@ function cachedAt(
   return dirty === undefined ? 'past' : pastVersionAt(dirty, at)
 }
 
-/** What a row of history, the newest at or below `at`, means for a reader at `at`. */
+/** What a reader at `at` sees, given the newest history version at or below `at`. */
 export function pastVersionAt(row: HistoryVersion | undefined, at: Timestamp): Version | undefined {
-  // It was superseded before `at`, by a version that was collected as a head and left no row.
+  // The version was superseded before `at` by one that was collected as a head and left no row.
   if (row === undefined || row.supersededAt <= at) return undefined
   return versionAt(row.version, at, timestamp(0))
 }
 
 /**
- * The cached heads of all keys, or what prevents the read. It looks at locks first, because a
+ * The cached heads of all keys, or whatever prevents the read. Locks are checked first, because a
  * locked key need not be fetched yet.
  */
 function locateAll(
@@ -179,9 +182,10 @@ function locateAll(
 }
 
 /**
- * For a read that lacks heads although it has fetched before: while some were read, others left the
- * cache. In a small cache, or for large values, they would be missing in turns for ever. So all of
- * them come with one fetch; the cache keeps what the engine may lack.
+ * Adds the cached heads to the fetch of a read that has fetched before and still lacks heads,
+ * because some were evicted while others were read. With a small cache or large values this could
+ * repeat forever, so one fetch requests them all. Dirty heads are skipped, because they cannot be
+ * evicted.
  */
 function wantCached(
   { heads }: ShardState,
@@ -195,9 +199,9 @@ function wantCached(
 }
 
 /**
- * Whether everything read is still the newest at `now`, and nothing of it exclusively locked
- * (docs/design/05-transactions.md "Strict read-only transactions"). `now` is at least every reading
- * by which an expiry was judged before.
+ * Validates a strict read-only transaction: everything that it read must still be the newest at
+ * `now` and not be locked exclusively. `now` must be at least every clock reading that was used to
+ * evaluate an expiry.
  */
 export function confirmReads(
   state: ShardState,
@@ -227,7 +231,7 @@ export function confirmReads(
     if (fetched?.foundRange(check) === undefined) isMissing = true
   }
   if (isMissing) {
-    // Ask for heads and ranges together: one after the other, they could be missing in turns.
+    // Request heads and ranges together. Fetching them separately could livelock.
     for (const check of ranges) fetch.wantRange(check, dirtyInRange(state, check))
     return { kind: 'needs', fetch }
   }

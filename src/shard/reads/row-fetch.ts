@@ -1,13 +1,13 @@
 /**
- * What a machine needs from the engine before it can go on: the core names the rows, the shell
- * reads them (all point keys in one batched get, each range with one scan to its end or limit) and
- * hands them back with `ShardMachine.fill`, in the same order. Reading may begin any time after the
- * fetch was made.
+ * A request for the engine rows that the state machine needs in order to proceed. The machine does
+ * no I/O, so it lists the rows, and the caller reads them (all point keys in one batched get, each
+ * range with one scan to its end or limit) and passes them to `ShardMachine.fill` in the same
+ * order. The read may start at any time after the fetch was created.
  *
- * Rows that are not yet written (dirty) are never asked for point by point, as the machine holds
- * them; of a range, those that were dirty when the fetch was made are frozen with it. So whatever a
- * fetch finds, together with what it froze and what has become dirty since, is at least as new as
- * the moment the fetch was made.
+ * Dirty rows are never requested by key, because the machine holds them in memory. For a range, the
+ * rows that are dirty when the fetch is created are frozen in it. The fetched rows, the frozen rows
+ * and the rows that have become dirty since are therefore together at least as new as the fetch
+ * itself.
  */
 import type { Key, KeyspaceId, Segment, Timestamp, Token } from '../../base/ids.ts'
 import type { Row } from '../../storage/engine.ts'
@@ -17,18 +17,18 @@ import type { HistoryVersion } from '../rows/history-rows.ts'
 import { headKey, historyAtOrBelow, partitionBounds, type KeyBounds } from '../rows/keys.ts'
 
 export interface FetchRange extends KeyBounds {
-  /** At most so many rows; undefined = all. */
+  /** Maximum number of rows; undefined = no limit. */
   readonly limit: number | undefined
 }
 
-/** One key whose head is asked for. */
+/** A key whose head is requested. */
 export interface WantedHead {
   readonly keyspace: KeyspaceId
   readonly key: Key
   readonly token: Token
 }
 
-/** The newest version in history at or below `at`. */
+/** Requests the newest history version at or below `at`. */
 export interface WantedVersion extends WantedHead {
   readonly at: Timestamp
 }
@@ -40,31 +40,31 @@ export interface RangeRow {
 
 interface WantedRange {
   readonly check: LockRange
-  /** Heads of the range that were dirty when the fetch was made. */
+  /** The range's heads that were dirty when the fetch was created. */
   readonly frozen: readonly RangeRow[]
   found: readonly RangeRow[] | undefined
 }
 
-/** All of a shard's conflict log, for a split. */
+/** Requests the shard's whole conflict log, for a split. */
 interface WantedConflicts {
-  /** Rows that the engine might not have when the fetch was made. */
+  /** Rows that the engine might not have written when the fetch was created. */
   readonly frozen: readonly Row[]
   found: readonly Row[] | undefined
 }
 
 export class RowFetch {
-  /** Engine keys to get: those of `heads`. */
+  /** Engine keys to get, one per item of `heads`. */
   readonly keys: Buffer[] = []
   /** Engine ranges to read. */
   readonly ranges: FetchRange[] = []
   readonly heads: WantedHead[] = []
-  /** The first of `ranges` are these versions … */
+  /** The requested versions. They correspond to the first items of `ranges`. */
   readonly versions: WantedVersion[] = []
-  /** … then come the heads of these ranges. */
+  /** The requested ranges of heads. They follow the versions in `ranges`. */
   readonly checks: WantedRange[] = []
-  /** The last of `ranges`, if it is wanted. */
+  /** If set, the conflict log is the last item of `ranges`. */
   conflicts: WantedConflicts | undefined
-  /** The cache's change counter when the fetch was made. */
+  /** The cache's change counter when the fetch was created. */
   readonly madeAt: number
   /** Whether heads must stay cached until the next entry is applied. */
   readonly pins: boolean
@@ -83,7 +83,7 @@ export class RowFetch {
     return this.keys.length + this.ranges.length === 0
   }
 
-  /** Whether the rows have come. */
+  /** Whether the rows have been supplied. */
   get filled(): boolean {
     return this.isFilled
   }
@@ -104,7 +104,7 @@ export class RowFetch {
     })
   }
 
-  /** Ask for these after all versions. */
+  /** Call this only after all versions have been requested. */
   wantRange(check: LockRange, frozen: readonly RangeRow[]): void {
     this.checks.push({ check, frozen, found: undefined })
     const { keyspace, token, start, end } = check
@@ -114,13 +114,13 @@ export class RowFetch {
     })
   }
 
-  /** Ask for this last. */
+  /** Call this last. */
   wantConflicts(bounds: KeyBounds, frozen: readonly Row[]): void {
     this.conflicts = { frozen, found: undefined }
     this.ranges.push({ ...bounds, limit: undefined })
   }
 
-  /** Remembers what was found; heads go to the cache instead. */
+  /** Stores the fetched rows, except for single heads, which go into the cache. */
   fill(
     versions: readonly (HistoryVersion | undefined)[],
     ranges: readonly (readonly RangeRow[])[],
@@ -133,8 +133,8 @@ export class RowFetch {
   }
 
   /**
-   * What was found for a wanted version: `missing` if it was not asked for, undefined if there is
-   * none.
+   * The result for a requested version: `missing` if it was not requested, undefined if it does not
+   * exist.
    */
   found(keyspace: KeyspaceId, key: Key, at: Timestamp): HistoryVersion | undefined | 'missing' {
     const name = `${keyspace}/${at}/${key}`
@@ -142,7 +142,7 @@ export class RowFetch {
     return version !== undefined || this.foundVersions.has(name) ? version : 'missing'
   }
 
-  /** The heads found for a range check: the engine's, then those frozen, which are newer. */
+  /** The heads of a requested range: first the engine's, then the frozen ones, which are newer. */
   foundRange(check: LockRange): readonly RangeRow[] | undefined {
     for (const { check: wanted, frozen, found } of this.checks) {
       if (found !== undefined && sameRange(wanted, check)) return found.concat(frozen)

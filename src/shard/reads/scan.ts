@@ -1,10 +1,11 @@
 /**
- * Scans at a snapshot time T. The plan freezes what the machine knows better than the engine, and
- * the shell takes the engine's snapshot in the same turn. Both together are the state at one
- * applied index, also for the pages that are read after later entries were applied.
+ * MVCC range scans at a snapshot timestamp T. The plan freezes the dirty heads, and the caller
+ * takes the engine snapshot in the same event-loop turn. Together they are the state at one applied
+ * index, even for pages that are read after later entries have been applied.
  *
- * Heads at or below T are the answer themselves; for a newer head the version of T is looked up in
- * history (frozen, or one short range of the engine snapshot a key).
+ * A head at or below T is the result for its key. For a newer head, the version at T is looked up
+ * in history: either in the frozen state, or with one short range read of the engine snapshot per
+ * key.
  */
 import { assert } from '../../base/assert.ts'
 import type { Key, Segment, Timestamp } from '../../base/ids.ts'
@@ -40,17 +41,20 @@ interface Position {
   readonly key: Key
 }
 
-/** A head at its position. */
+/** A head and its position. */
 interface ScanHead extends Position {
   readonly head: PackedVersion
-  /** Where the head is too new: the version of the scan's time, if the engine may lack it. */
+  /**
+   * If the head is newer than the scan: the version at the scan's timestamp, if the engine may lack
+   * it.
+   */
   readonly past: HistoryVersion | undefined
 }
 
-/** Estimated bytes of a row in an answer, besides key and value. */
+/** Estimated bytes of a row in a response, excluding key and value. */
 const ROW_BYTES = 64
 
-/** @param at the snapshot time; the scan waits for exclusive locks prepared at or before it */
+/** @param at the snapshot timestamp; exclusive locks prepared at or below it block the scan */
 export function planScan(state: ShardState, read: ScanRead, at: Timestamp): ScanPlanResult {
   const gcPoint = state.gcPoint(read.keyspace)
   if (at < gcPoint) return { kind: 'too-old', gcPoint }
@@ -73,7 +77,7 @@ export function planScan(state: ShardState, read: ScanRead, at: Timestamp): Scan
 }
 
 export class ScanPlan {
-  /** Heads to read from the engine's snapshot, page by page in order. */
+  /** The heads to read from the engine snapshot, page by page in order. */
   readonly bounds: KeyBounds
   private readonly read: ScanRead
   private readonly at: Timestamp
@@ -100,22 +104,25 @@ export class ScanPlan {
     this.bounds = boundsOf(this.segment, read, this.range)
   }
 
-  /** Whether `page` looks at the value of this row. Keys of a prefix lie among all others. */
+  /**
+   * Whether `page` needs this row's value. A scan across partitions also passes keys outside
+   * [start, end), whose values can be skipped.
+   */
   needsValue(rowKey: Buffer): boolean {
     return covers(this.read, this.range, decodeHeadKey(rowKey))
   }
 
   /**
-   * The page that the engine's rows make. `exhausted`: they reach the end of `bounds`; otherwise
-   * the page ends with the last of them at the latest. `needs`: read these ranges of the snapshot
-   * too, and call again with what they hold.
+   * Builds a page from engine rows. `exhausted` means that the rows reach the end of `bounds`;
+   * otherwise the page ends at the last row at the latest. If the result is `needs`, read those
+   * ranges from the same snapshot and call again with them as `history`.
    */
   page(
     rows: readonly Row[],
     exhausted: boolean,
     history?: readonly (readonly Row[])[],
   ): ScanPage | { readonly kind: 'needs'; readonly ranges: readonly FetchRange[] } {
-    assert(exhausted || rows.length > 0, 'a page without rows that is not the last')
+    assert(exhausted || rows.length > 0, 'only the last page may have no rows')
     const heads = this.merge(rows, exhausted)
     const found = history?.map(([row]) => newestAtOrBelow(row?.value, this.at, this.incarnation))
     const wanted: FetchRange[] = []
@@ -134,7 +141,8 @@ export class ScanPlan {
           wanted.push(this.lookup(head))
           continue
         }
-        // The first call ended here, because it counted rows that turned out to be none.
+        // The first call stopped here, because it counted lookups that turned out to have no live
+        // version.
         full = looked >= found.length
         if (full) break
         version = pastVersionAt(found[looked], this.at)
@@ -169,7 +177,7 @@ export class ScanPlan {
     return { ...bounds, limit: 1 }
   }
 
-  /** The engine's heads, with the frozen ones in their places. */
+  /** Overlays the frozen heads on the engine's heads. */
   private merge(rows: readonly Row[], exhausted: boolean): ScanHead[] {
     const heads: ScanHead[] = []
     let next = 0
@@ -181,7 +189,7 @@ export class ScanPlan {
       }
       const same = next < this.frozen.length && byPosition(this.frozen[next]!, position) === 0
       if (same || !covers(this.read, this.range, position)) continue
-      // Spreading `position` here would cost more than all else that is done for a row.
+      // Spreading `position` here would cost more than all other work per row.
       const { token, key } = position
       const head = decodeHead(row.value, this.incarnation)
       heads.push({ token, key, head, past: undefined })

@@ -1,13 +1,13 @@
 /**
- * Whether what a transaction read is still so (docs/design/05-transactions.md "Commit", "Time to
- * live"). Versions are identified by their timestamp, which is unique in a key's life:
+ * Read-set validation for optimistic transactions. A version is identified by its timestamp, which
+ * is unique per key.
  *
- * - a version read is valid while it is the key's newest, and only if it has not expired since it
- *   was read alive;
- * - "nothing there" is valid only while the GC point has not passed the read: else create, delete
- *   and collect in between would look like nothing;
- * - a range is valid if the same rows live in it, no more and no fewer, and nothing in it was
- *   written since.
+ * - A read of a version is valid while that version is the newest and, if it was live when read,
+ *   has not expired.
+ * - A read of an absent key is valid only while the GC point has not passed the read timestamp.
+ *   Otherwise the key could have been created, deleted and collected in between (the ABA problem).
+ * - A range read is valid if the range contains exactly the same live rows and nothing in it has
+ *   been written since, which rules out phantoms.
  */
 import { timestamp, type Key, type KeyspaceId, type Timestamp } from '../../base/ids.ts'
 import { lesserExpiry } from '../../txn/participant.ts'
@@ -20,7 +20,7 @@ import type { RowFetch } from './row-fetch.ts'
 import { isExpired, versionAt, type ShardState } from '../state/shard-state.ts'
 
 export type Validity =
-  /** `leastExpiry`: of the live versions read; 0 = none. */
+  /** `leastExpiry` is the earliest expiry of the live versions read; 0 = none. */
   | { readonly kind: 'valid'; readonly leastExpiry: Timestamp }
   | { readonly kind: 'changed'; readonly keyspace: KeyspaceId; readonly key: Key }
 
@@ -40,7 +40,7 @@ export function validateRead(
     return check.timestamp === 0 && gcPoint <= check.readAt ? VALID : changed(keyspace, key)
   }
   if (version.timestamp !== check.timestamp) return changed(keyspace, key)
-  // The head as it was written: `version` is a tombstone from its expiry on.
+  // Use the head as it was written, because `version` becomes a tombstone at its expiry.
   if (version.value === undefined && isExpired(entry.version!, at)) {
     return entry.version!.expiry <= check.readAt ? VALID : changed(keyspace, key)
   }
@@ -49,7 +49,7 @@ export function validateRead(
     : { kind: 'valid', leastExpiry: version.expiry }
 }
 
-/** `fetched` must hold the range's rows (entries/needed-rows.ts). */
+/** `fetched` must contain the range's rows (entries/needed-rows.ts). */
 export function validateRange(
   state: ShardState,
   check: RangeCheck,
@@ -62,7 +62,7 @@ export function validateRange(
   const unseen = new Map(check.rows.map((row) => [row.key, row.timestamp]))
   let leastExpiry = NEVER
   for (const [key, head] of headsInRange(state, check, fetched)) {
-    // This counts also if the key is deleted again: the range has changed in between.
+    // This includes a key that has been deleted again, because the range changed in between.
     if (head.timestamp > check.readAt) return changed(keyspace, key)
     const version = versionAt(head, at, gcPoint)
     if (version?.value === undefined) continue
@@ -75,8 +75,8 @@ export function validateRange(
 }
 
 /**
- * The heads of a range: the engine's, over them those frozen with the fetch, over them what is
- * dirty now.
+ * The heads of a range: the engine's, overlaid with those frozen in the fetch and then with those
+ * that are dirty now.
  */
 export function headsInRange(
   state: ShardState,

@@ -1,4 +1,6 @@
-/** Bytes of conflicts: in the conflict log, in prepare records, and in answers. */
+/**
+ * The binary encoding of conflicts, used in the conflict log, in prepare records and in replies.
+ */
 import { ByteReader, ByteWriter, MalformedBytes } from '../../base/bytes.ts'
 import type { OperationId, Timestamp } from '../../base/ids.ts'
 import type { MetConflict, RefusedWrite } from '../../txn/types.ts'
@@ -26,15 +28,15 @@ import {
 } from './field-codecs.ts'
 import { decodeConflictKey } from './keys.ts'
 
-/** What the log keeps of one conflict. */
+/** One entry of the conflict log. */
 export interface ConflictRecord extends MetConflict {
-  /** Stamp of the command that refused the write, or by which what was resolved took effect. */
+  /** Timestamp of the command that rejected the write, or at which the resolution took effect. */
   readonly at: Timestamp
-  /** The operation that met it. */
+  /** The operation that encountered the conflict. */
   readonly id: OperationId
 }
 
-/** Positions are wire numbers: append only. */
+/** The index is the encoded value, so only append to these lists. */
 const RELATIONS: readonly ConflictRelation[] = ['STALE', 'CONCURRENT', 'EXISTS', 'UNKNOWN']
 const REASONS: readonly ConflictReason[] = [
   'EXISTS',
@@ -64,15 +66,18 @@ const HAS_CAUSE = 4
 const HAS_OVERLAP = 8
 const FLAGS_ALL = 15
 
-/** Clocks are written with every actor's full name: an explanation outlives incarnations. */
+/**
+ * Clocks are written with every actor's full name, because an explanation can outlive its
+ * incarnation.
+ */
 const NO_INCARNATION = ''
 
 const recordWriter = new ByteWriter(4096)
 
 /**
- * The value of a row of the conflict log; its key says when, which keyspace and which key. Base,
- * theirs and a merge's result are cut: history has them by their timestamps. Mine is whole: if it
- * was refused or lost, it is nowhere else.
+ * Encodes the value of a conflict log row; the row's key holds the timestamp, keyspace and key. The
+ * base, the stored version and the merge result are truncated, because history has them in full.
+ * The incoming value is kept whole, because it exists nowhere else if it was rejected or lost.
  */
 export function encodeConflict(record: ConflictRecord): Buffer {
   const writer = recordWriter.reset()
@@ -91,7 +96,7 @@ export function encodeConflict(record: ConflictRecord): Buffer {
   return writer.finish()
 }
 
-/** @throws MalformedBytes when the bytes are no row of the conflict log */
+/** @throws MalformedBytes if the bytes are not a conflict log row */
 export function decodeConflict(key: Buffer, value: Buffer): ConflictRecord {
   const reader = new ByteReader(value)
   const id = readOperationId(reader)
@@ -105,7 +110,7 @@ export function writeMetConflict(writer: ByteWriter, conflict: MetConflict): voi
   writeMet(writer, conflict)
 }
 
-/** @throws MalformedBytes when the bytes are none */
+/** @throws MalformedBytes if the bytes are not a conflict */
 export function readMetConflict(reader: ByteReader): MetConflict {
   return { keyspace: readKeyspace(reader), key: readKey(reader), ...readMet(reader) }
 }
@@ -115,7 +120,7 @@ export function writeRefusedWrite(writer: ByteWriter, refused: RefusedWrite): vo
   writeExplanation(writer, refused.conflict)
 }
 
-/** @throws MalformedBytes when the bytes are none */
+/** @throws MalformedBytes if the bytes are not a rejected write */
 export function readRefusedWrite(reader: ByteReader): RefusedWrite {
   const keyspace = readKeyspace(reader)
   const key = readKey(reader)
@@ -136,7 +141,7 @@ function writeMet(writer: ByteWriter, { policy, outcome, explanation, merged }: 
 function readMet(reader: ByteReader): Met {
   const number = reader.u8()
   const outcome = number === 0 ? undefined : OUTCOMES[number - 1]
-  if (number !== 0 && outcome === undefined) throw new MalformedBytes(`outcome ${number}`)
+  if (number !== 0 && outcome === undefined) throw new MalformedBytes(`unknown outcome ${number}`)
   const policy = readMember(reader, POLICIES, 'policy')
   const explanation = readExplanation(reader)
   const merged = reader.bool() ? readSide(reader) : undefined
@@ -159,12 +164,12 @@ function writeExplanation(writer: ByteWriter, explanation: ConflictExplanation):
   if (detail?.kind === 'overlap') writer.varint(detail.start).varint(detail.end)
 }
 
-/** @throws MalformedBytes when the bytes are no explanation */
+/** @throws MalformedBytes if the bytes are not an explanation */
 function readExplanation(reader: ByteReader): ConflictExplanation {
   const relation = readMember(reader, RELATIONS, 'relation')
   const reason = readMember(reader, REASONS, 'reason')
   const flags = reader.u8()
-  if (flags > FLAGS_ALL) throw new MalformedBytes(`explanation flags ${flags}`)
+  if (flags > FLAGS_ALL) throw new MalformedBytes(`invalid explanation flags ${flags}`)
   const base = (flags & HAS_BASE) === 0 ? undefined : readSide(reader)
   const theirs = (flags & HAS_THEIRS) === 0 ? undefined : readSide(reader)
   const mine = readSide(reader)

@@ -1,7 +1,7 @@
 /**
- * Bytes of the pieces that commands, rows and messages share. Every `read…` throws `MalformedBytes`
- * on bytes that its `write…` did not make, and nothing else; a count is believed only if that many
- * elements could follow.
+ * Encoders and decoders for the fields that commands, rows and messages share. On invalid input,
+ * every `read…` function throws `MalformedBytes` and nothing else. An element count is accepted
+ * only if the remaining bytes could hold that many elements.
  */
 import { MalformedBytes, UnknownKind, type ByteReader, type ByteWriter } from '../../base/bytes.ts'
 import {
@@ -36,7 +36,7 @@ export function readKeyspace(reader: ByteReader): KeyspaceId {
   return keyspaceId(reader.varint())
 }
 
-/** A number that may be below zero: doubled, the odd ones negative. */
+/** Writes a signed integer in zigzag encoding. */
 export function writeSigned(writer: ByteWriter, value: number): void {
   writer.varint(value < 0 ? -2 * value - 1 : 2 * value)
 }
@@ -51,11 +51,13 @@ export function readKey(reader: ByteReader): Key {
   return reader.latin1() as Key
 }
 
-/** A list whose elements take at least one byte each. */
+/** Reads a list whose elements take at least one byte each. */
 export function readList<T>(reader: ByteReader, readElement: (reader: ByteReader) => T): T[] {
   const count = reader.varint()
   if (count > reader.remaining) {
-    throw new MalformedBytes(`list of ${count} in ${reader.remaining} bytes`)
+    throw new MalformedBytes(
+      `a list of ${count} elements does not fit in ${reader.remaining} bytes`,
+    )
   }
   let elements: T[] = []
   for (let i = 0; i < count; i++) elements = appended(elements, readElement(reader))
@@ -71,7 +73,7 @@ export function writeList<T>(
   for (let i = 0; i < elements.length; i++) writeElement(writer, elements[i]!)
 }
 
-/** The member of `members` that the next byte numbers. */
+/** Reads one byte as an index into `members`. */
 export function readMember<T>(reader: ByteReader, members: readonly T[], what: string): T {
   const index = reader.u8()
   const member = members[index]
@@ -83,7 +85,7 @@ export function writeOperationId(writer: ByteWriter, id: OperationId): void {
   writer.latin1(id.client).varint(id.sequence).varint(id.expiry)
 }
 
-/** Ids that follow each other are mostly of one client. */
+/** Consecutive ids usually belong to the same client, so the last client string is reused. */
 let lastClient = ''
 
 export function readOperationId(reader: ByteReader): OperationId {
@@ -116,7 +118,7 @@ export function writeBranch(writer: ByteWriter, { succeeded, plan }: ChosenBranc
 
 export function readBranch(reader: ByteReader): ChosenBranch {
   const flags = reader.u8()
-  if (flags > 3) throw new MalformedBytes(`branch ${flags}`)
+  if (flags > 3) throw new MalformedBytes(`invalid branch flags ${flags}`)
   const succeeded = flags % 2 === 1
   return { succeeded, plan: flags >= 2 ? reader.varint() : NO_PLAN }
 }
@@ -173,7 +175,7 @@ export function readWriteResult(reader: ByteReader): WriteResult {
   return { outcome, timestamp: at, value: readOptionalValue(reader) }
 }
 
-/** 0 = none, else 1 + position in `POLICIES`. */
+/** 0 = none, otherwise 1 + the index in `POLICIES`. */
 export function policyNumber(policy: Policy | undefined): number {
   return policy === undefined ? 0 : POLICIES.indexOf(policy) + 1
 }
@@ -181,7 +183,7 @@ export function policyNumber(policy: Policy | undefined): number {
 export function policyOfNumber(number: number): Policy | undefined {
   if (number === 0) return undefined
   const policy = POLICIES[number - 1]
-  if (policy === undefined) throw new MalformedBytes(`policy ${number}`)
+  if (policy === undefined) throw new MalformedBytes(`unknown policy ${number}`)
   return policy
 }
 
@@ -197,6 +199,7 @@ export function readPartitionRule(reader: ByteReader): PartitionRule {
   if (kind !== 'first') return { kind }
   const parts = reader.varint()
   const separator = reader.utf8()
-  if (parts < 1 || separator === '') throw new MalformedBytes('an empty partition rule')
+  if (parts < 1 || separator === '')
+    throw new MalformedBytes('a partition rule has no parts or no separator')
   return { kind, parts, separator }
 }

@@ -1,13 +1,13 @@
 /**
- * Rows of history (docs/FORMATS.md, "Rows"; docs/decisions/0019). A row holds versions of one key
- * that followed each other and were superseded between two engine batches of the shard, as many as
- * make a small row, because a row costs far more than the bytes of a version. It stands under the
- * timestamp of its oldest version, so the first row at or below a time has that time's version, if
- * any row has.
+ * The encoding of MVCC history rows (see docs/internals/formats.md). A row costs the engine far
+ * more than the bytes of a version, so one row packs consecutive versions of a key that were
+ * superseded between two write batches, up to a size limit. The row is keyed by the timestamp of
+ * its oldest version, so the first row at or below a timestamp contains the version for that
+ * timestamp, if any row does.
  *
- * How versions are shared out over rows depends on when a replica wrote its batches, so it differs
- * from replica to replica, and so does when a row goes: all of its versions must be collected.
- * Nothing may follow from what else is found in a row.
+ * The grouping of versions into rows depends on when a replica wrote its batches, so it differs
+ * between replicas. So does the time at which a row is deleted, which requires all of its versions
+ * to be collected. Evaluation must therefore never depend on which other versions share a row.
  */
 import { ByteReader, ByteWriter } from '../../base/bytes.ts'
 import type { Timestamp } from '../../base/ids.ts'
@@ -23,14 +23,17 @@ export interface HistoryVersion {
 }
 
 /**
- * A row that has reached this takes no more: rows of 4 KiB would live in blob files, and one
- * version is read by its row.
+ * A row accepts no more versions once it has this many bytes. Rows of 4 KiB would go to RocksDB
+ * blob files, and reading one version reads its whole row.
  */
 export const HISTORY_ROW_BYTES = 3072
 
 const rowWriter = new ByteWriter(4096)
 
-/** The row that begins with `versions[from]`, oldest first, and where the next one begins. */
+/**
+ * Encodes the row that starts with `versions[from]`, oldest first. `next` is the index at which the
+ * next row starts.
+ */
 export function encodeHistoryRow(
   versions: readonly { readonly version: PackedVersion; readonly supersededAt: Timestamp }[],
   from: number,
@@ -48,7 +51,7 @@ export function encodeHistoryRow(
 
 /**
  * The versions of a row, oldest first.
- * @throws MalformedBytes when the bytes are no such row
+ * @throws MalformedBytes if the bytes are not a history row
  */
 export function decodeHistoryRow(bytes: Buffer, incarnation: string): HistoryVersion[] {
   const reader = new ByteReader(bytes)
@@ -61,7 +64,8 @@ export function decodeHistoryRow(bytes: Buffer, incarnation: string): HistoryVer
 }
 
 /**
- * The newest version at or below `at` in a row that begins at or below it; undefined without a row.
+ * The newest version at or below `at` in a row that starts at or below it; undefined if there is no
+ * row.
  */
 export function newestAtOrBelow(
   row: Buffer | undefined,

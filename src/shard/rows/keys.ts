@@ -1,15 +1,15 @@
 /**
- * Where each row of a shard lives in the engine (docs/design/03-storage.md "Tables"): table byte,
- * segment, then what sorts the table. The list of all keys, field by field, is in docs/FORMATS.md
- * "Rows".
+ * The layout of a shard's keys in the storage engine: a table byte, the segment (the number under
+ * which a node stores a replica's rows), then the fields that order the table.
+ * docs/internals/formats.md lists every key.
  *
- * - Everything fixed is big-endian, so bytes sort like numbers; a key of the store comes last or is
- *   escaped (`0x00` becomes `00 ff`, the end is `00 01`), so that rows sort like (token, key) and
- *   no key's rows lie between another's.
- * - `~timestamp` is 2^53 − 1 − timestamp: newest first.
- * - Heads and history of a shard are contiguous per keyspace, because a split shares one segment
- *   and tells the halves apart by token; the tables of a shard's own records carry the shard id for
- *   the same reason.
+ * - Fixed-width fields are big-endian, so they sort numerically. A user key either comes last or is
+ *   escaped (`0x00` becomes `00 ff`, and `00 01` terminates it), so rows sort by (token, key) and
+ *   the rows of different keys never interleave.
+ * - History keys store the timestamp as 2^53 − 1 − timestamp, so the newest sorts first.
+ * - After a split, both halves share one segment and are distinguished by token. A shard's heads
+ *   and history are therefore contiguous per keyspace, and the keys of the per-shard tables contain
+ *   the shard id.
  */
 import { ByteReader, ByteWriter, MalformedBytes } from '../../base/bytes.ts'
 import {
@@ -39,16 +39,16 @@ export const TABLE = {
   garbage: 0x24,
 } as const
 
-/** The tables that hold versions. Their keys begin with segment, keyspace and token. */
+/** The tables that hold versions. Their keys start with segment, keyspace and token. */
 const VERSION_TABLES = ['heads', 'history', 'large'] as const
 
-/** A half-open range of engine keys, shaped like the engine's own. */
+/** A half-open range of engine keys, in the form that the engine accepts. */
 export interface KeyBounds {
   readonly gte: Buffer
   readonly lt: Buffer
 }
 
-/** Table byte and segment: what a snapshot's receiver replaces. */
+/** Offset and size of the segment in a key. The receiver of a snapshot replaces these bytes. */
 export const SEGMENT_OFFSET = 1
 export const SEGMENT_BYTES = 4
 const MAX_SAFE = Number.MAX_SAFE_INTEGER
@@ -102,8 +102,9 @@ export function isHistoryKey(bytes: Buffer): boolean {
 }
 
 /**
- * Of the large row to which the head or row of history under `pointing` points (large-rows.ts).
- * @throws MalformedBytes if `pointing` is the key of neither
+ * The key of the large row that the head or history row with key `pointing` points to
+ * (large-rows.ts).
+ * @throws MalformedBytes if `pointing` is neither a head key nor a history key
  */
 export function largeKeyFor(pointing: Buffer, at: Timestamp): Buffer {
   const place = isHeadKey(pointing) ? decodeHeadKey(pointing) : decodeHistoryKey(pointing)
@@ -129,8 +130,8 @@ export function decodeHistoryKey(bytes: Buffer): HistoryPosition {
 }
 
 /**
- * Rows of one key's history, newest first, from the one that has its newest version at or below
- * `at`, if any row has.
+ * A key's history rows, newest first, starting with the row that would contain its newest version
+ * at or below `at`.
  */
 export function historyAtOrBelow(
   segment: Segment,
@@ -145,7 +146,7 @@ export function historyAtOrBelow(
   }
 }
 
-/** Rows of one key's history that have only versions above `at`, newest first. */
+/** A key's history rows that contain only versions above `at`, newest first. */
 export function historyAbove(
   segment: Segment,
   keyspace: KeyspaceId,
@@ -160,7 +161,7 @@ export function historyAbove(
 }
 
 /**
- * Heads of one partition with keys in [start, end); an empty `end` means: to the end of the
+ * The heads of one partition with keys in [start, end). An empty `end` means the end of the
  * partition.
  */
 export function partitionBounds(
@@ -179,7 +180,7 @@ export function partitionBounds(
   }
 }
 
-/** Rows of one keyspace with tokens in `range`, in one of the tables of versions. */
+/** The rows of one keyspace with tokens in `range`, in one of the version tables. */
 export function keyspaceBounds(
   table: (typeof VERSION_TABLES)[number],
   segment: Segment,
@@ -192,7 +193,10 @@ export function keyspaceBounds(
   }
 }
 
-/** All heads, then all history, then all large rows, of these keyspaces in a range. */
+/**
+ * The key ranges of these keyspaces in a token range: all heads, then all history, then all large
+ * rows.
+ */
 export function versionRangesOf(
   segment: Segment,
   keyspaces: readonly KeyspaceId[],
@@ -203,7 +207,7 @@ export function versionRangesOf(
   )
 }
 
-/** All heads, then all history, then all large rows, of a segment. */
+/** The key ranges of a segment: all heads, then all history, then all large rows. */
 export function segmentBounds(segment: Segment): KeyBounds[] {
   return VERSION_TABLES.map((table) => {
     const gte = writer.reset().u8(TABLE[table]).u32be(segment).finish()
@@ -211,7 +215,9 @@ export function segmentBounds(segment: Segment): KeyBounds[] {
   })
 }
 
-/** The first possible key at `tokenEnd`, which may be 2^32: then that of the next keyspace. */
+/**
+ * The first possible key at `tokenEnd`. If that is 2^32, it is the first key of the next keyspace.
+ */
 function tokenBound(table: number, segment: Segment, keyspace: number, tokenEnd: number): Buffer {
   return tokenEnd === TOKEN_END
     ? versionPrefix(table, segment, keyspace + 1, 0).finish()
@@ -226,7 +232,7 @@ export function outcomeKey(segment: Segment, shard: ShardId, index: number): Buf
   return ownPrefix(TABLE.outcomes, segment, shard).u64be(index).finish()
 }
 
-/** The log index that an outcome row's key names. */
+/** The log index in the key of an outcome row. */
 export function decodeOutcomeKey(bytes: Buffer): number {
   return ownReader(bytes, TABLE.outcomes).u64be()
 }
@@ -235,13 +241,13 @@ export function markKey(segment: Segment, shard: ShardId, client: string): Buffe
   return ownPrefix(TABLE.marks, segment, shard).rawLatin1(client).finish()
 }
 
-/** The client that a mark's key names. */
+/** The client id in the key of a low-water mark. */
 export function decodeMarkKey(bytes: Buffer): string {
   const reader = ownReader(bytes, TABLE.marks)
   return reader.rawLatin1(reader.remaining)
 }
 
-/** A conflict of `key` that the command stamped `at` met. */
+/** The key of the conflict on `key` that was logged at timestamp `at`. */
 export function conflictKey(
   segment: Segment,
   shard: ShardId,
@@ -270,8 +276,8 @@ export function decodeConflictKey(bytes: Buffer): ConflictPosition {
 }
 
 /**
- * The replica's list number `serial` of garbage: what it names may go once the GC point is at
- * `due`.
+ * The key of the replica's garbage list number `serial`, which can be processed once the GC point
+ * reaches `due`.
  */
 export function garbageKey(
   segment: Segment,
@@ -283,7 +289,7 @@ export function garbageKey(
   return ownPrefix(TABLE.garbage, segment, shard).u32be(keyspace).u64be(due).u64be(serial).finish()
 }
 
-/** When the list of this key is due. */
+/** The due timestamp in the key of a garbage list. */
 export function decodeGarbageKey(bytes: Buffer): Timestamp {
   const reader = ownReader(bytes, TABLE.garbage)
   reader.raw(4)
@@ -304,14 +310,14 @@ export function garbageBounds(
   }
 }
 
-/** The same row of one of a shard's own tables, as another shard of the segment has it. */
+/** The same key of a per-shard table for another shard in the same segment. */
 export function underShard(key: Buffer, shard: ShardId): Buffer {
   const copy = Buffer.from(key)
   copy.writeUInt32BE(shard, SEGMENT_OFFSET + SEGMENT_BYTES)
   return copy
 }
 
-/** All rows of one of a shard's own tables. */
+/** All of a shard's rows in one per-shard table. */
 export function shardTableBounds(
   table: 'prepared' | 'outcomes' | 'marks' | 'conflicts' | 'garbage',
   segment: Segment,
@@ -327,7 +333,7 @@ export function tableBounds(table: keyof typeof TABLE): KeyBounds {
   return { gte, lt: successorOfPrefix(gte) }
 }
 
-/** `meta` rows come in kinds; this one is a shard's. */
+/** Second key byte in the `meta` table, which selects the kind of row. */
 const META_SHARD = 0x01
 const META_STAGED = META_SHARD + 1
 const META_LOG_MARK = 0x03
@@ -337,16 +343,16 @@ export function metaKey(shard: ShardId): Buffer {
 }
 
 /**
- * Where a snapshot's `meta` row waits until its mark is durable in the log
- * (docs/design/03-storage.md "Snapshot install").
+ * The key under which an incoming snapshot's `meta` row is kept until the snapshot's marker is
+ * durable in the write-ahead log.
  */
 export function stagedMetaKey(shard: ShardId): Buffer {
   return writer.reset().u8(TABLE.meta).u8(META_STAGED).u32be(shard).finish()
 }
 
 /**
- * Of the row that says how much of the log was durable when the engine was last written
- * (server/multiraft/log-check.ts).
+ * The key of the row that records how much of the write-ahead log was durable when the engine was
+ * last written. It is used to detect a log that has lost data.
  */
 export const LOG_MARK_KEY = Buffer.from([TABLE.meta, META_LOG_MARK])
 
@@ -358,7 +364,7 @@ export function metaBounds(): KeyBounds {
   }
 }
 
-/** The beginning of a key in one of the tables of versions. */
+/** The key prefix in a version table. */
 function versionPrefix(
   table: number,
   segment: Segment,
@@ -368,7 +374,7 @@ function versionPrefix(
   return writer.reset().u8(table).u32be(segment).u32be(keyspace).u32be(keyToken)
 }
 
-/** The beginning of a key in one of a shard's own tables. */
+/** The key prefix in a per-shard table. */
 function ownPrefix(table: number, segment: Segment, shard: ShardId): ByteWriter {
   return writer.reset().u8(table).u32be(segment).u32be(shard)
 }
@@ -393,15 +399,18 @@ function escapeKey(key: string): string {
 }
 
 function unescapeKey(escaped: string): Key {
-  if (!escaped.endsWith(KEY_END)) throw new MalformedBytes('a history key has no end')
+  if (!escaped.endsWith(KEY_END)) throw new MalformedBytes('a history key has no terminator')
   const body = escaped.slice(0, -KEY_END.length)
   if (!body.includes('\x00')) return body as Key
   const key = body.replaceAll('\x00\xff', '\x00')
-  if (escapeKey(key) !== escaped) throw new MalformedBytes('a history key is not well escaped')
+  if (escapeKey(key) !== escaped)
+    throw new MalformedBytes('a history key has an invalid escape sequence')
   return key as Key
 }
 
-/** The first byte string behind all that begin with `prefix` (whose bytes are not all 0xff). */
+/**
+ * The smallest byte string above all that start with `prefix`, whose bytes must not all be 0xff.
+ */
 function successorOfPrefix(prefix: Buffer): Buffer {
   const end = Buffer.from(prefix)
   let last = end.length - 1

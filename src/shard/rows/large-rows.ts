@@ -1,41 +1,48 @@
 /**
- * Large versions are written once (docs/FORMATS.md, "Rows"; docs/decisions/0048). A small version
- * is written twice: as a head, and into history when it is superseded. A large one gets a row of
- * its own, which never changes. The head's row holds a *pointer* to it, and later a row of history
- * does. The batch that deletes the last pointer also deletes the large row.
+ * Key-value separation for large values, to reduce write amplification. A small version is written
+ * twice: as a head, and into history when it is superseded. A large version is written once, to an
+ * immutable row of its own. The head row holds a *pointer* to it, and later a history row does. The
+ * batch that deletes the last pointer also deletes the large row.
  *
- * Only seals and sweeps know of this. Readers get each row *joined*: with the version in the
- * place of its pointer (server/node/joined-engine.ts).
+ * Only `stage` and the GC sweep see pointers. Readers receive *joined* rows, in which the server's
+ * engine wrapper has replaced the pointer with the version.
  */
 import { ByteReader, ByteWriter } from '../../base/bytes.ts'
 import { timestamp, type Timestamp } from '../../base/ids.ts'
 import { isHeadKey, isHistoryKey, largeKeyFor } from './keys.ts'
 
 /**
- * Which heads of a replica are pointers. A rule never changes, so a version alone says how it is
- * stored, however it came into memory.
+ * Defines which of a replica's heads are stored as pointers. The rule never changes, so a version
+ * alone determines how it is stored, wherever it was loaded from.
  */
 export interface LargeRule {
-  /** The least encoded size of their values: 4 or more, so that joining shortens no row. */
+  /**
+   * Minimum encoded size of the value, in bytes. At least 4, so that joining never shortens a row.
+   */
   readonly bytes: number
-  /** Their timestamps are above this. Older heads may have been written before there was a rule. */
+  /**
+   * Only heads above this timestamp qualify. Older ones may have been written before the rule
+   * existed.
+   */
   readonly since: Timestamp
 }
 
 export interface Pointer {
   /** The version's timestamp. */
   readonly at: Timestamp
-  /** Encoded size of its value, so that a page of rows can be bounded before they are read. */
+  /** Encoded size of its value, so that a page can be bounded before the large rows are read. */
   readonly bytes: number
 }
 
-/** No version begins with this byte (versions/version-codec.ts). */
+/** No encoded version starts with this byte (versions/version-codec.ts). */
 const POINTER_MARK = 0x10
 const POINTER_BYTES = 13
 
 const writer = new ByteWriter()
 
-/** The pointer that stands for such a head; undefined = its row holds the version itself. */
+/**
+ * The pointer for this head under `rule`, or undefined if the head row holds the version itself.
+ */
 export function pointerBy(
   rule: LargeRule | undefined,
   head: { readonly valueBytes: number; readonly timestamp: Timestamp | undefined },
@@ -45,7 +52,7 @@ export function pointerBy(
   return at > rule.since ? { at, bytes: head.valueBytes } : undefined
 }
 
-/** A head's row; with `supersededAt`, a row of history. */
+/** Encodes a head row or, with `supersededAt`, a history row. */
 export function encodePointer({ at, bytes }: Pointer, supersededAt?: Timestamp): Buffer {
   writer.reset()
   if (supersededAt !== undefined) writer.varint(supersededAt)
@@ -55,13 +62,13 @@ export function encodePointer({ at, bytes }: Pointer, supersededAt?: Timestamp):
 /** The large row that a row points to. */
 export interface Target {
   readonly key: Buffer
-  /** It has at least so many. */
+  /** Lower bound on the size of the large row, in bytes. */
   readonly bytes: number
 }
 
 /**
- * Takes a row of any table; undefined = it holds no pointer.
- * @throws MalformedBytes when the row is damaged
+ * The target of a row of any table, or undefined if the row holds no pointer.
+ * @throws MalformedBytes if the row is corrupt
  */
 export function targetOf(key: Buffer, value: Buffer): Target | undefined {
   const start = value.length - POINTER_BYTES
@@ -73,11 +80,11 @@ export function targetOf(key: Buffer, value: Buffer): Target | undefined {
 
 function firstVersionOffset(key: Buffer, value: Buffer): number | undefined {
   if (isHeadKey(key)) return 0
-  // Behind one varint.
+  // In a history row, the version follows one varint.
   return isHistoryKey(key) ? value.findIndex((byte) => byte < 0x80) + 1 : undefined
 }
 
-/** The value of a row that has a target, with that of the target in the place of the pointer. */
+/** The value of a row with its pointer replaced by the large row's value. */
 export function joined(value: Buffer, large: Buffer): Buffer {
   if (value.length === POINTER_BYTES) return large
   return Buffer.concat([value.subarray(0, -POINTER_BYTES), large])

@@ -1,7 +1,7 @@
 /**
- * Values of the rows that keys.ts places: heads, prepare records (docs/FORMATS.md, "Rows"). A row
- * that does not decode means a damaged engine: the decoders throw `MalformedBytes`, the shell makes
- * it fatal.
+ * The encoding of the values of head rows and prepare records; keys.ts defines their keys. A row
+ * that does not decode means that the engine is corrupt: the decoders throw `MalformedBytes`, and
+ * the server treats that as fatal.
  */
 import { ByteReader, ByteWriter, MalformedBytes } from '../../base/bytes.ts'
 import { token } from '../../base/ids.ts'
@@ -105,7 +105,8 @@ function readIntent(reader: ByteReader, incarnation: string): Intent {
 }
 
 /**
- * How a result's value is stored: not at all, as that of an intent (its number follows), or whole.
+ * How a result's value is stored: not at all, as a reference to an intent (whose index follows), or
+ * inline.
  */
 const VALUE_NONE = 0
 const VALUE_OF_INTENT = 1
@@ -133,6 +134,7 @@ function readPreparedResult(reader: ByteReader, intents: readonly Intent[]): Wri
   if (where === VALUE_NONE) return { outcome, timestamp, value: undefined }
   if (where === VALUE_OWN) return { outcome, timestamp, value: readOptionalValue(reader) }
   const intent = where === VALUE_OF_INTENT ? intents[reader.varint()] : undefined
-  if (intent === undefined) throw new MalformedBytes(`value of a prepared result at ${where}`)
+  if (intent === undefined)
+    throw new MalformedBytes(`invalid value reference of kind ${where} in a prepared result`)
   return { outcome, timestamp, value: intent.version.value }
 }

@@ -1,15 +1,15 @@
 /**
- * What leaders have closed, as one replica knows it (docs/design/05-transactions.md "Closed
- * timestamps"): "nothing stamped at or below X comes any more; everything up to X is there once
- * entry i is applied".
+ * One replica's view of the closed timestamps that enable follower reads. Each is a leader's
+ * promise that nothing more will be written at or below timestamp X, and that everything up to X is
+ * present once entry i has been applied.
  *
- * A follower under load nearly always hears of the next X before it has applied what the last one
- * asks for. So up to three are kept: the one in force, the one whose entry is awaited, and the
- * newest. The awaited one is never replaced. Else, on a follower that always trails a little, none
- * would ever come into force.
+ * Under load, a follower nearly always receives the next promise before it has applied the entry of
+ * the previous one. It therefore keeps up to three: the one in force, the one whose entry it
+ * awaits, and the newest. The awaited one is never replaced; otherwise none would ever take effect
+ * on a follower that always lags slightly.
  *
- * Such a promise never expires: every later leader stamps above the ceiling under which it was
- * made.
+ * A promise never expires, because every later leader assigns timestamps above the read-timestamp
+ * bound under which it was made.
  */
 import { timestamp, type Timestamp } from '../../base/ids.ts'
 import type { ClosedTimestamp } from './meta-row.ts'
@@ -23,7 +23,7 @@ export class ClosedTimestamps {
     this.inForce = inForce
   }
 
-  /** A leader has closed `at` with entry `index`. */
+  /** Records that a leader has closed timestamp `at` as of entry `index`. */
   add(at: Timestamp, index: number, appliedIndex: number): void {
     const last = this.newest ?? this.awaited ?? this.inForce
     if (at <= last.timestamp) return
@@ -31,7 +31,7 @@ export class ClosedTimestamps {
     this.promote(appliedIndex)
   }
 
-  /** The one in force with everything up to `appliedIndex` applied. */
+  /** The closed timestamp in force once everything up to `appliedIndex` is applied. */
   at(appliedIndex: number): ClosedTimestamp {
     if (this.newest !== undefined || this.awaited !== undefined) this.promote(appliedIndex)
     return this.inForce
@@ -54,5 +54,5 @@ export class ClosedTimestamps {
   }
 }
 
-/** What holds before a leader has closed a timestamp. */
+/** The initial value, before any leader has closed a timestamp. */
 export const NOTHING_CLOSED: ClosedTimestamp = { timestamp: timestamp(0), index: 0 }

@@ -1,12 +1,12 @@
 /**
- * The replicated log of a shard's recent conflicts, for `kvctl why KEY`
- * (docs/design/04-versions-and-conflicts.md "What the client learns"): each one met at apply,
- * resolved or refused, with its full explanation. Bounded in bytes by dropping the oldest; the
- * bound is part of the evaluation version, since apply may read no configuration. Memory holds only
- * the places and sizes of the rows, and the rows that the engine may not have yet.
+ * The replicated log of a shard's recent conflicts, which `kvctl why KEY` reads. It holds every
+ * conflict detected at apply, resolved or rejected, with its explanation as structured data. Its
+ * size is bounded by dropping the oldest rows. The bound is fixed by the evaluation version,
+ * because apply must not read node configuration. Memory holds only the keys and sizes of the rows,
+ * plus the rows that the engine may not have written yet.
  *
- * What a transaction over several shards resolved is logged when it commits, not when it is
- * prepared: else the log would tell of merges that never happened.
+ * Conflicts that a cross-shard transaction resolves are logged at commit, not at prepare. Otherwise
+ * the log would show merges that never took effect.
  */
 import type { Segment, ShardId } from '../../base/ids.ts'
 import type { Row } from '../../storage/engine.ts'
@@ -24,13 +24,13 @@ interface Place {
 export class ConflictLog {
   private readonly segment: Segment
   private readonly shard: ShardId
-  /** Oldest first, from `first` on. */
+  /** The retained rows, oldest first, starting at index `first`. */
   private places: Place[] = []
   private first = 0
   private bytes = 0
-  /** Rows since the last seal. */
+  /** Rows added since the last `stage`. */
   private added: Row[] = []
-  /** Rows in batches that the engine has not confirmed, by the batch's number. */
+  /** Rows in write batches that the engine has not confirmed, by batch number. */
   private sealed: { readonly sequence: number; readonly rows: readonly Row[] }[] = []
   private dropped: Buffer[] = []
 
@@ -39,17 +39,17 @@ export class ConflictLog {
     this.shard = shard
   }
 
-  /** Bytes of all rows: the same on every replica. */
+  /** Total bytes of all rows. It is the same on every replica. */
   get size(): number {
     return this.bytes
   }
 
-  /** Where the engine keeps the rows. */
+  /** The engine key range of the log. */
   get bounds(): KeyBounds {
     return shardTableBounds('conflicts', this.segment, this.shard)
   }
 
-  /** Records must come in the order of their rows. */
+  /** Appends a record. Records must be added in key order. */
   add(record: ConflictRecord): void {
     const value = encodeConflict(record)
     const key = conflictKey(this.segment, this.shard, record.at, record.keyspace, record.key)
@@ -82,14 +82,14 @@ export class ConflictLog {
     this.dropped = []
   }
 
-  /** The engine has all batches up to number `sequence`. */
+  /** Reports that the engine has written all batches up to `sequence`. */
   cleanUpTo(sequence: number): void {
     while (this.sealed.length > 0 && this.sealed[0]!.sequence <= sequence) this.sealed.shift()
   }
 
   /**
-   * The log of a shard that is split off, with copies of all rows.
-   * @param rows this log's, as `whole` says
+   * Creates the log of the right-hand shard of a split, with copies of all rows.
+   * @param rows this log's rows, as returned by `allRows`
    */
   copyFor(shard: ShardId, rows: readonly Row[]): ConflictLog {
     const copy = new ConflictLog(this.segment, shard)
@@ -111,8 +111,8 @@ export class ConflictLog {
   }
 
   /**
-   * All rows of the log, oldest first, as of when `unwritten` was asked: those and what the engine
-   * had at any time after. Rows that the log has dropped meanwhile are left out.
+   * All rows of the log, oldest first, as of the call to `unwritten`. `stored` may have been read
+   * from the engine at any later time. Rows that the log has dropped since then are omitted.
    */
   whole(stored: readonly Row[], unwritten: readonly Row[]): Row[] {
     const oldest = this.places[this.first]?.key

@@ -1,16 +1,16 @@
 /**
- * Which keyspaces this shard knows to be dropped (docs/design/06-placement.md): replicated, so that
- * no command of a leader that has not heard of the drop can bring anything of them back.
+ * The set of keyspaces whose drop this shard has applied. It is replicated, so that a leader with
+ * an outdated keyspace list cannot recreate their data.
  *
- * Ids rise and are never used again, so they are kept as ranges. The command that logs a drop names
- * all dropped neighbours of the id too, also those that never had a row here. So there are never
- * many more ranges than living keyspaces.
+ * Keyspace ids increase and are never reused, so the set is stored as ranges. A drop command also
+ * covers all adjacent dropped ids, including those that never had rows here, so there are never
+ * many more ranges than live keyspaces.
  */
 import type { ByteReader, ByteWriter } from '../../base/bytes.ts'
 import { keyspaceId, type KeyspaceId } from '../../base/ids.ts'
 import { readList, writeList } from '../rows/field-codecs.ts'
 
-/** Ids from `from` up to `to`, exclusive. */
+/** The keyspace ids in [from, to). */
 export interface KeyspaceRange {
   readonly from: KeyspaceId
   readonly to: KeyspaceId
@@ -21,7 +21,7 @@ export function inKeyspaceRange({ from, to }: KeyspaceRange, id: KeyspaceId): bo
 }
 
 export class DroppedKeyspaces {
-  /** In order, none touching another. */
+  /** Sorted, disjoint and non-adjacent. */
   private ranges: readonly KeyspaceRange[]
 
   constructor(ranges: readonly KeyspaceRange[] = []) {

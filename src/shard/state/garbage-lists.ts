@@ -1,20 +1,20 @@
 /**
- * Lists of what will be garbage, and when (docs/design/05-transactions.md "Garbage";
- * docs/decisions/0012). An engine batch of a shard that supersedes, deletes or lets expire names
- * those rows in a list of its own. So a later sweep reads what to remove, in the order of time. It
- * never searches for it: rows lie by key, among many that must stay.
+ * A time-ordered index of future garbage, for MVCC GC. Each write batch that supersedes a version,
+ * or writes a tombstone or an expiring value, also writes a list of those rows. A sweep later reads
+ * the lists in time order instead of scanning for garbage, which is scattered by key among many
+ * live rows.
  *
- * A list is due when all that it names may go once the GC point is there: a row of history from the
- * timestamp that superseded its last version on, a tombstone from its own on, a value with an
- * expiry from that on. A row of history is named once and never changes, so it is removed without
- * being read. A key may have another head by then, so a sweep reads the head first.
+ * A list is due when the GC point has reached all of its rows: a history row at the timestamp that
+ * superseded its last version, a tombstone at its own timestamp, and an expiring value at its
+ * expiry. A history row is listed once and is immutable, so it is deleted without being read. A
+ * head may have been overwritten by then, so the sweep reads it first.
  *
- * Values with an expiry gather by how far off it is, so that many different ones make few lists.
- * A value whose expiry is far off is named for an earlier look, and then for a later one. Otherwise
- * the list would name an overwritten value until an expiry that no longer matters.
+ * Expiring values are bucketed by how distant their expiry is, so that many different expiries
+ * produce few lists. A value with a distant expiry is listed for an earlier check and then listed
+ * again. Otherwise an overwritten value would stay listed until an expiry that no longer matters.
  *
- * Lists belong to a replica: how rows are shared out over them depends on when it wrote its
- * batches. All of them together name the same rows everywhere.
+ * Lists are local to a replica, and their grouping depends on when it wrote its batches. Taken
+ * together they cover the same rows on every replica.
  */
 import { RareMap } from '../../base/rare-map.ts'
 import { ByteReader, ByteWriter, MalformedBytes } from '../../base/bytes.ts'
@@ -32,21 +32,23 @@ import type { HeadEntry } from './head-entry.ts'
 import { readKey, readMember, readTimestamp } from '../rows/field-codecs.ts'
 
 const LIST_FORMAT = 1
-/** A list that has grown to this is complete. */
+/** A list is closed once it has this many bytes. */
 const LIST_BYTES = 16_384
 /**
- * A value with an expiry is looked at again after this much of its life, and then whenever its age
- * has doubled.
+ * Age, in microseconds, at which an expiring value is first checked. It is checked again whenever
+ * its age doubles.
  */
 const FIRST_LOOK_MICROS = 3_600_000_000
 /**
- * Times to look are rounded up to steps, about so many between now and then, none shorter than
- * this.
+ * Check times are rounded up to a step: about 1/`STEPS` of the time remaining, and at least about
+ * `STEP_MICROS_MIN`.
  */
 const STEPS = 8
 const STEP_MICROS_MIN = 1_000_000
 
-/** By their numbers. A `pointer` is a row of history that takes its large row along. */
+/**
+ * The index is the encoded value. A `pointer` is a history row whose large row is deleted with it.
+ */
 const KINDS = ['history', 'head', 'pointer'] as const
 type Kind = (typeof KINDS)[number]
 export type HistoryKind = Exclude<Kind, 'head'>
@@ -55,7 +57,7 @@ export interface ListedRow {
   readonly kind: Kind
   readonly token: Token
   readonly key: Key
-  /** Of the head, or of the oldest version of the row of history. */
+  /** Timestamp of the head, or of the oldest version in the history row. */
   readonly timestamp: Timestamp
 }
 
@@ -65,11 +67,11 @@ export interface GarbageList {
   readonly bytes: Buffer
 }
 
-/** @throws MalformedBytes when the bytes are no list */
+/** @throws MalformedBytes if the bytes are not a garbage list */
 export function decodeGarbageList(bytes: Buffer): ListedRow[] {
   const reader = new ByteReader(bytes)
   const format = reader.u8()
-  if (format !== LIST_FORMAT) throw new MalformedBytes(`garbage list format ${format}`)
+  if (format !== LIST_FORMAT) throw new MalformedBytes(`unknown garbage list format ${format}`)
   const rows: ListedRow[] = []
   while (!reader.done) {
     rows.push({
@@ -83,8 +85,8 @@ export function decodeGarbageList(bytes: Buffer): ListedRow[] {
 }
 
 /**
- * What of a list names tokens of `range`, as a list; undefined if nothing does.
- * @throws MalformedBytes when the bytes are no list
+ * The part of a list whose tokens are in `range`, encoded as a list; undefined if it is empty.
+ * @throws MalformedBytes if the bytes are not a garbage list
  */
 export function partOfGarbageList(bytes: Buffer, range: TokenRange): Buffer | undefined {
   const rows = decodeGarbageList(bytes).filter((row) => rangeContains(range, row.token))
@@ -95,12 +97,11 @@ export function partOfGarbageList(bytes: Buffer, range: TokenRange): Buffer | un
 }
 
 /**
- * When to look at a head, next after `after`; undefined = it stays until something is written over
- * it.
+ * When to check a head next, after `after`. Undefined if the head stays until it is overwritten.
  */
 export function dueOfHead(version: Version, after: Timestamp): Timestamp | undefined {
   const { expiry, value } = version
-  // What had expired before it was committed was never more than a deletion.
+  // A value that expired before it was committed is equivalent to a tombstone.
   if (value === undefined || (expiry !== 0 && expiry <= version.timestamp)) return version.timestamp
   if (expiry === 0) return undefined
   const age = Math.max(after - version.timestamp, FIRST_LOOK_MICROS / 2)
@@ -130,14 +131,16 @@ class OpenList {
   }
 }
 
-/** Gathers the lists of one engine batch. */
+/** Collects the garbage lists of one write batch. */
 export class ListWriter {
-  /** What is garbage from now on, by keyspace. */
+  /** Lists of superseded versions, by keyspace. */
   private readonly superseded = new RareMap<KeyspaceId, OpenList>()
-  /** Heads to be looked at, by keyspace and time. */
+  /** Lists of heads to check, by keyspace and due time. */
   private readonly later = new RareMap<string, OpenList>()
   private readonly full: OpenList[] = []
-  /** The list of the last superseded version: most belong to one keyspace. */
+  /**
+   * The list that received the last superseded version. Consecutive ones usually share a keyspace.
+   */
   private current: OpenList | undefined
 
   get isEmpty(): boolean {
@@ -160,7 +163,7 @@ export class ListWriter {
   }
 
   /**
-   * The head that the key has, or had, at `at` is to be looked at when the GC point is at `due`.
+   * Schedules a check of the key's head with timestamp `at` for when the GC point reaches `due`.
    */
   look(keyspace: KeyspaceId, rowToken: Token, key: Key, at: Timestamp, due: Timestamp): void {
     const name = due <= at ? `${keyspace}` : `${keyspace}/${due}`

@@ -1,16 +1,18 @@
 /**
- * Removes the bytes of what was collected (docs/design/05-transactions.md "Garbage";
- * docs/decisions/0012). That a version is collected follows from the GC point alone; that its row
- * goes is each replica's own affair, and nothing but disk space depends on when.
+ * The physical half of MVCC garbage collection: deletes the rows of collected versions. Whether a
+ * version is collected depends only on the replicated GC point. Each replica deletes the row on its
+ * own schedule, which affects nothing but disk space.
  *
- * A sweep reads the lists that the GC point has reached (garbage-lists.ts), and looks at the heads
- * that they name. The shard's next engine batch deletes the rows. So they go after every earlier
- * write, and in one batch with a `meta` row that has the GC point by which they went. Without that
- * point, a replay from there would evaluate without a base that the other replicas had.
+ * A sweep reads the garbage lists that the GC point has reached (garbage-lists.ts) and checks the
+ * heads in them. The shard's next write batch deletes the rows. The deletes are therefore ordered
+ * after all earlier writes, and are atomic with a `meta` row that contains the GC point that
+ * allowed them. Without that GC point, a replay of the log from there could lack a merge base that
+ * the other replicas had.
  *
- * A head is deleted only if it still is the named version when that batch is made. The cache tells,
- * as it has every head that changed since the sweep looked; else what the sweep read tells. If the
- * cache may have had the head and lost it, the head is named again, for the next sweep.
+ * A head is deleted only if it is still the listed version when the batch is built. The cache
+ * decides this, because it holds every head that changed since the sweep read it; for other heads,
+ * the row that the sweep read decides. If the head may have changed and been evicted in between, it
+ * is listed again for the next sweep.
  */
 import { RareMap, RareSet } from '../../base/rare-map.ts'
 import { assert } from '../../base/assert.ts'
@@ -48,11 +50,11 @@ import {
 import { pointerBy, type LargeRule } from '../rows/large-rows.ts'
 import { decodeHead } from '../rows/rows.ts'
 
-/** Nothing is known yet: a sweep has to look. */
+/** The earliest due time is unknown until a sweep has read the lists. */
 const UNKNOWN = timestamp(0)
 const NONE = timestamp(Number.MAX_SAFE_INTEGER)
 
-/** What garbage has to know of its shard. */
+/** The part of the shard's state that garbage collection uses. */
 interface Shard {
   readonly segment: Segment
   readonly shard: ShardId
@@ -61,7 +63,7 @@ interface Shard {
   readonly heads: HeadCache
   readonly large: LargeRule | undefined
   readonly gcPoints: ReadonlyMap<KeyspaceId, Timestamp>
-  /** Lists of garbage that this replica has made. */
+  /** Number of garbage lists that this replica has written. */
   garbageLists: number
   gcPoint(keyspace: KeyspaceId): Timestamp
   isCollected(keyspace: KeyspaceId, head: Version): boolean
@@ -72,13 +74,16 @@ interface NamedHead {
   /** The engine key of its row. */
   readonly key: Buffer
   readonly due: Timestamp
-  /** The cache did not have it when the sweep looked, so the engine had its newest state. */
+  /**
+   * True if the head was not cached when the sweep checked, so that the engine had its newest
+   * state.
+   */
   asked: boolean
-  /** As its row said; undefined if there was none. */
+  /** The head as read from the engine; undefined if there was no row. */
   found: HeadOutline | undefined
 }
 
-/** A head without the bytes of its value: a sweep may name thousands of large ones. */
+/** A head without the bytes of its value, because a sweep may cover thousands of large values. */
 interface HeadOutline {
   readonly version: Version | undefined
   readonly timestamp: Timestamp | undefined
@@ -87,26 +92,26 @@ interface HeadOutline {
 
 const SOME_VALUE: Value = { type: 'string', value: '' }
 
-/** A list that a read of the engine may not have seen. */
+/** A list that an engine read may not have seen yet. */
 interface RecentList {
   readonly sequence: number
   readonly keyspace: KeyspaceId
   readonly due: Timestamp
 }
 
-/** Lists of one keyspace that are worked off. */
+/** One pass over the due garbage lists of a keyspace. */
 export class Sweep {
   readonly keyspace: KeyspaceId
-  /** Lists are read from here. */
+  /** The engine key range of the lists to read. */
   readonly bounds: KeyBounds
-  /** Rows of superseded versions and of lists, to be deleted. */
+  /** Keys of the history rows and garbage lists to delete. */
   readonly deletes: Buffer[] = []
   readonly heads: NamedHead[] = []
-  /** Heads that were asked for, and whose rows have not come yet. */
+  /** Heads that were requested from the engine and have not arrived yet. */
   awaited: NamedHead[] = []
-  /** The cache's change counter when it asked for heads. */
+  /** The cache's change counter when the heads were requested. */
   askedAt = 0
-  /** The greatest due of its lists. */
+  /** The latest due time among its lists. */
   due = UNKNOWN
   private keyBytes = 0
 
@@ -115,12 +120,12 @@ export class Sweep {
     this.bounds = bounds
   }
 
-  /** Bytes of the keys of rows that may go. */
+  /** Total key bytes of the rows that may be deleted. */
   get bytes(): number {
     return this.keyBytes
   }
 
-  /** Rows that may go. */
+  /** Number of rows that may be deleted. */
   get rows(): number {
     return this.deletes.length + this.heads.length
   }
@@ -138,20 +143,22 @@ export class Sweep {
 
 export class Garbage {
   private readonly state: Shard
-  /** No list of the keyspace is due before this. */
+  /** For each keyspace, a lower bound on the due time of its lists. */
   private readonly oldest = new RareMap<KeyspaceId, Timestamp>()
   private writer = new ListWriter()
   private recent: RecentList[] = []
-  /** Greatest batch that the engine has. */
+  /** Number of the last batch that the engine has written. */
   private writtenUpTo = 0
-  /** Set from its beginning until the engine has deleted its rows, or until it is abandoned. */
+  /**
+   * The sweep in progress. It stays set until the engine has deleted its rows or it is abandoned.
+   */
   private sweep: Sweep | undefined
   /**
-   * The batch that deletes what was swept: 0 = it is still being read, Infinity = it goes with the
-   * next one.
+   * Number of the batch that deletes the swept rows: 0 = the sweep is still reading, Infinity = the
+   * next batch.
    */
   private sweptBy = 0
-  /** Shards that were split off and still copy lists: until they have, none may go. */
+  /** Right-hand shards that are still copying lists. No list may be deleted until they finish. */
   private readonly heirs = new RareSet<ShardId>()
 
   constructor(state: Shard) {
@@ -163,7 +170,7 @@ export class Garbage {
     return this.oldest.size === 0
   }
 
-  /** Whether there are rows, or may be, that the GC points have reached. */
+  /** Whether a GC point has, or may have, reached a garbage list. */
   get isDue(): boolean {
     for (const [keyspace, from] of this.oldest) {
       if (from <= this.state.gcPoint(keyspace)) return true
@@ -172,41 +179,41 @@ export class Garbage {
   }
 
   /**
-   * `heir` was split off: it gets copies of the lists that name its rows. A sweep under way is
-   * abandoned.
+   * Retains all lists until the right-hand shard `child` has copied its part. Abandons a sweep in
+   * progress.
    */
   keepListsFor(heir: ShardId): void {
     this.heirs.add(heir)
     if (this.sweptBy === 0 || this.sweptBy === Infinity) this.abandon()
   }
 
-  /** The heir has copied what it needs, or never will. */
+  /** Reports that the right-hand shard has copied its lists, or never will. */
   listsCopied(heir: ShardId): void {
     this.heirs.delete(heir)
   }
 
-  /** Whether an heir still copies lists. */
+  /** Whether a right-hand shard is still copying lists. */
   get isKept(): boolean {
     return this.heirs.size > 0
   }
 
-  /** Lists have come that this replica did not make. */
+  /** Forgets the known due times, after lists were added that this replica did not write. */
   lookAgain(): void {
     for (const keyspace of this.state.gcPoints.keys()) this.oldest.set(keyspace, UNKNOWN)
   }
 
   /**
-   * Keyspaces that have garbage, or may have, each with the earliest time at which some of it may
-   * be due; 0 = unknown, a sweep has to look.
+   * The keyspaces that may have garbage, each with the earliest time at which some may be due; 0 =
+   * unknown until the next sweep.
    */
   dues(): Iterable<readonly [KeyspaceId, Timestamp]> {
     return this.oldest
   }
 
-  // ---- making
+  // ---- listing
 
   /**
-   * A row of history was written, from version `at` on, whose last version was superseded at
+   * Lists a new history row whose oldest version is `at` and whose last version was superseded at
    * `supersededAt`.
    */
   superseded(kind: HistoryKind, entry: HeadEntry, at: Timestamp, supersededAt: Timestamp): void {
@@ -220,7 +227,7 @@ export class Garbage {
   // ---- sweeping
 
   /**
-   * A sweep of what the GC points have reached, or a first look at what there is; undefined =
+   * Starts a sweep of a keyspace whose lists are due or unknown. Returns undefined if there is
    * nothing to do.
    */
   begin(): Sweep | undefined {
@@ -236,9 +243,9 @@ export class Garbage {
   }
 
   /**
-   * Takes the next list that was read from `sweep.bounds`, in order. Returns whether to go on with
-   * the one behind it.
-   * @throws MalformedBytes when the row is damaged
+   * Processes the next list read from `sweep.bounds`, in order. Returns whether to continue with
+   * the following one.
+   * @throws MalformedBytes if the row is corrupt
    */
   take(sweep: Sweep, list: Row): boolean {
     if (this.sweep !== sweep) return false
@@ -262,12 +269,12 @@ export class Garbage {
     return true
   }
 
-  /** There are no lists behind those that were taken. */
+  /** Reports that no lists follow those already processed. */
   takenAll(sweep: Sweep): void {
     if (this.sweep === sweep) this.noneBefore(sweep.keyspace, NONE)
   }
 
-  /** Rows of heads to read, for `fill`. */
+  /** Returns the keys of the head rows to read and pass to `fill`. */
   ask(sweep: Sweep): Buffer[] {
     const { heads } = this.state
     sweep.askedAt = heads.changeCounter
@@ -277,8 +284,8 @@ export class Garbage {
   }
 
   /**
-   * Takes the next of the rows that were asked for.
-   * @throws MalformedBytes when a row is damaged
+   * Supplies the next requested head rows, in order.
+   * @throws MalformedBytes if a row is corrupt
    */
   fill(sweep: Sweep, values: readonly (Buffer | undefined)[]): void {
     sweep.awaited.splice(0, values.length).forEach((head, i) => {
@@ -287,9 +294,9 @@ export class Garbage {
     })
   }
 
-  /** What was found goes with the next batch. Returns whether anything was. */
+  /** Schedules the sweep's deletes for the next batch. Returns whether there are any. */
   finish(sweep: Sweep): boolean {
-    assert(sweep.awaited.length === 0, 'a sweep ends before its heads were read')
+    assert(sweep.awaited.length === 0, 'a sweep finished before its heads were read')
     if (this.sweep !== sweep) return false
     this.sweptBy = Infinity
     if (sweep.rows === 0) this.abandon()
@@ -302,7 +309,7 @@ export class Garbage {
     this.forgetRecent()
   }
 
-  /** The keyspace was dropped: all its rows go, and so do its lists. A sweep of it is abandoned. */
+  /** Forgets a dropped keyspace, whose rows and lists are all deleted. Abandons a sweep of it. */
   forgetKeyspace(keyspace: KeyspaceId): void {
     this.oldest.delete(keyspace)
     this.recent = this.recent.filter((list) => list.keyspace !== keyspace)
@@ -312,8 +319,8 @@ export class Garbage {
   // ---- the engine
 
   /**
-   * Puts into engine batch `sequence` what was swept, and the lists of what the batch makes
-   * garbage.
+   * Adds to write batch `sequence` the finished sweep's deletes and the lists of the garbage that
+   * the batch creates.
    */
   seal(sequence: number, batch: WriteBatch): void {
     if (this.sweep !== undefined && this.sweptBy === Infinity) {
@@ -331,7 +338,7 @@ export class Garbage {
     this.writer = new ListWriter()
   }
 
-  /** The engine has all batches up to `sequence`. */
+  /** Reports that the engine has written all batches up to `sequence`. */
   written(sequence: number): void {
     this.writtenUpTo = sequence
     if (this.sweptBy > 0 && this.sweptBy <= sequence) this.sweep = undefined
@@ -340,7 +347,10 @@ export class Garbage {
 
   private sealSweep(sweep: Sweep, batch: WriteBatch): void {
     const { keyspace } = sweep
-    assert(sweep.due <= this.state.gcPoint(keyspace), 'swept before the GC point was there')
+    assert(
+      sweep.due <= this.state.gcPoint(keyspace),
+      'swept garbage that the GC point has not reached',
+    )
     for (const head of sweep.heads) this.sealHead(sweep, head, batch)
     for (const key of sweep.deletes) batch.delete(key)
   }
@@ -364,13 +374,19 @@ export class Garbage {
       return
     }
     const next = dueOfHead(version, due)
-    assert(next !== undefined && next > due, () => `a head due at ${due} is due again at ${next}`)
+    assert(
+      next !== undefined && next > due,
+      () => `a head due at ${due} has the invalid next due time ${next}`,
+    )
     writer.look(keyspace, row.token, row.key, row.timestamp, next)
   }
 
-  /** The engine has no list that is due before `due`, as far as a read could see. */
+  /**
+   * Records that a read found no list due before `due`. Recent lists that the read may have missed
+   * still count.
+   */
   private noneBefore(keyspace: KeyspaceId, due: Timestamp): void {
-    // It was dropped while they were read.
+    // The keyspace was dropped while its lists were being read.
     if (!this.state.gcPoints.has(keyspace)) return
     let oldest = due
     for (const list of this.recent) {
@@ -380,7 +396,9 @@ export class Garbage {
     else this.oldest.set(keyspace, oldest)
   }
 
-  /** Reads that begin from now on see what is written. */
+  /**
+   * Forgets the recent lists that the engine has written, because every future read will see them.
+   */
   private forgetRecent(): void {
     if (this.sweep !== undefined || this.recent.length === 0) return
     this.recent = this.recent.filter(({ sequence }) => sequence > this.writtenUpTo)

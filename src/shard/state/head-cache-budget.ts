@@ -1,26 +1,35 @@
-/** One bound on the bytes of the head caches of all shards of a node, as estimated. */
+/** The memory budget shared by the head caches of all shards on a node. Sizes are estimates. */
 import { JournalPages } from './journal.ts'
 
-/** What the budget has to know of a cache. */
+/** The part of a cache that the budget uses. */
 interface Evictable {
   readonly usedBytes: number
-  /** Drops about `bytes` of what was not used lately. */
+  /** Evicts about `bytes` of entries that were not used recently. */
   evict(bytes: number): void
 }
 
-/** Share of the budget that must come in addition before what did not help is tried again. */
+/**
+ * After an ineffective eviction, usage must grow by this fraction of the budget before the next
+ * attempt.
+ */
 const PATIENCE = 0.02
-/** The pages of the journals may be as large as this share of the budget. */
+/** Fraction of the budget that the pages of the version buffers may occupy. */
 const JOURNAL_SHARE = 0.5
 
 export class HeadCacheBudget {
-  /** The caches count their notes in these as if they were replayed. */
+  /**
+   * The pages of all version buffers. Caches account for buffered versions at their size after
+   * replay.
+   */
   readonly pages: JournalPages
   private readonly bytesMax: number
   private limitBytes: number
   private readonly caches = new Set<Evictable>()
   private used = 0
-  /** While most of what is here is dirty, a look at all of it frees little: wait for more. */
+  /**
+   * Eviction is skipped up to this usage, in bytes. While most entries are dirty, a full pass frees
+   * little.
+   */
   private triesAbove = 0
 
   constructor(bytesMax: number) {
@@ -29,7 +38,10 @@ export class HeadCacheBudget {
     this.pages = new JournalPages(bytesMax * JOURNAL_SHARE)
   }
 
-  /** The budget is `share` of its bytes until the next call; `enforce` evicts what is beyond. */
+  /**
+   * Limits the budget to the fraction `share` of its maximum until the next call. `enforce` evicts
+   * the excess.
+   */
   limitTo(share: number): void {
     this.limitBytes = this.bytesMax * share
     this.triesAbove = 0
@@ -44,7 +56,7 @@ export class HeadCacheBudget {
     this.used += bytes
   }
 
-  /** Called by caches only: something can go now that could not before. */
+  /** Called by caches only, when entries have become evictable. */
   settled(): void {
     this.triesAbove = 0
   }
@@ -59,14 +71,12 @@ export class HeadCacheBudget {
     this.caches.delete(cache)
   }
 
-  /**
-   * Evicts until the budget holds, or little more can go because it is dirty or about to be used.
-   */
+  /** Evicts until usage is within the budget, or until most of what remains is dirty or pinned. */
   enforce(): void {
     if (this.used <= this.triesAbove) return
     while (this.used > this.limitBytes) {
       const before = this.used
-      // Each cache gives in proportion to what it holds, a little more than needed so that this
+      // Each cache evicts in proportion to its size, and slightly more than needed so that this
       // runs rarely.
       const share = Math.min(1, (this.used - this.limitBytes) / this.used + 0.02)
       for (const cache of this.caches) cache.evict(Math.ceil(cache.usedBytes * share))

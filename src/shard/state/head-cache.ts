@@ -1,17 +1,16 @@
 /**
- * The newest version of each key, in memory (docs/design/03-storage.md "Applying and
- * durability"). It is both a cache of the engine and the overlay of what the engine does not have
- * yet. A head that apply changed is *dirty* until the engine has written it. A dirty entry is never
- * evicted. So the engine is right about every key that has no entry. That a key is absent is cached
- * like any other state of it.
+ * A write-back cache of the newest version (the *head*) of each key. A head that apply has changed
+ * is *dirty* until the engine has written it, and a dirty entry is never evicted. The engine is
+ * therefore up to date for every key that has no entry. The absence of a key is cached too.
  *
- * Superseded versions travel the same way: they hang on their key's entry until the engine has
- * their history rows. Until a batch is made, most writes are only notes in a journal (journal.ts).
+ * Superseded versions stay attached to their key's entry in the same way, until the engine has
+ * written their history rows. Until they are staged into a write batch, most new versions are held
+ * in the shard's version buffer (version-buffer.ts).
  *
- * One `HeadCacheBudget` bounds the caches of all shards of a node, in bytes as estimated. Eviction
- * is second chance (Corbató's clock): a hand walks each cache in the order of insertion and drops
- * what was not used since its last visits. Evaluation must not depend on what is cached, only on
- * what it says: replicas evict differently.
+ * One `HeadCacheBudget` bounds the estimated size of the caches of all shards on a node. Eviction
+ * uses the CLOCK (second chance) algorithm: a hand walks each cache in insertion order and evicts
+ * entries that were not used since its last visits. Replicas evict differently, so evaluation must
+ * never depend on which keys are cached.
  */
 import { RareMap } from '../../base/rare-map.ts'
 import { assert } from '../../base/assert.ts'
@@ -31,34 +30,39 @@ import {
 } from './head-entry.ts'
 import { Journal } from './journal.ts'
 
-/** Estimated bytes of an entry and its map slot, besides key and versions. */
+/** Estimated bytes of an entry and its map slot, excluding key and versions. */
 const ENTRY_BYTES = 232
 
-/** Each use gives an entry a chance. With two, a key in steady use outlives keys read once. */
+/**
+ * Maximum reference count. Each use adds one, so with two a frequently used key outlives keys that
+ * were read once.
+ */
 const CHANCES_MAX = 2
 
 const NONE: readonly DirtyHistory[] = []
 
 export class HeadCache {
   readonly budget: HeadCacheBudget
-  /** About how many bytes of values the next `seal` hands out. */
+  /** Approximate bytes of the values that the next `stage` will write. */
   unsealedBytes = 0
   private readonly incarnation: string
   private closed = false
   private readonly keyspaces = new RareMap<KeyspaceId, Map<Key, HeadEntry>>()
-  /** The entries of the keyspace that was last asked for: mostly the next one is of it, too. */
+  /**
+   * The entries of the most recently used keyspace, because consecutive lookups usually share one.
+   */
   private recent:
     { readonly keyspace: KeyspaceId; readonly entries: Map<Key, HeadEntry> } | undefined
   /**
-   * Entries whose newest state is in no sealed batch; only they have superseded versions that are
-   * in none.
+   * Entries whose newest state is not yet in a write batch. Only these can have pending superseded
+   * versions.
    */
   private unsealedHeads: HeadEntry[] = []
-  /** About how many rows the superseded versions make that are in no sealed batch. */
+  /** Approximate number of history rows that the pending superseded versions will take. */
   private unsealedPast = 0
-  /** Entries whose state the engine may lack, each once. */
+  /** Entries whose state the engine may lack, without duplicates. */
   private dirtyEntries: HeadEntry[] = []
-  /** Made when it is needed: most shards sleep. */
+  /** Created on demand, because most shards are idle. */
   private journal: Journal | undefined
   private pinnedEntries: HeadEntry[] = []
   private hands: IterableIterator<HeadEntry>[] = []
@@ -77,12 +81,12 @@ export class HeadCache {
     return this.bytes
   }
 
-  /** Apply's change counter: hand it to `fill` as it was when the fetch began. */
+  /** Counts the changes made by apply. Pass its value from the start of a fetch to `fill`. */
   get changeCounter(): number {
     return this.changes
   }
 
-  /** About how many rows the next `seal` makes. */
+  /** Approximate number of rows that the next `stage` will write. */
   get unsealedRows(): number {
     return this.unsealedHeads.length + this.unsealedPast
   }
@@ -93,12 +97,12 @@ export class HeadCache {
     return entry
   }
 
-  /** Whether the cache, and not the engine, says what the key's head is. */
+  /** Whether the key has an entry, which then takes precedence over the engine. */
   has(keyspace: KeyspaceId, key: Key): boolean {
     return this.peek(keyspace, key) !== undefined
   }
 
-  /** As `get`, without marking the entry as used. */
+  /** Like `get`, but does not mark the entry as used. */
   peek(keyspace: KeyspaceId, key: Key): HeadEntry | undefined {
     return this.entriesOf(keyspace)?.get(key)
   }
@@ -111,24 +115,20 @@ export class HeadCache {
   }
 
   /**
-   * Whether a key that has no entry may have changed since the counter stood at `since`: its entry
-   * may have been evicted.
+   * Whether a key without an entry may have changed, and then been evicted, since the change
+   * counter was `since`.
    */
   mayHaveChanged(since: number): boolean {
     return this.evictedChange > since
   }
 
-  /**
-   * The key has no row any more, or will have none with the next batch: its entry need not stay,
-   * unless it is in use.
-   */
+  /** Evicts the entry of a key whose row is being deleted, unless the entry is pinned or dirty. */
   drop(entry: HeadEntry): void {
     if (!entry.pinned && !entry.dirty) this.remove(entry)
   }
 
   /**
-   * The key's newest version becomes `version`; the one before it, if it is to be kept, goes to
-   * history.
+   * Makes `version` the key's head. If `keepPrevious` is set, the previous head moves to history.
    */
   write(entry: HeadEntry, version: Version, keepPrevious: boolean): void {
     const { incarnation } = this
@@ -151,7 +151,7 @@ export class HeadCache {
     this.dirtyEntries.push(entry)
   }
 
-  /** The entry's head is about to go to history. */
+  /** Accounts for the entry's head moving to history. */
   private countSuperseded(entry: HeadEntry): void {
     const bytes = HISTORY_BYTES + entry.headBytes
     this.grow(entry, bytes)
@@ -160,30 +160,30 @@ export class HeadCache {
     entry.hasUnsealedPast = true
   }
 
-  /** Afterwards no entry refers to the journal, and its pages are free. */
+  /** Replays the version buffer, so that no entry refers to it and its pages are free. */
   private endJournal(): void {
     this.journal?.replay()
     this.journal = undefined
   }
 
   /**
-   * The key's entry; without one, `version` is what the engine has, and nothing was applied since
-   * it was read.
+   * Returns the key's entry, creating it from `version` if needed. `version` must be the engine's
+   * head, with nothing applied since it was read.
    */
   ensure(place: HeadPlace, version: Version): HeadEntry {
     const { keyspace, key } = place
     if (this.get(keyspace, key) === undefined) this.fill(place, version, this.changes, false)
     const entry = this.get(keyspace, key)
-    assert(entry !== undefined, 'a head that was just put in is in the cache')
+    assert(entry !== undefined, 'a head that was just inserted is missing from the cache')
     return entry
   }
 
   /**
-   * Puts a head that was read from the engine, unless apply has changed the key since the read
-   * began.
+   * Inserts a head that was read from the engine, unless apply may have changed the key since the
+   * read started.
    */
   fill(place: HeadPlace, version: Version | undefined, beganAt: number, pin: boolean): void {
-    // The replica went while the read was under way.
+    // The replica was closed while the read was in flight.
     if (this.closed) return
     const { keyspace, key } = place
     const present = this.get(keyspace, key)
@@ -191,8 +191,8 @@ export class HeadCache {
       if (pin) this.pin(present)
       return
     }
-    // An entry that changed after the read began was evicted. It may have been this key's, so what
-    // was read may be old.
+    // An entry that changed after the read started has been evicted. It may have been this key's,
+    // so the result may be stale.
     if (this.evictedChange > beganAt) return
     let entries = this.entriesOf(keyspace)
     if (entries === undefined) this.keyspaces.set(keyspace, (entries = new Map<Key, HeadEntry>()))
@@ -209,21 +209,24 @@ export class HeadCache {
     this.pinnedEntries.push(entry)
   }
 
-  /** What was pinned has been used. */
+  /** Unpins all entries, once the log entry that needed them has been applied. */
   unpin(): void {
     for (const entry of this.pinnedEntries) entry.pinned = false
     this.pinnedEntries = []
   }
 
   /**
-   * Hands out what no sealed batch holds yet, each head once, and with it what it superseded,
-   * oldest first; it belongs to engine batch `sequence` from now on.
+   * Assigns all pending changes to write batch `sequence`. Visits each changed head once, with the
+   * versions that it superseded, oldest first.
    */
   seal(
     sequence: number,
     visit: (entry: HeadEntry, superseded: readonly DirtyHistory[]) => void,
   ): void {
-    assert(sequence > this.cleaned, `batch ${sequence} is sealed after ${this.cleaned} was written`)
+    assert(
+      sequence > this.cleaned,
+      `batch ${sequence} is staged after batch ${this.cleaned} was written`,
+    )
     this.endJournal()
     for (const entry of this.unsealedHeads) {
       entry.sequence = sequence
@@ -236,7 +239,7 @@ export class HeadCache {
     this.unsealedPast = this.unsealedBytes = 0
   }
 
-  /** The engine has every batch up to `sequence`. */
+  /** Reports that the engine has written all batches up to `sequence`. */
   cleanUpTo(sequence: number): void {
     this.cleaned = Math.max(this.cleaned, sequence)
     const entries = this.dirtyEntries
@@ -255,7 +258,7 @@ export class HeadCache {
     return this.dirtyEntries.values()
   }
 
-  /** Drops about `bytes` of what was not touched lately. Dirty and pinned entries stay. */
+  /** Evicts about `bytes` of entries that were not used recently. Dirty and pinned entries stay. */
   evict(bytes: number): void {
     const target = this.bytes - bytes
     for (let turn = 0; turn < CHANCES_MAX + 2 && this.bytes > target; turn++) {
@@ -277,16 +280,16 @@ export class HeadCache {
   }
 
   private remove(entry: HeadEntry): void {
-    assert(!entry.dirty, 'a head leaves the cache only when the engine has it')
+    assert(!entry.dirty, 'a dirty head must not be evicted')
     this.evictedChange = Math.max(this.evictedChange, entry.changed)
     this.keyspaces.get(entry.keyspace)?.delete(entry.key)
     this.account(-entry.bytes)
   }
 
-  /** Forgets all of a keyspace, also what the engine does not have yet: its rows go. */
+  /** Removes all entries of a dropped keyspace, including dirty ones. */
   forgetKeyspace(keyspace: KeyspaceId): void {
     const entries = this.keyspaces.get(keyspace)
-    // What is being read must not come back.
+    // Invalidate in-flight reads, so that they cannot reinsert these keys.
     this.changes += 1
     this.evictedChange = this.changes
     if (entries === undefined) return
@@ -302,13 +305,13 @@ export class HeadCache {
   }
 
   /**
-   * A cache with all entries of tokens from `from` on, which leave this one: the shard is split.
-   * Both know the same of what the engine has.
+   * Moves all entries with tokens at or above `from` to a new cache, for a split. Both caches agree
+   * on which batches the engine has written.
    */
   splitOff(from: number): HeadCache {
     const other = new HeadCache(this.budget, this.incarnation)
     this.endJournal()
-    // What is being read must not come back.
+    // Invalidate in-flight reads, so that they cannot reinsert the moved keys.
     this.changes += 1
     this.evictedChange = this.changes
     other.changes = this.changes
@@ -338,7 +341,7 @@ export class HeadCache {
     return other
   }
 
-  /** Gives everything back: the replica goes. */
+  /** Returns all memory to the budget when the replica is closed. */
   close(): void {
     this.closed = true
     this.endJournal()
@@ -359,7 +362,10 @@ export class HeadCache {
   }
 }
 
-/** The superseded versions of an entry that no sealed batch holds: its last ones. */
+/**
+ * The entry's superseded versions that are not yet in a write batch. They are always its newest
+ * ones.
+ */
 function unsealedOf({ history }: HeadEntry): readonly DirtyHistory[] {
   if (history === undefined) return NONE
   let first = history.length
@@ -375,7 +381,10 @@ function countUnsealed(entries: readonly HeadEntry[]): number {
   return count
 }
 
-/** The first superseded version of a key in a batch begins a row; the others fill rows. */
+/**
+ * A key's first superseded version in a batch starts a row, and the others count as fractions of a
+ * row.
+ */
 function rowsOf(bytes: number, isFirst: boolean): number {
   return isFirst ? 1 : Math.min(1, bytes / HISTORY_ROW_BYTES)
 }

@@ -1,9 +1,10 @@
 /**
- * What the cache of heads (head-cache.ts) knows of one key. Its versions are packed, so each look
- * at `version` decodes one: look at key, token or timestamp first.
+ * One key's entry in the head cache (head-cache.ts). Its versions are packed, so every access to
+ * `version` decodes one; check the key, token or timestamp first.
  *
- * Its newest versions may be notes in the shard's journal (journal.ts). A look at `packed` or
- * `history` has that replayed, so no reader can tell; writes and point reads avoid both.
+ * The newest versions may still be in the shard's version buffer (version-buffer.ts). Accessing
+ * `packed` or `history` replays the buffer, which makes it transparent to readers. Writes and point
+ * reads avoid both.
  */
 import type { Key, KeyspaceId, Timestamp, Token } from '../../base/ids.ts'
 import {
@@ -21,12 +22,12 @@ import type { HistoryVersion } from '../rows/history-rows.ts'
 import type { Pointer } from '../rows/large-rows.ts'
 import type { Journal, NotedKey } from './journal.ts'
 
-/** `sequence` of what no sealed engine batch holds yet. */
+/** The `sequence` of a change that is not yet in a write batch. */
 export const UNSEALED = -1
-/** `sequence` of what came from the engine: earlier than every batch. */
+/** The `sequence` of a head that was read from the engine. It precedes every batch. */
 export const FROM_ENGINE = 0
 
-/** Estimated bytes of a superseded version's place in its entry. */
+/** Estimated overhead, in bytes, of a superseded version in its entry. */
 export const HISTORY_BYTES = 80
 
 export interface HeadPlace {
@@ -40,13 +41,16 @@ export interface DirtyHistory {
   readonly packed: PackedVersion
   /** The version that superseded it. */
   readonly successor: PackedVersion
-  /** Estimated, in memory. */
+  /** Estimated size in memory. */
   readonly bytes: number
-  /** Engine batch that holds it. */
+  /** Number of the write batch that contains it. */
   sequence: number
 }
 
-/** Whether the engine has a head or a superseded version, if it has all batches up to `upTo`. */
+/**
+ * Whether the engine has written a head or superseded version, given that it has written all
+ * batches up to `upTo`.
+ */
 export function isWritten({ sequence }: HeadEntry | DirtyHistory, upTo: number): boolean {
   return sequence !== UNSEALED && sequence <= upTo
 }
@@ -59,26 +63,26 @@ export class HeadEntry implements HeadPlace, NotedKey {
   headBytes = 0
   /** Encoded size of the head's value; 0 = it has none. */
   valueBytes = 0
-  /** Engine batch that holds this state. */
+  /** Number of the write batch that contains this state. */
   sequence = FROM_ENGINE
-  /** Whether it is among the dirty entries: the engine may lack its version or its history. */
+  /** Whether the engine may lack the entry's head or history. */
   dirty = false
-  /** Whether a version was superseded that no sealed batch holds. */
+  /** Whether the entry has a superseded version that is not yet in a write batch. */
   hasUnsealedPast = false
-  /** While the head is unsealed: the pointer that the key's row still holds, if it holds one. */
+  /** While the head is pending: the large-value pointer that the key's row still holds, if any. */
   replaced: Pointer | undefined = undefined
   bytes = 0
-  /** Visits of the eviction's hand that it will survive. */
+  /** CLOCK reference count: the number of eviction passes that the entry will survive. */
   chances = 0
-  /** Whether a log entry that is not applied yet needs it: it must not be evicted before. */
+  /** Whether an unapplied log entry needs this head, which prevents its eviction. */
   pinned = false
-  /** Apply's change counter when this entry last changed. */
+  /** The cache's change counter when this entry last changed. */
   changed = 0
   private readonly incarnation: string
-  /** Head and history without the notes. */
+  /** The head and history, excluding versions that are still in the version buffer. */
   private head: PackedVersion | undefined = undefined
   private past: DirtyHistory[] | undefined = undefined
-  /** Set while the key has notes; the last of them is its head. */
+  /** Set while the key has buffered versions. The last of them is its head. */
   private journal: Journal | undefined = undefined
   private lastNote = 0
 
@@ -95,7 +99,7 @@ export class HeadEntry implements HeadPlace, NotedKey {
     return this.head === undefined ? undefined : unpackVersion(this.head, this.incarnation)
   }
 
-  /** Of the head. */
+  /** The head's timestamp; undefined = the key has no head. */
   get timestamp(): Timestamp | undefined {
     if (this.journal !== undefined) return this.journal.timestampOf(this.lastNote)
     return this.head === undefined ? undefined : timestampOf(this.head)
@@ -105,7 +109,7 @@ export class HeadEntry implements HeadPlace, NotedKey {
     return this.headBytes > 0
   }
 
-  /** Whether it has a head, and that is usual (versions/packed-version.ts). */
+  /** Whether the key has a head that is a simple version (versions/packed-version.ts). */
   get isUsual(): boolean {
     return this.journal !== undefined || (this.head !== undefined && isUsual(this.head))
   }
@@ -122,7 +126,7 @@ export class HeadEntry implements HeadPlace, NotedKey {
     return this.past
   }
 
-  /** `version` becomes the head. The one before goes to history if it is to be kept. */
+  /** Makes `version` the head. If `keepPrevious` is set, the previous head moves to history. */
   setHead(version: Version, keepPrevious: boolean): void {
     this.journal?.replay()
     const packed = packVersion(version, this.incarnation)
@@ -132,7 +136,10 @@ export class HeadEntry implements HeadPlace, NotedKey {
     this.headBytes = packedBytes(packed, this.valueBytes)
   }
 
-  /** As `setHead`, for a usual version over a usual one that is kept. */
+  /**
+   * Like `setHead`, but through the version buffer. Both versions must be simple, and the previous
+   * one is kept.
+   */
   noteHead(version: Version, journal: Journal): void {
     this.lastNote = journal.note(this, version)
     this.journal = journal
@@ -146,9 +153,12 @@ export class HeadEntry implements HeadPlace, NotedKey {
     this.head = packed
   }
 
-  /** Forgets the history that the engine has, of batches up to `sequence`. Returns its bytes. */
+  /**
+   * Drops the history that the engine has written in batches up to `sequence`. Returns the bytes
+   * freed.
+   */
   dropPastUpTo(sequence: number): number {
-    // No batch holds a note, so they need no replay.
+    // Buffered versions are never in a batch, so no replay is needed.
     const { past } = this
     if (past === undefined) return 0
     let count = 0
@@ -167,7 +177,10 @@ export class HeadEntry implements HeadPlace, NotedKey {
     else this.past.push(past)
   }
 
-  /** The newest version of `history` at or below `at`. A hot key has thousands. */
+  /**
+   * The newest version in `history` at or below `at`. This is a binary search, because a hot key
+   * has thousands.
+   */
   pastAt(at: number): HistoryVersion | undefined {
     const { history = [] } = this
     let low = 0

@@ -1,16 +1,18 @@
 /**
- * Where most new versions wait for their engine batch: as bytes outside the heap, in the order in
- * which they were written (docs/decisions/0051).
+ * The version buffer: an append-only, off-heap buffer in which most new versions wait for their
+ * write batch. It exists to reduce V8 garbage collection work.
  *
- * A version waits for up to two seconds. As an object it would outlive two young collections, and
- * be copied by both. So a write of a usual version over a usual one is only *noted* in its shard's
- * journal. A *replay* hands the notes to their keys, as packed versions and history. That happens
- * when the batch is made, and the objects die young. It happens earlier where something looks at
- * the past of a key with notes; the newest version is read from the journal itself.
+ * A version waits for up to two seconds. As an object it would survive two young-generation
+ * collections and be copied by both. So when a simple version overwrites another, it is only
+ * appended to its shard's buffer as bytes. A *replay* passes the entries to their keys as packed
+ * versions and history. That normally happens when the batch is built, so the objects die young. It
+ * happens earlier if a reader needs the history of a key with buffered versions; the newest version
+ * is read directly from the buffer.
  *
- * The journals of a node share pages, so that ten thousand shards need no buffer each. A page is
- * used again when all its notes are replayed. Nothing but copies ever leaves a page. One note keeps
- * a whole page, so their number is bounded; without room, versions wait as objects.
+ * All buffers on a node share a pool of pages, so that ten thousand shards do not need a page each.
+ * A page is reused once all of its entries have been replayed, and readers only ever receive
+ * copies. A single entry retains a whole page, so the number of pages is bounded. When none is
+ * free, versions wait as objects.
  */
 import { ByteReader, ByteWriter } from '../../base/bytes.ts'
 import type { Timestamp } from '../../base/ids.ts'
@@ -18,25 +20,25 @@ import { readVersion, writeVersion } from '../../versions/version-codec.ts'
 import type { Version } from '../../versions/version.ts'
 
 const PAGE_BYTES = 64 * 1024
-/** A page with less room takes no further version. */
+/** A page with fewer free bytes than this accepts no more versions. */
 const ROOM_BYTES = 4 * 1024
-/** As many as one engine batch frees. */
+/** Maximum number of free pages kept for reuse, about as many as one write batch frees. */
 const SPARE_PAGES_MAX = 32
-/** A journal with so many notes is replayed before it takes more: that takes about 2 ms. */
+/** A buffer with this many entries is replayed before it accepts more. That takes about 2 ms. */
 const NOTES_MAX = 8192
 
 class Page {
   readonly writer = new ByteWriter(PAGE_BYTES)
-  /** Notes in it that are not replayed. */
+  /** Number of entries in the page that have not been replayed. */
   notes = 0
 }
 
-/** The pages of all journals of a node. */
+/** The page pool shared by all version buffers on a node. */
 export class JournalPages {
   private readonly pagesMax: number
   private current: Page | undefined
   private readonly spare: Page[] = []
-  /** Pages with notes. */
+  /** Number of pages that contain entries. */
   private held = 0
 
   constructor(bytesMax: number) {
@@ -47,7 +49,7 @@ export class JournalPages {
     return this.held < this.pagesMax
   }
 
-  /** The page for one more note. */
+  /** Returns the page to append the next entry to. */
   take(): Page {
     let page = this.current
     if (page === undefined || page.writer.size > PAGE_BYTES - ROOM_BYTES) {
@@ -57,7 +59,7 @@ export class JournalPages {
     return page
   }
 
-  /** One note of the page is replayed. */
+  /** Reports that one entry of the page has been replayed. */
   release(page: Page): void {
     if (--page.notes > 0) return
     this.held--
@@ -66,17 +68,17 @@ export class JournalPages {
   }
 }
 
-/** What a note belongs to. */
+/** The key that a buffer entry belongs to. */
 export interface NotedKey {
-  /** Gets its notes, oldest first, as packed versions. */
+  /** Receives the key's entries as packed versions, oldest first. */
   replayed(packed: string): void
 }
 
-/** The notes of one shard. A note is known by its number, until the next replay. */
+/** The version buffer of one shard. An entry is identified by its index until the next replay. */
 export class Journal {
   private readonly shared: JournalPages
   private readonly incarnation: string
-  // One list for each field: an object for each note is what the journal is there to avoid.
+  // One array per field, because an object per entry is exactly what the buffer avoids.
   private keys: NotedKey[] = []
   private timestamps: Timestamp[] = []
   private pages: Page[] = []
@@ -88,7 +90,7 @@ export class Journal {
     this.incarnation = incarnation
   }
 
-  /** Returns the number of the note. */
+  /** Appends a version and returns the index of its entry. */
   note(key: NotedKey, version: Version): number {
     if (this.keys.length >= NOTES_MAX) this.replay()
     const page = this.shared.take()
@@ -101,23 +103,23 @@ export class Journal {
     return this.keys.push(key) - 1
   }
 
-  timestampOf(note: number): Timestamp {
-    return this.timestamps[note]!
+  timestampOf(entry: number): Timestamp {
+    return this.timestamps[entry]!
   }
 
-  /** The length of its packed version. */
-  lengthOf(note: number): number {
-    return this.ends[note]! - this.starts[note]!
+  /** The length of the entry's packed version. */
+  lengthOf(entry: number): number {
+    return this.ends[entry]! - this.starts[entry]!
   }
 
-  versionOf(note: number): Version {
+  versionOf(entry: number): Version {
     const { starts, ends } = this
-    const { writer } = this.pages[note]!
-    const bytes = Buffer.from(writer.view(starts[note], ends[note]))
+    const { writer } = this.pages[entry]!
+    const bytes = Buffer.from(writer.view(starts[entry], ends[entry]))
     return readVersion(new ByteReader(bytes), this.incarnation)
   }
 
-  /** Hands all notes to their keys. The journal is empty afterwards. */
+  /** Passes all entries to their keys and empties the buffer. */
   replay(): void {
     const { keys, pages, starts, ends } = this
     this.keys = []
@@ -125,9 +127,9 @@ export class Journal {
     this.pages = []
     this.starts = []
     this.ends = []
-    keys.forEach((key, note) => {
-      const page = pages[note]!
-      key.replayed(page.writer.asLatin1(starts[note], ends[note]))
+    keys.forEach((key, entry) => {
+      const page = pages[entry]!
+      key.replayed(page.writer.asLatin1(starts[entry], ends[entry]))
       this.shared.release(page)
     })
   }

@@ -1,7 +1,7 @@
 /**
- * The `meta` row of a replica: everything of its replicated state that is neither a version nor a
- * record of an operation. It goes into every engine batch that carries effects of the shard, so the
- * engine always holds the state as of exactly one applied index.
+ * A replica's `meta` row: all of its state other than versions and per-operation records. It is
+ * part of every write batch that contains changes of the shard, so the engine always holds the
+ * state at exactly one applied index.
  */
 import { ByteReader, ByteWriter, MalformedBytes } from '../../base/bytes.ts'
 import {
@@ -35,8 +35,8 @@ import type { LargeRule } from '../rows/large-rows.ts'
 import { KeyspaceUsage } from './usage.ts'
 
 /**
- * "Nothing stamped at or below `timestamp` comes any more, once `index` is applied"
- * (docs/design/05-transactions.md "Closed timestamps").
+ * A leader's promise that nothing more is written at or below `timestamp` once entry `index` has
+ * been applied.
  */
 export interface ClosedTimestamp {
   readonly timestamp: Timestamp
@@ -54,34 +54,41 @@ export interface MetaRow {
   readonly ceiling: Timestamp
   readonly closed: ClosedTimestamp
   /**
-   * The shard took the place of one that had lost its majority (docs/design/06-placement.md "Lost
-   * majority"). What that one had acknowledged at or below this may be missing. 0 = it did not.
+   * When this shard replaced one that had lost its quorum. Writes acknowledged at or below this
+   * timestamp may be missing. 0 = it replaced none.
    */
   readonly beganAnewAt: Timestamp
-  /** That shard; 0 = there was none. */
+  /** The shard that this one replaced; 0 = none. */
   readonly replaces: ShardId | 0
   /** GC point of every keyspace that ever had a row in the shard. */
   readonly gcPoints: ReadonlyMap<KeyspaceId, Timestamp>
-  /** Lists of garbage that this replica has made, so that each has its own row. Not replicated. */
+  /**
+   * Number of garbage lists that this replica has written, which gives each a unique key. Not
+   * replicated.
+   */
   readonly garbageLists: number
-  /** Of the same keyspaces. */
+  /** Usage of the keyspaces in `gcPoints`. */
   readonly usage: ReadonlyMap<KeyspaceId, KeyspaceUsage>
-  /** What was dropped, of these and of others. */
+  /** All dropped keyspaces, whether or not they had rows here. */
   readonly dropped: DroppedKeyspaces
   /**
-   * Shards of the same segment whose garbage lists name rows of this one: it was split off from
-   * them. Not replicated.
+   * The shards that this one was split from and whose garbage lists still contain its rows. Not
+   * replicated.
    */
   readonly inherits: readonly ShardId[]
-  /** Undefined = no row of the replica holds a pointer. Not replicated. */
+  /**
+   * The rule for large values; undefined = no row of the replica holds a pointer. Not replicated.
+   */
   readonly large: LargeRule | undefined
 }
 
-/** 6: large versions have rows of their own. */
+/** Format 6 added separate rows for large versions. */
 export const META_FORMAT = 6
-/** Of a replica that has no rule for them yet: the software of before can read it. */
+/**
+ * Written while a replica has no rule for large values, so that older releases can still read it.
+ */
 const FORMAT_WITHOUT_LARGE = 5
-/** Written by RingKV 0.1.0, which neither changed memberships nor replaced lost shards. */
+/** Written by RingKV 0.1.0, which had neither membership changes nor replacement shards. */
 const FORMAT_WITH_FIXED_MEMBERS = 3
 
 const metaWriter = new ByteWriter(1024)
@@ -112,13 +119,13 @@ export function encodeMeta(meta: MetaRow): Buffer {
   return writer.finish()
 }
 
-/** @throws MalformedBytes when the bytes are no `meta` row */
+/** @throws MalformedBytes if the bytes are not a `meta` row */
 export function decodeMeta(bytes: Uint8Array): MetaRow {
   const reader = new ByteReader(bytes)
   const format = reader.u8()
   const hasFixedMembers = format === FORMAT_WITH_FIXED_MEMBERS
   if (format !== META_FORMAT && format !== FORMAT_WITHOUT_LARGE && !hasFixedMembers) {
-    throw new MalformedBytes(`meta format ${format}`)
+    throw new MalformedBytes(`unknown meta format ${format}`)
   }
   const row = {
     segment: segment(reader.varint()),

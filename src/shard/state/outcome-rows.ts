@@ -1,6 +1,6 @@
 /**
- * Bytes of the outcome table's rows: the records that one log entry made, and one client's
- * low-water mark.
+ * The encoding of the outcome table's rows. An outcome row holds the records created by one log
+ * entry, and a mark row holds one client's low-water mark.
  */
 import { ByteReader, ByteWriter, MalformedBytes } from '../../base/bytes.ts'
 import { ERROR_TABLE, errorCodeOfWire, type ErrorCode } from '../../base/errors.ts'
@@ -17,13 +17,13 @@ import {
   writeParticipant,
 } from '../rows/field-codecs.ts'
 
-/** What became of an operation id. */
+/** The recorded outcome of an operation id. */
 export type Outcome =
   | {
-      /** A write or transaction of this shard alone took effect at `at`. */
+      /** A single-shard write or transaction took effect at `at`. */
       readonly kind: 'applied'
       readonly at: Timestamp
-      /** Which branch of a one-shot transaction ran; true for everything else. */
+      /** Which branch of a one-shot transaction ran; true for other operations. */
       readonly succeeded: boolean
       /** One per write, in order. */
       readonly outcomes: readonly WriteOutcome[]
@@ -32,15 +32,18 @@ export type Outcome =
       /** This shard's part of a cross-shard transaction took effect at `at`. */
       readonly kind: 'committed'
       readonly at: Timestamp
-      /** Which branch of a one-shot transaction this is; true for everything else. */
+      /** Which branch of a one-shot transaction this is; true for other transactions. */
       readonly succeeded: boolean
       readonly participants: readonly Participant[]
       readonly outcomes: readonly WriteOutcome[]
     }
-  /** Never: a refusal row. */
+  /**
+   * An abort record: the operation will never take effect. Its message is replicated state (see
+   * txn/stored-messages.ts).
+   */
   | { readonly kind: 'refused'; readonly code: ErrorCode; readonly message: string }
 
-/** A record with all that counts, as rows and the digest have it. */
+/** The replicated fields of a record, as written to rows and digests. */
 export interface OutcomeView {
   readonly client: string
   readonly sequence: number
@@ -50,9 +53,9 @@ export interface OutcomeView {
 }
 
 export interface Mark {
-  /** The client has seen every outcome below this sequence. */
+  /** The client has received the outcome of every sequence number below this one. */
   readonly mark: number
-  /** Greatest expiry of the client's ids; the mark stays until then. */
+  /** The latest expiry of the client's ids. The mark is kept until then. */
   readonly greatestExpiry: Timestamp
 }
 
@@ -94,13 +97,14 @@ function writeOutcomeList(outcomes: readonly WriteOutcome[]): void {
   writeList(writer, outcomes, (to, outcome) => to.u8(OUTCOMES.indexOf(outcome)))
 }
 
-/** @throws MalformedBytes when the bytes are no outcome row */
+/** @throws MalformedBytes if the bytes are not an outcome row */
 export function decodeOutcomes(bytes: Buffer): OutcomeView[] {
   const reader = new ByteReader(bytes)
   const names = readList(reader, (from) => from.latin1())
   const records = readList(reader, (from) => {
     const client = names[from.varint()]
-    if (client === undefined) throw new MalformedBytes('an outcome of an unnamed client')
+    if (client === undefined)
+      throw new MalformedBytes('an outcome refers to a client that is not in its row')
     const sequence = from.varint()
     const expiry = readTimestamp(from)
     return { client, sequence, expiry, ...readOutcome(from) }
@@ -128,7 +132,7 @@ export function encodeMark({ mark, greatestExpiry }: Mark): Buffer {
   return writer.reset().varint(mark).varint(greatestExpiry).finish()
 }
 
-/** @throws MalformedBytes when the bytes are no mark */
+/** @throws MalformedBytes if the bytes are not a mark row */
 export function decodeMark(bytes: Buffer): Mark {
   const reader = new ByteReader(bytes)
   const mark = reader.varint()

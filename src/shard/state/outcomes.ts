@@ -1,23 +1,24 @@
 /**
- * The outcome table (docs/design/05-transactions.md "One identity for every write"): what became of
- * each operation id, so that a logical write takes effect once, however often and in whatever order
- * its copies arrive. Every write path asks at apply, in this order: is the id known, is it below
- * the client's low-water mark, has it expired; only then is it evaluated.
+ * The outcome table, which provides exactly-once semantics by deduplication. It records the outcome
+ * of each operation id, so that a write takes effect once however often and in whatever order its
+ * copies arrive. At apply, every write path checks in this order whether the id has a record, is
+ * below the client's low-water mark, or has expired. Only then is the command evaluated.
  *
- * When a record goes is a function of replicated state alone, so that replicas agree though they
- * clean up at different times: it is *over* once its sequence lies below the client's mark or shard
- * time (stamps, never the ceiling) has passed its expiry; that of a cross-shard commit only if it
- * has been forgotten too (every participant applied it). A mark is over when shard time has passed
- * the greatest expiry seen from its client. What is over does not count, whether or not it still
- * lies in memory or in a row.
+ * Whether a record counts depends only on replicated state, so replicas agree although they clean
+ * up at different times. *Shard time* is the highest applied write timestamp, never the
+ * read-timestamp bound. A record is *obsolete* once its sequence number is below the client's mark
+ * or shard time has passed its expiry. The record of a cross-shard commit must also have been
+ * forgotten, meaning that every participant has applied it. A mark is obsolete once shard time has
+ * passed the latest expiry seen from its client. Obsolete records and marks are ignored, even if
+ * they are still in memory or on disk.
  *
- * Persistence: one row per applied entry with the records it made, written at the next `seal`; a
- * record that is over by then never reaches a row, and a row without records is deleted. Rows may
- * hold records that are over; loading skips them. Only `forget` has to rewrite a row, as nothing
- * else tells that a commit was forgotten.
+ * Each applied entry has one row with the records that it created, written by the next `stage`. A
+ * record that is obsolete by then is never written, and a row without records is deleted. Rows may
+ * contain obsolete records, which loading skips. Only `forget` rewrites a row, because nothing else
+ * shows that a commit was forgotten.
  *
- * The file is long because records, rows and clients change together: each change of a record may
- * end its row, its client, or both.
+ * The file is long because records, rows and clients change together: removing a record may remove
+ * its row, its client, or both.
  */
 import { BusyMap } from '../../base/busy-map.ts'
 import { RareMap } from '../../base/rare-map.ts'
@@ -43,13 +44,15 @@ import {
   type OutcomeView,
 } from './outcome-rows.ts'
 
-/** Estimated bytes of a record with its place in maps and row. */
+/** Estimated bytes of a record, including its slots in the maps and its row. */
 const RECORD_BYTES = 260
 const CLIENT_BYTES = 500
 const PARTICIPANT_BYTES = 40
-/** Clean-up works through buckets of this much shard time. */
+/** Width of a clean-up bucket, in microseconds of shard time. */
 const BUCKET_MICROS = 1_000_000
-/** Marks live a little longer than they must, so that their rows change less often. */
+/**
+ * Mark expiries are rounded up to this step, in microseconds, so that their rows change less often.
+ */
 const MARK_EXPIRY_STEP_MICROS = 10_000_000
 
 interface OutcomeRecord {
@@ -67,27 +70,27 @@ interface OutcomeRow {
   /** undefined = dropped. */
   readonly records: (OutcomeRecord | undefined)[]
   live: number
-  /** Whether the engine has, or is about to get, a row of this index. */
+  /** Whether the engine has, or is about to write, a row with this index. */
   stored: boolean
-  /** Its place in `rowBuckets`, while it has records. */
+  /** The bucket in `rowBuckets` that contains the row while it has records. */
   bucket: BusyMap<number, OutcomeRow> | undefined
 }
 
 interface ClientState {
   readonly name: string
   mark: number
-  /** Set while the present entry has raised the mark: from where. */
+  /** The previous mark, set while the current entry has raised it. */
   markBefore: number | undefined
   greatestExpiry: Timestamp
   readonly records: BusyMap<number, OutcomeRecord>
-  /** Mark or greatest expiry changed since the last `seal`. */
+  /** Whether the mark or the expiry has changed since the last `stage`. */
   changed: boolean
   stored: boolean
-  /** Whether a clean-up bucket holds it. */
+  /** Whether the client is in a clean-up bucket. */
   watched: boolean
 }
 
-/** A commit over several shards whose `forget` has not come. */
+/** A cross-shard commit that still awaits its `forget`. */
 export interface UnforgottenCommit {
   readonly id: OperationId
   readonly outcome: Extract<Outcome, { kind: 'committed' }>
@@ -97,15 +100,15 @@ export class OutcomeTable {
   private readonly segment: Segment
   private readonly shard: ShardId
   private readonly clients = new RareMap<string, ClientState>()
-  /** Rows that wait for `seal`, by index. */
+  /** Rows that the next `stage` must write or delete, by log index. */
   private readonly changedRows = new BusyMap<number, OutcomeRow>()
   private changedClients: ClientState[] = []
-  /** By the bucket in which all of a row's records will have expired. */
+  /** Rows by the bucket in which their last record expires. */
   private readonly rowBuckets = new RareMap<number, BusyMap<number, OutcomeRow>>()
   private readonly clientBuckets = new RareMap<number, ClientState[]>()
   /** Cross-shard commits that some participant may not have applied, oldest record first. */
   private readonly unforgotten = new BusyMap<OutcomeRecord, true>()
-  /** Clients whose marks the present entry has raised. */
+  /** Clients whose marks the current entry has raised. */
   private risen: ClientState[] = []
   private sweptBucket = 0
   private currentRow: OutcomeRow | undefined
@@ -122,26 +125,24 @@ export class OutcomeTable {
     return this.estimatedBytes
   }
 
-  /** The greatest expiry of all marks and records there are, about; 0 = there are none. */
+  /** An upper bound on the expiry of all marks and records; 0 = there are none. */
   get latestExpiry(): Timestamp {
     return this.clients.size === 0 ? timestamp(0) : this.greatestExpiry
   }
 
-  /**
-   * What was recorded for the id; undefined if nothing, or if it no longer counts at `shardTime`.
-   */
+  /** The id's recorded outcome, or undefined if there is none or it is obsolete at `shardTime`. */
   find(id: OperationId, shardTime: Timestamp): Outcome | undefined {
     const record = this.clients.get(id.client)?.records.get(id.sequence)
     return record === undefined || this.isOver(record, shardTime) ? undefined : record.outcome
   }
 
-  /** Whether the client has said that it saw the outcome of this id. */
+  /** Whether the client has acknowledged the outcome of this id with its low-water mark. */
   isAnswered(id: OperationId, shardTime: Timestamp): boolean {
     const client = this.clients.get(id.client)
     return client !== undefined && id.sequence < markAt(client, shardTime)
   }
 
-  /** Whether this mark is news here, and lies beyond the oldest record of the id's client. */
+  /** Whether `lowWater` would raise the client's mark past its oldest record. */
   isRelievedBy(id: OperationId, lowWater: number): boolean {
     const client = this.clients.get(id.client)
     if (client === undefined || lowWater <= client.mark) return false
@@ -150,8 +151,8 @@ export class OutcomeTable {
   }
 
   /**
-   * Records what became of an id that is not known yet, as an effect of log entry `index`.
-   * `lowWater` is what the command says the client has seen; 0 where it says nothing.
+   * Records the outcome of a new id, as an effect of log entry `index`. `lowWater` is the low-water
+   * mark in the command, or 0 if it has none.
    */
   record(
     index: number,
@@ -163,24 +164,27 @@ export class OutcomeTable {
     const client = this.clientOf(id, lowWater, shardTime)
     const stale = client.records.get(id.sequence)
     if (stale !== undefined) {
-      assert(this.isOver(stale, shardTime), () => `outcome of ${id.client}/${id.sequence} twice`)
+      assert(
+        this.isOver(stale, shardTime),
+        () => `the outcome of ${id.client}/${id.sequence} is recorded twice`,
+      )
       this.drop(stale)
     }
     const record = this.addRecord(this.rowOf(index), client, id, outcome, false)
-    // A client may claim to have seen what it is only now asking for.
+    // A client may send a low-water mark above the id of the command itself.
     if (this.isOver(record, shardTime)) this.drop(record)
   }
 
   /**
-   * A command that has made no record of its id yet says what the client has seen: a promise
-   * becomes an outcome only at its end. Where transactions over several shards are all that a
-   * client does, nothing else says it, and all their outcomes would stay until they expire.
+   * Takes the low-water mark from a prepare, which has no outcome until its transaction ends.
+   * Without this, a client that runs only cross-shard transactions would never advance its mark,
+   * and all its outcomes would stay until they expire.
    */
   seen(id: OperationId, lowWater: number, shardTime: Timestamp): void {
     this.clientOf(id, lowWater, shardTime)
   }
 
-  /** Every participant of this cross-shard commit has applied it. */
+  /** Records that every participant has applied this cross-shard commit. */
   forget(id: OperationId, shardTime: Timestamp): void {
     const record = this.clients.get(id.client)?.records.get(id.sequence)
     if (record?.outcome.kind !== 'committed' || record.forgotten) return
@@ -191,9 +195,9 @@ export class OutcomeTable {
   }
 
   /**
-   * Cross-shard commits, at most `limit`, that still wait for their `forget` though their ids
-   * expired before `before`: no gateway remembers to send it. The shard's leader asks the other
-   * participants instead (docs/design/05-transactions.md "One identity for every write").
+   * Up to `limit` cross-shard commits that still await their `forget` although their ids expired
+   * before `before`. No gateway will send it any more, so the shard's leader checks with the other
+   * participants instead.
    */
   unforgottenBefore(before: Timestamp, limit: number): UnforgottenCommit[] {
     const found: UnforgottenCommit[] = []
@@ -206,8 +210,8 @@ export class OutcomeTable {
   }
 
   /**
-   * Ends an entry: its row is complete. Drops what is over; cheap when shard time has not moved by
-   * a bucket.
+   * Completes the current entry's row and drops obsolete records. It is cheap unless shard time has
+   * moved to a new bucket.
    */
   sweep(shardTime: Timestamp): void {
     for (const client of this.risen) this.dropAnswered(client, shardTime)
@@ -229,7 +233,7 @@ export class OutcomeTable {
     }
   }
 
-  /** Puts rows and marks that changed since the last call into `batch`. */
+  /** Adds the rows and marks that changed since the last call to `batch`. */
   seal(batch: WriteBatch): void {
     for (const row of this.changedRows.values()) {
       if (row.live > 0) {
@@ -262,7 +266,7 @@ export class OutcomeTable {
     this.changedClients = []
   }
 
-  /** Reads back what `seal` wrote, leaving out what is over at `shardTime`. */
+  /** Loads the rows that `stage` wrote, skipping records that are obsolete at `shardTime`. */
   load(outcomes: readonly Row[], marks: readonly Row[], shardTime: Timestamp): void {
     for (const { key, value } of marks) {
       const client = this.newClient(decodeMarkKey(key))
@@ -289,8 +293,8 @@ export class OutcomeTable {
   }
 
   /**
-   * The table of a shard that is split off: everything is copied, as both halves may be asked. Its
-   * first `seal` writes it all.
+   * Creates the table of the right-hand shard of a split. Everything is copied, because a retry may
+   * reach either half. Its first `stage` writes all of it.
    */
   copyFor(shard: ShardId): OutcomeTable {
     const copy = new OutcomeTable(this.segment, shard)
@@ -311,7 +315,7 @@ export class OutcomeTable {
         if (record === undefined) continue
         const { client, sequence, expiry, outcome, forgotten } = record
         const own = copy.clients.get(client.name)
-        assert(own !== undefined, 'a record without its client')
+        assert(own !== undefined, 'a record has no client')
         copy.addRecord(row, own, { client: own.name, sequence, expiry }, outcome, forgotten)
       }
       copy.watchRow(row)
@@ -321,14 +325,13 @@ export class OutcomeTable {
   }
 
   /**
-   * After a split, a half without any participant's token lets a commit go at its expiry, since no
-   * `forget` will ever come there (docs/design/05-transactions.md: "a copy in an heir that no
-   * participant names").
+   * After a split, marks as forgotten the commits that have no participant token in `range`. No
+   * `forget` will ever be sent to this half for them, so they would otherwise stay forever.
    */
   forgetStrangers(range: TokenRange, shardTime: Timestamp): void {
     for (const record of [...this.unforgotten.keys()]) {
       const { outcome } = record
-      assert(outcome.kind === 'committed', 'only commits are to be forgotten')
+      assert(outcome.kind === 'committed', 'only commits can await a forget')
       if (outcome.participants.some(({ token }) => rangeContains(range, token))) continue
       record.forgotten = true
       this.unforgotten.delete(record)
@@ -337,7 +340,7 @@ export class OutcomeTable {
     }
   }
 
-  /** Everything that counts at `shardTime`, by client and sequence. */
+  /** All records that are not obsolete at `shardTime`, sorted by client and sequence number. */
   views(shardTime: Timestamp): OutcomeView[] {
     const views: OutcomeView[] = []
     for (const client of this.sortedClients()) {
@@ -347,7 +350,7 @@ export class OutcomeTable {
     return views
   }
 
-  /** All low-water marks that count at `shardTime`, by client. */
+  /** All low-water marks that are not obsolete at `shardTime`, sorted by client. */
   marks(shardTime: Timestamp): { client: string; mark: number; greatestExpiry: Timestamp }[] {
     return this.sortedClients()
       .filter((client) => client.greatestExpiry >= shardTime)
@@ -388,11 +391,14 @@ export class OutcomeTable {
     this.markClientChanged(client)
   }
 
-  /** Once an entry, as nearly each command raises its client's mark. */
+  /**
+   * Runs once per entry rather than per command, because nearly every command raises its client's
+   * mark.
+   */
   private dropAnswered(client: ClientState, shardTime: Timestamp): void {
     const { records, mark, markBefore: from = mark } = client
     client.markBefore = undefined
-    // Look at the sequences that the mark passed, or at all records if those are fewer.
+    // Visit the sequence numbers that the mark passed, or all records if there are fewer.
     if (mark - from <= records.size) {
       for (let sequence = from; sequence < mark; sequence++) {
         const record = records.get(sequence)
@@ -488,7 +494,7 @@ export class OutcomeTable {
     for (const record of row.records) {
       if (record !== undefined && this.isOver(record, shardTime)) this.drop(record)
     }
-    // What is left are commits that wait to be forgotten; `forget` drops them then.
+    // The remaining records are commits that await their `forget`, which drops them.
   }
 
   private watch(client: ClientState): void {
@@ -499,7 +505,7 @@ export class OutcomeTable {
   private sweepClient(client: ClientState, shardTime: Timestamp): void {
     client.watched = false
     if (client.greatestExpiry >= shardTime || client.records.size > 0) {
-      // Either it has been heard of since, or it waits for commits to be forgotten: look again
+      // The client has been active since, or has commits that await their `forget`. Check again
       // later.
       client.watched = true
       const again = Math.max(client.greatestExpiry, shardTime + MARK_EXPIRY_STEP_MICROS)

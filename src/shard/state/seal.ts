@@ -1,6 +1,6 @@
 /**
- * Which rows an engine batch gets from a shard: all that changed since the last batch, and always
- * the `meta` row, so that the engine holds the state as of exactly one applied index.
+ * Adds a shard's changes to an engine write batch: every row that changed since the last batch, and
+ * always the `meta` row, so that the engine holds the state at exactly one applied index.
  */
 import { assert } from '../../base/assert.ts'
 import { timestamp, type KeyspaceId } from '../../base/ids.ts'
@@ -24,7 +24,7 @@ import type { ShardState } from './shard-state.ts'
 
 const NEVER = timestamp(0)
 
-/** @param sequence the batch's number; numbers rise */
+/** @param sequence the batch's number, which must increase with each call */
 export function sealRows(state: ShardState, sequence: number, batch: WriteBatch): void {
   const { segment, shard, incarnation, garbage } = state
   state.heads.seal(sequence, (entry, superseded) => {
@@ -33,7 +33,7 @@ export function sealRows(state: ShardState, sequence: number, batch: WriteBatch)
     putHistory(batch, state, entry, movePointer(batch, state, entry, superseded))
   })
   garbage.seal(sequence, batch)
-  // Delete ranges after all puts of versions: a put behind them would bring a row back.
+  // Range deletes must follow all puts of versions, because a later put would resurrect a row.
   for (const keyspace of state.purges.splice(0)) purge(batch, state, keyspace)
   for (const range of state.disowned.splice(0)) {
     for (const { gte, lt } of versionRangesOf(segment, [...state.gcPoints.keys()], range)) {
@@ -52,7 +52,7 @@ export function sealRows(state: ShardState, sequence: number, batch: WriteBatch)
 
 function putHead(batch: WriteBatch, state: ShardState, entry: HeadEntry): void {
   const { keyspace, token, key, packed: version } = entry
-  assert(version !== undefined, 'a head that was written has a version')
+  assert(version !== undefined, 'a written head has no version')
   const rowKey = headKey(state.segment, keyspace, token, key)
   const row = encodeHead(version, state.incarnation)
   const pointer = pointerBy(state.large, entry)
@@ -61,8 +61,9 @@ function putHead(batch: WriteBatch, state: ShardState, entry: HeadEntry): void {
 }
 
 /**
- * Moves the pointer that the head's row held to history. If its version was collected instead of
- * superseded, the large row goes. Returns the superseded versions that are still to be written.
+ * Moves the pointer that the head row held to history. If its version was collected rather than
+ * superseded, deletes the large row instead. Returns the superseded versions that remain to be
+ * written.
  */
 function movePointer(
   batch: WriteBatch,

@@ -1,7 +1,7 @@
 /**
- * The replicated state of one shard, as one replica holds it: what apply changes and reads, besides
- * the log entry. Everything here follows from the log alone, except the closed timestamp and what
- * happens to be cached.
+ * One replica's in-memory copy of a shard's state: everything that apply reads and changes, apart
+ * from the log entry itself. It is determined by the log alone, except for the closed timestamp,
+ * the cache contents and the fields that `MetaRow` marks as not replicated.
  */
 import {
   timestamp,
@@ -33,11 +33,14 @@ export class ShardState {
   confState: ConfState
   appliedIndex: number
   appliedTerm: number
-  /** Greatest stamp in the applied log: shard time. */
+  /** Shard time: the highest write timestamp in the applied log. */
   lastStamp: Timestamp
-  /** Greatest commit timestamp applied: every later stamp is above it. */
+  /** The highest commit timestamp applied. Every later write timestamp is above it. */
   clockFloor: Timestamp
-  /** Timestamp reads are served up to here, every later leader stamps above it. Never falls. */
+  /**
+   * The read-timestamp bound. Reads are served up to it, and every later leader assigns write
+   * timestamps above it. It never decreases.
+   */
   ceiling: Timestamp
   readonly closed: ClosedTimestamps
   /** See `MetaRow`. */
@@ -46,36 +49,38 @@ export class ShardState {
   /** GC point of every keyspace that ever had a row here. */
   readonly gcPoints: Map<KeyspaceId, Timestamp>
   readonly dropped: DroppedKeyspaces
-  /** The next engine batch deletes the rows of these keyspaces. */
+  /** Dropped keyspaces whose rows the next write batch deletes. */
   purges: KeyspaceId[] = []
   /**
-   * The next engine batch deletes the versions of these tokens: a split gave them to a shard whose
-   * replica here began without them.
+   * Token ranges whose versions the next write batch deletes. A split gave them to a shard whose
+   * replica on this node started without them.
    */
   disowned: TokenRange[] = []
-  /** What each keyspace has in this shard. */
+  /** The usage of each keyspace in this shard. */
   readonly usage: Map<KeyspaceId, KeyspaceUsage>
   readonly heads: HeadCache
   readonly outcomes: OutcomeTable
   readonly prepared = new PreparedTransactions()
   readonly conflicts: ConflictLog
   readonly garbage: Garbage
-  /** Lists of garbage that this replica has made. */
+  /** Number of garbage lists that this replica has written. */
   garbageLists: number
-  /** Bytes of keys and values that GC points or dropped keyspaces took since this was made. */
+  /**
+   * Bytes of keys and values freed by MVCC GC and dropped keyspaces since this object was created.
+   */
   collectedBytes = 0
-  /** Is told of every new head; undefined while the shard has no watcher. */
+  /** Called for every new head; undefined while the shard has no watcher. */
   watcher: ((entry: HeadEntry, version: Version) => void) | undefined
 
   /**
-   * Shards of whose garbage lists this replica still has to copy its part: it was split off from
-   * them.
+   * The shards that this one was split from and whose garbage lists this replica has yet to copy
+   * its part of.
    */
   inherits: readonly ShardId[]
   /** See `MetaRow`. */
   large: LargeRule | undefined
 
-  /** @param parts of a shard that is split off; default: empty ones */
+  /** @param parts the state that the right-hand shard of a split inherits; empty by default */
   constructor(meta: MetaRow, caches: HeadCacheBudget, parts?: SplitOffParts) {
     this.segment = meta.segment
     this.descriptor = meta.descriptor
@@ -135,12 +140,12 @@ export class ShardState {
     }
   }
 
-  /** 0 = nothing of the keyspace was ever collected. */
+  /** The keyspace's GC point; 0 = nothing has been collected. */
   gcPoint(keyspace: KeyspaceId): Timestamp {
     return this.gcPoints.get(keyspace) ?? NEVER
   }
 
-  /** Whether the version, as a head, is gone. */
+  /** Whether this head has been garbage-collected. */
   isCollected(keyspace: KeyspaceId, head: Version): boolean {
     return isCollected(head, this.gcPoint(keyspace))
   }
@@ -151,14 +156,17 @@ export class ShardState {
     return version === undefined ? undefined : versionAt(version, at, this.gcPoint(entry.keyspace))
   }
 
-  /** What a write that replaces the head needs of `headAt`. It is cheaper. */
+  /** A cheaper `headAt` that returns only what a blind write needs. */
   predecessorAt(entry: HeadEntry, at: Timestamp): Predecessor | undefined {
     if (!entry.isUsual) return this.headAt(entry, at)
     const written = entry.timestamp!
     return { timestamp: written, clock: plainClock(written, this.incarnation) }
   }
 
-  /** `version` becomes the key's head; the one before goes to history unless it was collected. */
+  /**
+   * Makes `version` the key's head. The previous head moves to history unless it has been
+   * collected.
+   */
   writeHead(entry: HeadEntry, version: Version): void {
     const usage = this.usageOf(entry.keyspace)
     const gcPoint = this.gcPoint(entry.keyspace)
@@ -178,7 +186,7 @@ export class ShardState {
     if (this.watcher !== undefined) this.watcher(entry, version)
   }
 
-  /** Removes all that these keyspaces have, for ever. */
+  /** Permanently removes all data of these keyspaces. */
   dropKeyspaces(range: KeyspaceRange): void {
     this.dropped.add(range)
     for (const keyspace of [...this.usage.keys()]) {
@@ -193,7 +201,7 @@ export class ShardState {
     }
   }
 
-  /** Makes the keyspace one that has rows here. */
+  /** Returns the keyspace's usage, registering the keyspace in this shard if it is new. */
   private usageOf(keyspace: KeyspaceId): KeyspaceUsage {
     let usage = this.usage.get(keyspace)
     if (usage === undefined) {
@@ -204,7 +212,10 @@ export class ShardState {
     return usage
   }
 
-  /** From here on versions superseded at or below `point` are gone. The point never falls. */
+  /**
+   * Advances the GC point, which hides versions superseded at or below it. The point never
+   * decreases.
+   */
   collect(keyspace: KeyspaceId, point: Timestamp): void {
     if (point <= this.gcPoint(keyspace)) return
     const usage = this.usageOf(keyspace)
@@ -215,7 +226,7 @@ export class ShardState {
   }
 }
 
-/** Parts of a shard's state that a shard that is split off takes over, or gets copies of. */
+/** The parts of a shard's state that the right-hand shard of a split takes over or copies. */
 interface SplitOffParts {
   readonly heads: HeadCache
   readonly outcomes: OutcomeTable
@@ -225,9 +236,8 @@ interface SplitOffParts {
 const NEVER = timestamp(0)
 
 /**
- * A head as it is at `at`: from its expiry on a version *is* a tombstone with the same timestamp
- * and clock, and a tombstone is nothing once the GC point has passed it
- * (docs/design/05-transactions.md "Time to live", "Garbage").
+ * A head as seen at `at`. From its expiry on, a version *is* a tombstone with the same timestamp
+ * and clock. A tombstone no longer exists once the GC point has passed it.
  */
 export function versionAt(
   version: Version,
@@ -243,7 +253,8 @@ export function isExpired(version: Version, at: Timestamp): boolean {
 }
 
 /**
- * Whether a head is gone: it was deleted, or it was written and expired, at or below the GC point.
+ * Whether a head has been garbage-collected: it was deleted, or both written and expired, at or
+ * below the GC point.
  */
 export function isCollected(version: Version, gcPoint: Timestamp): boolean {
   if (version.timestamp > gcPoint) return false

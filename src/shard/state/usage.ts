@@ -1,22 +1,21 @@
 /**
- * How much of each keyspace lies in a shard, counted at apply: additions of numbers beside each
- * write, and part of the replicated state, so all replicas agree, whatever each of them has cached
- * or swept away.
+ * Per-keyspace usage statistics of a shard, maintained incrementally at apply. They are replicated
+ * state, so all replicas agree regardless of what each has cached or swept.
  *
- * Apply reads nothing, so it does not see one by one what the GC point takes. It counts by time
- * what will go by itself: superseded versions by when they were superseded, values with an expiry
- * by that. A span of time is taken off the count when the GC point has passed all of it. Spans
- * begin as cells of about a minute, and neighbours are joined so that they stay few: what goes by
- * itself may stay counted for up to an eighth of the time that the spans reach over.
+ * Apply does not read the versions that an advancing GC point collects. Instead, everything that
+ * disappears with time is counted in a time histogram: superseded versions by when they were
+ * superseded, expiring values by their expiry. A span of the histogram is subtracted when the GC
+ * point has passed all of it. Spans start as cells of about a minute, and neighbors are merged to
+ * bound their number. Collected data may therefore stay counted for up to an eighth of the time
+ * that the spans cover.
  *
- * Invariants: spans are disjoint, in order, and only ever grow by joining; so what was counted in a
- * span is found in it again as long as the span is there. A version that counts as collected was or
- * will be taken off with its span and is never taken off by itself: replicas may or may not have
- * its row.
+ * Spans are disjoint and sorted, and they only grow by merging, so whatever was counted in a span
+ * is found there again while the span exists. A collected version is subtracted with its span and
+ * never individually, because replicas may or may not still have its row.
  *
- * A split divides the counts by estimated shares, as counting the halves would take seconds
- * (docs/decisions/0017). From then on a half may be counted too high, and the other as much too
- * low, even below zero; their sum stays exact.
+ * A split divides the counts by estimated shares, because counting the halves would take seconds.
+ * Afterward one half may be too high and the other too low by the same amount, even negative, but
+ * their sum stays exact.
  */
 import { assert } from '../../base/assert.ts'
 import type { ByteReader, ByteWriter } from '../../base/bytes.ts'
@@ -26,18 +25,18 @@ import { readList, readSigned, writeList, writeSigned } from '../rows/field-code
 const CELL_MICROS = 2 ** 26
 const SPANS_MAX = 8
 
-/** What a keyspace has in one shard, or in all. */
+/** A keyspace's usage in one shard, or summed over all shards. */
 export interface KeyspaceUse {
   readonly keyspace: KeyspaceId
-  /** Keys that have a value. */
+  /** Number of keys that have a value. */
   readonly keys: number
-  /** Of those keys and their values, encoded. */
+  /** Encoded bytes of those keys and their values. */
   readonly bytes: number
-  /** Of superseded versions that can still be read, with their keys. */
+  /** Bytes of superseded versions that are still readable, including their keys. */
   readonly historyBytes: number
 }
 
-/** From cell `start` up to cell `end`, exclusive. */
+/** A histogram bucket that covers the cells [start, end). */
 interface Span {
   readonly start: number
   end: number
@@ -45,12 +44,15 @@ interface Span {
   bytes: number
 }
 
-/** Things that go when the GC point has passed their time. */
+/** A time histogram of items that disappear when the GC point passes their time. */
 export class TimedCounts {
   count = 0
   bytes = 0
   private readonly spans: Span[]
-  /** Nothing counted has a later time. Not stored, so replicas may differ in it. */
+  /**
+   * Upper bound on the times of the counted items. It is not stored, so it may differ between
+   * replicas.
+   */
   #latest: number
 
   constructor(spans: Span[] = []) {
@@ -62,7 +64,7 @@ export class TimedCounts {
     }
   }
 
-  /** @param gcPoint what this has passed already is not counted */
+  /** @param gcPoint an item in a span that this point has already passed is not counted */
   add(at: Timestamp, bytes: number, gcPoint: Timestamp): void {
     const cell = Math.floor(at / CELL_MICROS)
     const span = this.spanOf(cell) ?? this.newSpan(cell, gcPoint)
@@ -70,7 +72,10 @@ export class TimedCounts {
     this.#latest = Math.max(this.#latest, at)
   }
 
-  /** What certainly has a time at or before `now`, and when that will next be more. For reports. */
+  /**
+   * The items whose time is certainly at or before `now`, and when that amount next grows. Used
+   * only for reports.
+   */
   passed(now: number): { count: number; bytes: number; nextAt: number } {
     const passed = { count: 0, bytes: 0, nextAt: Infinity }
     for (const { end, count, bytes } of this.spans) {
@@ -82,13 +87,15 @@ export class TimedCounts {
     return passed
   }
 
-  /** Of something that was added and is not collected. Returns whether so much was there. */
+  /**
+   * Removes an item that was added and is not collected. Returns false if a count became negative.
+   */
   remove(at: Timestamp, bytes: number): boolean {
     const span = this.spanOf(Math.floor(at / CELL_MICROS))
     return span === undefined || this.change(span, -1, -bytes)
   }
 
-  /** The GC point is at `point` now. */
+  /** Subtracts the spans that the GC point `point` has passed. */
   collect(point: Timestamp): void {
     const passed = Math.floor(point / CELL_MICROS)
     while (this.spans.length > 0 && this.spans[0]!.end <= passed) {
@@ -98,13 +105,13 @@ export class TimedCounts {
     }
   }
 
-  /** The least GC point that takes something off; Infinity = nothing is counted. */
+  /** The lowest GC point that would subtract something; Infinity if nothing is counted. */
   get nextPoint(): number {
     const next = this.spans.find(({ count, bytes }) => count !== 0 || bytes !== 0)
     return next === undefined ? Infinity : next.end * CELL_MICROS
   }
 
-  /** Takes `share` of everything off, and returns it. */
+  /** Moves the fraction `share` of every span to a new histogram and returns it. */
   divide(share: number): TimedCounts {
     const parts = this.spans.map((span) => {
       const count = Math.floor(span.count * share)
@@ -136,7 +143,7 @@ export class TimedCounts {
     )
   }
 
-  /** Whether there was as much. */
+  /** Returns false if a count of the span became negative. */
   private change(span: Span, count: number, bytes: number): boolean {
     span.count += count
     span.bytes += bytes
@@ -145,7 +152,7 @@ export class TimedCounts {
     return span.count >= 0 && span.bytes >= 0
   }
 
-  /** The latest one first: that is where nearly everything goes. */
+  /** Searches from the latest span, which receives nearly all items. */
   private spanOf(cell: number): Span | undefined {
     for (let i = this.spans.length - 1; i >= 0; i--) {
       const span = this.spans[i]!
@@ -164,7 +171,7 @@ export class TimedCounts {
     return this.spanOf(cell)
   }
 
-  /** Makes one of the two neighbours that are the shortest together, of equal ones the oldest. */
+  /** Merges the two neighbors that cover the shortest time together, preferring the oldest pair. */
   private join(): void {
     let shortest = 0
     const length = (i: number): number => this.spans[i + 1]!.end - this.spans[i]!.start
@@ -177,14 +184,14 @@ export class TimedCounts {
   }
 }
 
-/** One keyspace's part of a shard. */
+/** The usage of one keyspace in one shard. */
 export class KeyspaceUsage {
-  /** Values that stay until something is written over them. */
+  /** Count and bytes of the values that never expire. */
   private lastingKeys: number
   private lastingBytes: number
   private readonly expiring: TimedCounts
   private readonly history: TimedCounts
-  /** The shard has been split since something was counted: this may be too much or too little. */
+  /** Whether a split has divided these counts, which makes them estimates. */
   private estimated: boolean
 
   constructor(
@@ -213,14 +220,14 @@ export class KeyspaceUsage {
     return this.history.bytes
   }
 
-  /** The least GC point that takes something off these counts; Infinity = no point does. */
+  /** The lowest GC point that would reduce these counts; Infinity if none would. */
   get nextPoint(): number {
     return Math.min(this.expiring.nextPoint, this.history.nextPoint)
   }
 
   /**
-   * The counts with expired values as history, which they are until the GC point passes them.
-   * `changesAt` is when time alone will change the result.
+   * The counts at `now`. Expired values count as history until the GC point passes them.
+   * `changesAt` is when time alone will next change the result.
    */
   at(now: number): Omit<KeyspaceUse, 'keyspace'> & { readonly changesAt: number } {
     const { count, bytes, nextAt } = this.expiring.passed(now)
@@ -228,7 +235,11 @@ export class KeyspaceUsage {
     return { keys: this.keys - count, bytes: this.bytes - bytes, historyBytes, changesAt: nextAt }
   }
 
-  /** A key has a value now. @param bytes of key and value @param expiry 0 = never */
+  /**
+   * Counts a new value.
+   * @param bytes size of the key and the value
+   * @param expiry 0 = never
+   */
   valueWritten(bytes: number, expiry: Timestamp, gcPoint: Timestamp): void {
     if (expiry !== 0) {
       this.expiring.add(expiry, bytes, gcPoint)
@@ -238,20 +249,23 @@ export class KeyspaceUsage {
     this.lastingBytes += bytes
   }
 
-  /** A key's value, which is not collected, is not its newest version any more. */
+  /** Subtracts a value that has been superseded and is not collected. */
   valueGone(bytes: number, expiry: Timestamp): void {
     if (expiry !== 0) {
       const wasThere = this.expiring.remove(expiry, bytes)
-      assert(wasThere || this.estimated, 'more was taken off a count than was in it')
+      assert(wasThere || this.estimated, 'the usage count of expiring values became negative')
       return
     }
     this.lastingKeys -= 1
     this.lastingBytes -= bytes
     const wasThere = this.lastingKeys >= 0 && this.lastingBytes >= 0
-    assert(wasThere || this.estimated, 'more keys went than there were')
+    assert(wasThere || this.estimated, 'the usage count of permanent values became negative')
   }
 
-  /** A version became history. @param bytes of key and value */
+  /**
+   * Counts a version that has moved to history.
+   * @param bytes size of the key and the value
+   */
   superseded(at: Timestamp, bytes: number, gcPoint: Timestamp): void {
     this.history.add(at, bytes, gcPoint)
   }
@@ -262,8 +276,8 @@ export class KeyspaceUsage {
   }
 
   /**
-   * Takes `share` of everything off, about, and returns it: a part of the shard becomes another
-   * one.
+   * Moves about the fraction `share` of all counts to a new object for the right-hand shard of a
+   * split.
    */
   divide(share: number): KeyspaceUsage {
     const keys = Math.floor(this.lastingKeys * share)

@@ -1,6 +1,6 @@
 /**
- * The bytes of one command of each kind, as the first version wrote them. Logs hold such bytes, so
- * they may never change (docs/FORMATS.md "Log entries").
+ * Golden bytes of one command of each kind. Existing Raft logs contain these encodings, so they
+ * must never change.
  */
 import assert from 'node:assert/strict'
 import { keyOfText, keyspaceId, shardId, timestamp, token } from '../../../src/base/ids.ts'
@@ -88,9 +88,9 @@ const RECORDED: { readonly [Kind in CommandKind]: Recorded<Kind> } = {
   settle: [{ kind: 'settle', config: 19 }, '0c13'],
 }
 
-describe('recorded bytes of commands', () => {
+describe('golden bytes of commands', () => {
   for (const [kind, [command, bytes]] of Object.entries(RECORDED)) {
-    it(`${kind} is written, and read, as ever`, () => {
+    it(`${kind} keeps its encoding and decodes from it`, () => {
       assert.equal(encodeCommand(command).toString('hex'), bytes)
       assert.deepEqual(decodeCommand(Buffer.from(bytes, 'hex')), command)
     })

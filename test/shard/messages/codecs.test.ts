@@ -25,7 +25,10 @@ import { aBatch, aCommand, aLoggedConflict, aRead, aReadReply, aReply } from '..
 const encodeWholeBatch = ({ commands, ...header }: Batch): Buffer =>
   encodeBatch(header, commands.map(encodeCommand))
 
-/** Damage can make an entry look like one of newer software; the checksums of logs exclude that. */
+/**
+ * Corruption can make an entry look as if a newer release wrote it. In production, the log's
+ * checksums rule that out.
+ */
 const decodeOwnBatch = (bytes: Uint8Array): Batch => {
   try {
     return decodeBatch(bytes)
@@ -35,8 +38,8 @@ const decodeOwnBatch = (bytes: Uint8Array): Batch => {
 }
 
 /**
- * Checks one codec: what is written reads back; cut, changed or lengthened bytes are refused
- * properly.
+ * Checks one codec: values round-trip, and truncated, altered or extended bytes are rejected
+ * cleanly.
  */
 function checkCodec<T>(
   name: string,
@@ -60,7 +63,7 @@ function checkCodec<T>(
       )
     })
 
-    it('refuses every proper prefix, and a byte more', () => {
+    it('rejects every proper prefix, and a trailing byte', () => {
       fc.assert(
         fc.property(arbitrary, fc.nat(), (value, cut) => {
           const bytes = encode(value)
@@ -70,7 +73,7 @@ function checkCodec<T>(
       )
     })
 
-    it('throws nothing but MalformedBytes on damaged bytes', () => {
+    it('throws only MalformedBytes on corrupt bytes', () => {
       fc.assert(
         fc.property(arbitrary, fc.nat(), fc.nat(255), (value, at, byte) => {
           const bytes = Buffer.from(encode(value))
@@ -81,7 +84,7 @@ function checkCodec<T>(
       )
     })
 
-    it('throws nothing but MalformedBytes on noise', () => {
+    it('throws only MalformedBytes on random bytes', () => {
       fc.assert(fc.property(fc.uint8Array({ maxLength: 80 }), onlyMalformed), { numRuns: 500 })
     })
   })
@@ -90,7 +93,7 @@ function checkCodec<T>(
 const CONFLICT = { at: timestamp(5), keyspace: KEYSPACE, key: keyOfText('k') }
 const CONFLICT_KEY = conflictKey(segment(1), SHARD, CONFLICT.at, CONFLICT.keyspace, CONFLICT.key)
 
-describe('codecs of the shard', () => {
+describe('shard codecs', () => {
   checkCodec('command', aCommand, encodeCommand, decodeCommand)
   checkCodec('batch', aBatch, encodeWholeBatch, decodeOwnBatch)
   checkCodec('read', aRead, encodeRead, decodeRead)
@@ -104,7 +107,7 @@ describe('codecs of the shard', () => {
     (bytes) => decodeConflict(CONFLICT_KEY, Buffer.from(bytes)),
   )
 
-  it('a batch holds the bytes of its commands as the gateway made them', () => {
+  it('a batch contains its commands exactly as the gateway encoded them', () => {
     fc.assert(
       fc.property(aBatch, (batch) => {
         const bytes = encodeWholeBatch(batch)

@@ -37,7 +37,7 @@ function all(shard: TestShard, read: ScanRead, at: number, pageRows = Infinity):
 }
 
 describe('scan', () => {
-  it('shows live rows in key order, dirty or written', () => {
+  it('returns live rows in key order, whether dirty or flushed', () => {
     const shard = new TestShard()
     const put1 = (i: number, key: string): void => {
       shard.one(write(operationId(i), put(key, `v-${key}`, inOrder)))
@@ -55,7 +55,7 @@ describe('scan', () => {
     assert.deepEqual(all(shard, scanOf({ keysOnly: true }), shard.now), ['a=', 'b=', 'c=', 'd='])
   })
 
-  it('ends before the token from which rows are of no use, and misses none below it', () => {
+  it('stops at the `until` token and misses no row below it', () => {
     const shard = new TestShard()
     for (let i = 0; i < 20; i++) {
       shard.one(write(operationId(i), put(`k${i}`, 'v')))
@@ -70,7 +70,7 @@ describe('scan', () => {
     })
   })
 
-  it('shows one applied index, however much is applied while it is paged', () => {
+  it('reflects one applied index, however much is applied between pages', () => {
     const shard = new TestShard()
     for (let i = 0; i < 6; i++) shard.one(write(operationId(i), put(`k${i}`, 'old', inOrder)))
     const at = shard.now
@@ -88,7 +88,7 @@ describe('scan', () => {
     )
   })
 
-  it('waits for exclusive locks inside it that were prepared at or below T', () => {
+  it('waits for exclusive locks in its range that were prepared at or below its timestamp', () => {
     const shard = new TestShard()
     const stamp = stampOf(shard.one(prepare(operationId(1), [put('c', 'x', inOrder)])))
     const kind = (read: ScanRead, at: number): string =>
@@ -103,7 +103,7 @@ describe('scan', () => {
     assert.deepEqual(all(shard, scanOf(), stamp), ['c=x'])
   })
 
-  it('is refused below the GC point and for tokens of another shard', () => {
+  it('is rejected below the GC point and for tokens of another shard', () => {
     const shard = new TestShard({ descriptor: descriptorOf({ start: 100, end: 200 }) })
     assert.equal(shard.machine.planScan(scanOf({ token: 200 }), timestamp(T0)).kind, 'stale-epoch')
     assert.equal(shard.machine.planScan(scanOf({ token: 100 }), timestamp(T0)).kind, 'plan')
@@ -112,7 +112,7 @@ describe('scan', () => {
     assert.equal(shard.machine.planScan(scanOf(), timestamp(T0 - 1)).kind, 'too-old')
   })
 
-  it('at any time, in pages of any size, equals what points read at that time say', () => {
+  it('matches point reads at any timestamp and with any page size', () => {
     const step = fc.record({
       key: fc.nat(7),
       deletes: fc.boolean(),

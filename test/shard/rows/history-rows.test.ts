@@ -16,7 +16,7 @@ import { operationId, put, SHARD, TestShard, version, write } from '../replica.t
 
 const INCARNATION = 'first'
 
-/** Versions that followed each other at these times; the last was superseded at `end`. */
+/** Consecutive versions at these timestamps. The last was superseded at `end`. */
 function past(times: readonly number[], end: number): HistoryVersion[] {
   return times.map((at, i) => ({
     version: version(at),
@@ -34,8 +34,8 @@ function allRows(versions: readonly HistoryVersion[]): Buffer[] {
   return rows
 }
 
-describe('rows of history', () => {
-  it('say what was put into them, oldest first, in as many rows as the sizes need', () => {
+describe('history rows', () => {
+  it('round-trip their versions, oldest first, in as many rows as the sizes require', () => {
     const sizes = fc.array(fc.integer({ min: 0, max: 5000 }), { minLength: 1, maxLength: 30 })
     fc.assert(
       fc.property(sizes, (chosen) => {
@@ -46,14 +46,14 @@ describe('rows of history', () => {
         const rows = allRows(versions)
         const read = rows.flatMap((row) => decodeHistoryRow(row, INCARNATION))
         assert.deepEqual(read, versions)
-        // A row is small, or one large version made it large.
+        // A row is small unless a single large version made it large.
         for (const row of rows) assert(row.length < 3072 + 5000 + 100)
         assert(rows.length <= 1 + chosen.reduce((sum, size) => sum + size + 60, 0) / 3072)
       }),
     )
   })
 
-  it('have the newest version at or below a time, if they begin at or below it', () => {
+  it('return the newest version at or below a timestamp if they start at or below it', () => {
     const [row] = allRows(past([10, 20, 30], 40))
     const at = (time: number) =>
       newestAtOrBelow(row, timestamp(time), INCARNATION)?.version.timestamp
@@ -61,17 +61,18 @@ describe('rows of history', () => {
     assert.equal(newestAtOrBelow(undefined, timestamp(10), INCARNATION), undefined)
   })
 
-  it('that are cut are no rows', () => {
+  it('are rejected when truncated', () => {
     const [row] = allRows(past([10, 20], 40))
     const whole = allRows(past([10], 20))[0]!.length
     for (let length = 0; length < row!.length; length++) {
-      // Cut between two versions it is a row of one; the engine's checksums are there for that.
+      // A row truncated between two versions is still valid. The engine's checksums detect that
+      // case.
       if (length === whole) continue
       assert.throws(() => decodeHistoryRow(row!.subarray(0, length), INCARNATION), MalformedBytes)
     }
   })
 
-  it('share versions out as a replica wrote its batches, which no reader and no digest can tell', () => {
+  it('group versions by write batch without affecting reads or digests', () => {
     const values = ['1', '2', '3', '4', '5', '6']
     const replicaWritten = (every: number) => {
       const shard = new TestShard()

@@ -38,7 +38,7 @@ const SEGMENT = segment(9)
 const KEYSPACE = keyspaceId(3)
 const aToken = fc.oneof(fc.nat(3), fc.constant(2 ** 32 - 1)).map(token)
 const aTimestamp = fc.oneof(fc.nat(5), fc.nat({ max: Number.MAX_SAFE_INTEGER })).map(timestamp)
-/** Short, and full of the bytes that escaping is about. */
+/** Short keys that are rich in the bytes that need escaping. */
 const aKey = fc
   .array(fc.constantFrom(0, 1, 0x61, 0xff), { maxLength: 4 })
   .map((bytes) => Buffer.from(bytes).toString('latin1') as Key)
@@ -75,7 +75,7 @@ describe('engine keys', () => {
     )
   })
 
-  it('say what they were made of', () => {
+  it('decode to the fields that they were built from', () => {
     fc.assert(
       fc.property(aToken, aKey, aTimestamp, (at, key, time) => {
         const head = { keyspace: KEYSPACE, token: at, key }
@@ -90,7 +90,7 @@ describe('engine keys', () => {
     assert.equal(decodeMarkKey(markKey(SEGMENT, shardId(4), 'abc')), 'abc')
   })
 
-  it('are made as ever, since engines hold them', () => {
+  it('keep their stored encoding', () => {
     const [own, key, at] = [shardId(3), 'k' as Key, timestamp(4)]
     const recorded: readonly (readonly [key: Buffer, bytes: string])[] = [
       [headKey(SEGMENT, KEYSPACE, 2, key), '100000000900000003000000026b'],
@@ -118,7 +118,7 @@ describe('engine keys', () => {
     for (const [made, bytes] of recorded) assert.equal(made.toString('hex'), bytes)
   })
 
-  it('of one table are none of another', () => {
+  it('of one table do not decode as keys of another', () => {
     const head = headKey(SEGMENT, KEYSPACE, 1, 'a' as Key)
     assert.throws(() => decodeHistoryKey(head), MalformedBytes)
     assert.throws(() => decodeOutcomeKey(head), MalformedBytes)
@@ -172,7 +172,7 @@ describe('engine keys', () => {
     )
   })
 
-  it('tables and shards do not mix', () => {
+  it('of different tables and shards do not overlap', () => {
     const bounds = shardTableBounds('outcomes', SEGMENT, shardId(4))
     assert(inside(outcomeKey(SEGMENT, shardId(4), 0), bounds))
     assert(inside(outcomeKey(SEGMENT, shardId(4), Number.MAX_SAFE_INTEGER), bounds))

@@ -34,7 +34,7 @@ describe('a large value', () => {
     return shard.machine.lastStamp
   }
 
-  /** Writes the next batch, and returns how many large values it had. */
+  /** Writes the next batch and returns the number of large values in it. */
   function flush(): number {
     const batch = shard.replica.seal()
     shard.replica.written(batch)
@@ -44,7 +44,7 @@ describe('a large value', () => {
   const largeRows = (): number =>
     shard.replica.engine.stored().filter(({ key }) => key[0] === TABLE.large).length
 
-  it('stays where it is if it is older than the rule, which never changes', () => {
+  it('stays inline if it is older than the rule, which never changes', () => {
     const at = apply(put('k', large('a')))
     flush()
     assert.deepEqual([largeRows(), shard.replica.engine.get(metaKey(SHARD))![0]], [0, 5])
@@ -75,7 +75,7 @@ describe('a large value', () => {
       )
     })
 
-    it('goes when it was superseded and is collected', () => {
+    it('is deleted once it is superseded and collected', () => {
       apply(put('k', large('a')))
       flush()
       apply(put('k', large('b')))
@@ -86,7 +86,7 @@ describe('a large value', () => {
     })
 
     for (const puts of [0, 1, 2]) {
-      it(`goes when it expired and is collected, with ${puts} puts before the sweep`, () => {
+      it(`is deleted once it has expired and is collected, with ${puts} puts before the sweep`, () => {
         apply(put('k', large('a'), { expiry: timestamp(shard.now + SECOND) }))
         flush()
         assert.equal(largeRows(), 1)
@@ -99,7 +99,7 @@ describe('a large value', () => {
       })
     }
 
-    it('goes to the history of the half that a split gives its key to', () => {
+    it('moves to the history of the half that owns its key after a split', () => {
       const at = apply(put('k', large('a')))
       flush()
       apply(put('k', large('b')))
@@ -108,7 +108,7 @@ describe('a large value', () => {
       assert.deepEqual([largeRows(), plain(shard.rowAt('k', at).value)], [2, large('a')])
     })
 
-    it('is not seen in a small one that ends like a pointer', () => {
+    it('is not confused with a small value whose last bytes look like a pointer', () => {
       const lookalike = `\x10${'\0'.repeat(12)}`
       const at = apply(put('k', lookalike))
       apply(put('k', lookalike))

@@ -18,14 +18,14 @@ describe('closed timestamps of a replica', () => {
     assert.deepEqual(closed.at(5), { timestamp: 100, index: 5 })
   })
 
-  it('never fall, whatever comes late', () => {
+  it('never decrease, even if an update arrives late', () => {
     add(100, 5, 5)
     add(90, 4, 5)
     add(100, 9, 5)
     assert.equal(closed.at(5).timestamp, 100)
   })
 
-  it('come into force one after the other on a replica that stays behind', () => {
+  it('take effect one after another on a replica that keeps lagging', () => {
     for (let beat = 1; beat <= 50; beat++) {
       const applied = beat * 10 - 15
       add(beat * 100, beat * 10, applied)

@@ -1,7 +1,4 @@
-/**
- * The replicated conflict log (docs/design/04-versions-and-conflicts.md "What the client learns"):
- * what gets into it, and what is read from it.
- */
+/** The replicated conflict log: what is logged, and what reads return. */
 import assert from 'node:assert/strict'
 import { keyOfText, timestamp } from '../../../src/base/ids.ts'
 import type { Command } from '../../../src/shard/messages/command.ts'
@@ -26,7 +23,7 @@ import {
   type TestReplica,
 } from '../replica.ts'
 
-/** What the log tells of a key, as a leader would read it. */
+/** Reads a key's logged conflicts as a leader would. */
 function conflictsOf(
   { machine, engine }: TestReplica,
   name: string,
@@ -42,8 +39,7 @@ const outcomes = (found: FoundConflicts): (string | undefined)[] =>
   found.records.map(({ outcome }) => outcome)
 
 /**
- * A shard where `name` was written once; gives the context of that, and the value has been changed
- * since.
+ * A shard in which `name` was written and then overwritten, with the context of the first write.
  */
 function stale(shard: TestShard, name: string, base: number, theirs: number): Uint8Array {
   shard.one(write(operationId(++sequence), put(name, int(base))))
@@ -68,7 +64,7 @@ const transact = (operations: readonly ReturnType<typeof put>[]): Command => ({
 })
 
 describe('the conflict log', () => {
-  it('tells how a conflict was resolved, by which policy and operation, and what came of it', () => {
+  it('records the outcome, policy, operation and result of a resolved conflict', () => {
     const shard = new TestShard()
     const context = stale(shard, 'n', 10, 15)
     const id = operationId(7)
@@ -87,7 +83,7 @@ describe('the conflict log', () => {
     assert.equal(reason, 'RESOLVED')
   })
 
-  it('keeps the value of a write that lost: nothing else has it', () => {
+  it('keeps the value of a losing write, which exists nowhere else', () => {
     const shard = new TestShard()
     const context = stale(shard, 'n', 10, 15)
     const ownDots = [shard.row('n').timestamp - 1]
@@ -99,7 +95,7 @@ describe('the conflict log', () => {
     assert.equal(shard.value('n'), '15')
   })
 
-  it('has nothing of what a refused transaction had resolved before it was refused', () => {
+  it('omits the resolved conflicts of a transaction that was then rejected', () => {
     const shard = new TestShard()
     const merges = stale(shard, 'merges', 10, 15)
     const clashes = stale(shard, 'clashes', 1, 2)
@@ -115,7 +111,7 @@ describe('the conflict log', () => {
     assert.deepEqual(outcomes(conflictsOf(shard.replica, 'clashes')), [undefined])
   })
 
-  it('tells of a transaction over several shards when it commits, and only then', () => {
+  it("records a cross-shard transaction's conflicts at commit, not before", () => {
     const shard = new TestShard()
     const context = stale(shard, 'n', 10, 15)
     const id = operationId(7)
@@ -133,7 +129,7 @@ describe('the conflict log', () => {
     }
   })
 
-  it('tells nothing of a transaction over several shards that is aborted', () => {
+  it('omits the resolved conflicts of an aborted cross-shard transaction', () => {
     const shard = new TestShard()
     const context = stale(shard, 'n', 10, 15)
     const id = operationId(7)
@@ -142,7 +138,7 @@ describe('the conflict log', () => {
     assert.deepEqual(conflictsOf(shard.replica, 'n').records, [])
   })
 
-  it('tells of the conflict that refused a prepare', () => {
+  it('records the conflict that rejected a prepare', () => {
     const shard = new TestShard()
     const context = stale(shard, 'n', 10, 15)
     const edit = put('n', int(12), { context, policy: 'abort' })
@@ -150,7 +146,7 @@ describe('the conflict log', () => {
     assert.deepEqual(outcomes(conflictsOf(shard.replica, 'n')), [undefined])
   })
 
-  it('keeps base and theirs short, as history has them, and mine whole', () => {
+  it('truncates base and theirs, which history has, and keeps mine whole', () => {
     const shard = new TestShard()
     const long = (letter: string): string => letter.repeat(3 * 4096)
     shard.batchFields = { limits: { ...LIMITS, valueBytes: 1 << 16 } }
@@ -170,7 +166,7 @@ describe('the conflict log', () => {
     assert.equal(plain(shard.rowAt('doc', theirs!.timestamp).value), long('t'))
   })
 
-  it('is read the same before the engine has it, while it gets it, and after a restart', () => {
+  it('reads the same before, during and after a flush, and after a restart', () => {
     const shard = new TestShard()
     const refuse = (name: string): void => {
       shard.one(write(operationId(++sequence), put(name, 'mine', { ifAbsent: true })))
@@ -196,7 +192,7 @@ describe('the conflict log', () => {
     assert.deepEqual(conflictsOf(shard.replica, 'a', { at }).records, [three.records[1]])
   })
 
-  it('has no more of what it dropped, whether or not the engine still has it', () => {
+  it('omits dropped rows, whether or not the engine still has them', () => {
     const shard = new TestShard()
     const value = 'x'.repeat(3000)
     shard.one(write(operationId(1), put('a', value)))
@@ -212,7 +208,7 @@ describe('the conflict log', () => {
     assert.equal(records.at(-1)!.at, since)
   })
 
-  it('is not asked while a transaction holds the key: it may be committed already', () => {
+  it('is not read while a transaction locks the key, because it may already be committed', () => {
     const shard = new TestShard()
     shard.one(prepare(operationId(1), [remove('a')]))
     const key = keyOfText('a')

@@ -28,8 +28,8 @@ const drop = (from: number, to = from + 1): Command => ({
 const DROP_ORDERED = drop(ORDERED)
 const inOrdered = { keyspace: ORDERED }
 
-describe('ids of dropped keyspaces', () => {
-  it('are exactly those that were added, in as few ranges as there are, also when read back', () => {
+describe('the set of dropped keyspaces', () => {
+  it('contains exactly the added ids, in the fewest ranges, also after decoding', () => {
     const anyRange = fc.tuple(fc.integer({ min: 1, max: 30 }), fc.integer({ min: 1, max: 5 }))
     fc.assert(
       fc.property(fc.array(anyRange), (added) => {
@@ -51,7 +51,7 @@ describe('ids of dropped keyspaces', () => {
   })
 })
 
-describe('a keyspace that is dropped', () => {
+describe('a dropped keyspace', () => {
   let shard: TestShard
 
   beforeEach(() => {
@@ -64,7 +64,7 @@ describe('a keyspace that is dropped', () => {
   const rowsOfOrdered = () =>
     [...shard.machine.usage()].filter(({ keyspace }) => keyspace === ORDERED)
 
-  it('leaves no row, whether or not the engine had them', () => {
+  it('leaves no rows, whether flushed or not', () => {
     const flushed = shard.replica.restarted()
     shard.replica.flush()
     const written = shard.replica.engine.size
@@ -80,7 +80,7 @@ describe('a keyspace that is dropped', () => {
     assert.equal(shard.value('k'), 'stays')
   })
 
-  it('stays dropped for a leader that has not heard of it', () => {
+  it('stays dropped for a leader that does not know about the drop', () => {
     shard.one(DROP_ORDERED)
     const reply = shard.one(write(operationId(4), put('k', 'late', inOrdered)))
     assert(reply.kind === 'refused' && reply.recorded)
@@ -89,7 +89,7 @@ describe('a keyspace that is dropped', () => {
     assert.deepEqual(rowsOfOrdered(), [])
   })
 
-  it('stays dropped after a restart, and before the drop was written if that is where it restarts', () => {
+  it('stays dropped after a restart, including one from before the drop was flushed', () => {
     shard.replica.flush()
     const before = shard.replica.restarted()
     shard.one(DROP_ORDERED)
@@ -124,13 +124,13 @@ describe('a keyspace that is dropped', () => {
     assert(shard.machine.wasDropped(ORDERED))
   })
 
-  it('takes no new transactions', () => {
+  it('accepts no new transactions', () => {
     shard.one(DROP_ORDERED)
     const reply = shard.one(prepare(operationId(5), [put('k', 'v', inOrdered)]))
     assert.equal(kindOf(reply), 'refused')
   })
 
-  it('is not brought back by a read that was under way', () => {
+  it('is not resurrected by an in-flight read', () => {
     shard.replica.flush()
     const replica = shard.replica.restarted()
     const read = {

@@ -20,7 +20,7 @@ function filled(cache: HeadCache, name: string | number, at = 1, pin = false): H
   return cache.get(KEYSPACE, key(name))!
 }
 
-/** What `seal` hands out: heads and superseded versions as timestamps. */
+/** Stages the cache and returns the timestamps of the visited heads and superseded versions. */
 function sealed(cache: HeadCache, sequence: number): { heads: number[]; history: number[] } {
   const heads: number[] = []
   const history: number[] = []
@@ -34,15 +34,15 @@ function sealed(cache: HeadCache, sequence: number): { heads: number[]; history:
 const cached = (cache: HeadCache, count: number): number =>
   Array.from({ length: count }, (_, i) => cache.get(KEYSPACE, key(i))).filter(Boolean).length
 
-describe('heads cache', () => {
-  it('knows that a key is absent', () => {
+describe('head cache', () => {
+  it('caches the absence of a key', () => {
     const cache = new HeadCache(new HeadCacheBudget(1 << 20), 'x')
     assert.equal(cache.get(KEYSPACE, key('a')), undefined)
     cache.fill({ keyspace: KEYSPACE, key: key('a'), token: TOKEN }, undefined, 0, false)
     assert.equal(cache.get(KEYSPACE, key('a'))!.version, undefined)
   })
 
-  it('hands out a head once a batch, and each superseded version', () => {
+  it('stages each head once per batch, and every superseded version', () => {
     const cache = new HeadCache(new HeadCacheBudget(1 << 20), 'x')
     const entry = filled(cache, 'a', 1)
     cache.write(entry, version(2), true)
@@ -54,7 +54,7 @@ describe('heads cache', () => {
     assert.deepEqual(sealed(cache, 2), { heads: [], history: [] })
   })
 
-  it('keeps no previous version that was collected', () => {
+  it('does not keep a previous version that was collected', () => {
     const cache = new HeadCache(new HeadCacheBudget(1 << 20), 'x')
     const entry = filled(cache, 'a', 1)
     cache.write(entry, version(2), false)
@@ -78,7 +78,7 @@ describe('heads cache', () => {
     assert.deepEqual([...cache.dirty()], [])
   })
 
-  it('never evicts what the engine does not have', () => {
+  it('never evicts a dirty entry', () => {
     const budget = new HeadCacheBudget(0)
     const cache = new HeadCache(budget, 'x')
     const entry = filled(cache, 'a')
@@ -87,27 +87,27 @@ describe('heads cache', () => {
     assert(cache.get(KEYSPACE, key('a')))
     sealed(cache, 1)
     budget.enforce()
-    assert(cache.get(KEYSPACE, key('a')), 'sealed is not written')
+    assert(cache.get(KEYSPACE, key('a')), 'a staged head is still dirty')
     cache.cleanUpTo(1)
     budget.enforce()
     assert.equal(cache.get(KEYSPACE, key('a')), undefined)
     assert.equal(budget.usedBytes, 0)
   })
 
-  it('keeps what is pinned until it has been used', () => {
+  it('keeps a pinned entry until it is unpinned', () => {
     const budget = new HeadCacheBudget(0)
     const cache = new HeadCache(budget, 'x')
     filled(cache, 'a', 1, true)
     budget.enforce()
     assert(cache.get(KEYSPACE, key('a')))
     cache.unpin()
-    // As once a second.
+    // The node does this once a second.
     budget.limitTo(1)
     budget.enforce()
     assert.equal(cache.get(KEYSPACE, key('a')), undefined)
   })
 
-  it('discards a fill that apply has overtaken', () => {
+  it('discards a fill for a key that apply has changed since', () => {
     const cache = new HeadCache(new HeadCacheBudget(1 << 20), 'x')
     const entry = filled(cache, 'a', 1)
     const began = cache.changeCounter
@@ -116,7 +116,7 @@ describe('heads cache', () => {
     assert.equal(cache.get(KEYSPACE, key('a'))!.version!.timestamp, 2)
   })
 
-  it('discards a fill that apply has overtaken, even if the change was written and evicted since', () => {
+  it('discards a stale fill even if the change has since been flushed and evicted', () => {
     const budget = new HeadCacheBudget(0)
     const cache = new HeadCache(budget, 'x')
     const entry = filled(cache, 'a', 1)
@@ -136,7 +136,7 @@ describe('heads cache', () => {
     assert.equal(cache.get(KEYSPACE, key('a'))!.version!.timestamp, 2)
   })
 
-  it('keeps no request in memory, for a small value or a large one', () => {
+  it('does not retain the request buffer of a small or a large value', () => {
     const cache = new HeadCache(new HeadCacheBudget(1 << 20), 'x')
     for (const size of [10, 5000]) {
       const request = Buffer.alloc(100_000, 'x')
@@ -148,7 +148,7 @@ describe('heads cache', () => {
     }
   })
 
-  it('knows when a version was superseded, also where its successor left no history', () => {
+  it('knows when a version was superseded, even if its successor left no history', () => {
     const cache = new HeadCache(new HeadCacheBudget(1 << 20), 'x')
     const entry = filled(cache, 'a', 10)
     cache.write(entry, version(20), true)
@@ -161,7 +161,7 @@ describe('heads cache', () => {
     assert.deepEqual(lives, [undefined, '10-20', '10-20', '30-40'])
   })
 
-  it('does not look at all of it again and again while nothing can go', () => {
+  it('does not rescan all entries repeatedly while none is evictable', () => {
     const budget = new HeadCacheBudget(1000)
     let looks = 0
     budget.join({ usedBytes: 2000, evict: () => looks++ })
@@ -188,7 +188,7 @@ describe('heads cache', () => {
     )
   })
 
-  it('keeps to its budget over several shards, and gives everything back', () => {
+  it('stays within a budget shared by several shards, and releases all of it', () => {
     const budget = new HeadCacheBudget(100_000)
     const caches = [new HeadCache(budget, 'x'), new HeadCache(budget, 'x')]
     for (let i = 0; i < 2000; i++) {
@@ -202,7 +202,7 @@ describe('heads cache', () => {
     assert.equal(budget.usedBytes, 0)
   })
 
-  it('spares what was touched lately', () => {
+  it('spares recently used entries', () => {
     const budget = new HeadCacheBudget(100_000)
     const cache = new HeadCache(budget, 'x')
     let lost = 0
@@ -217,7 +217,7 @@ describe('heads cache', () => {
     assert(lost < 5, `the hot key was evicted ${lost} times`)
   })
 
-  it('counts the bytes of what it holds, and of nothing else', () => {
+  it('accounts for exactly the bytes that it holds', () => {
     const budget = new HeadCacheBudget(1 << 20)
     const cache = new HeadCache(budget, 'x')
     const entry = filled(cache, 'a')

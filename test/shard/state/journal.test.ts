@@ -12,14 +12,17 @@ import { KEYSPACE, version } from '../replica.ts'
 
 const INCARNATION = 'x'
 
-/** A usual version. Its bytes are views of whatever it is read from, and differ from others'. */
+/**
+ * A simple version with a distinct byte value. When decoded, the value is a view of the source
+ * buffer.
+ */
 function usual(at: number, size = 2000): Version {
   return { ...version(at), value: { type: 'bytes', value: Buffer.alloc(size, `${at},`) } }
 }
 
 const packed = (of: Version) => packVersion(of, INCARNATION)
 
-/** All pages that are taken from now on. */
+/** Collects all pages that are taken from now on. */
 function pagesTaken(pages: JournalPages): ReadonlySet<unknown> {
   const used = new Set<unknown>()
   const take = pages.take.bind(pages)
@@ -31,7 +34,7 @@ function pagesTaken(pages: JournalPages): ReadonlySet<unknown> {
   return used
 }
 
-/** Keeps what it is handed. */
+/** Records the versions that are replayed to it. */
 class Key {
   readonly versions: string[] = []
 
@@ -40,8 +43,8 @@ class Key {
   }
 }
 
-describe('the journal of a shard', () => {
-  it('keeps its notes while another journal uses their pages, and gives those back', () => {
+describe('the version buffer of a shard', () => {
+  it('keeps its entries while another buffer shares their pages, and releases the pages', () => {
     const pages = new JournalPages(Infinity)
     const [slow, busy] = [new Journal(pages, INCARNATION), new Journal(pages, INCARNATION)]
     const key = new Key()
@@ -55,7 +58,7 @@ describe('the journal of a shard', () => {
     assert.deepEqual(key.versions, kept.map(packed))
   })
 
-  it('hands out versions that stay as they are when their page is used again', () => {
+  it('returns versions that stay intact when their page is reused', () => {
     const journal = new Journal(new JournalPages(Infinity), INCARNATION)
     const read = journal.versionOf(journal.note(new Key(), usual(1)))
     journal.replay()
@@ -63,7 +66,7 @@ describe('the journal of a shard', () => {
     assert.deepEqual(read.value, usual(1).value)
   })
 
-  it('is replayed in parts where a hot key makes very many notes', () => {
+  it('is replayed in parts if a hot key creates very many entries', () => {
     const journal = new Journal(new JournalPages(Infinity), INCARNATION)
     const key = new Key()
     let last = 0
@@ -80,14 +83,14 @@ describe('the journal of a shard', () => {
       journal.note(new Key(), usual(at))
       if (at % 100 === 0) journal.replay()
     }
-    assert.equal(used.size, 4, 'as many as a hundred notes fill')
+    assert.equal(used.size, 4, 'as many pages as a hundred entries fill')
   })
 })
 
 const KEYS = 4
 const aKey = fc.nat(KEYS - 1)
 const aKind = fc.constantFrom('usual', 'expiring', 'tombstone', 'large', 'over a collected one')
-/** With the small one the pages run out. Nothing is evicted, as the budget is never enforced. */
+/** The small budget runs out of pages. Nothing is evicted, because the budget is never enforced. */
 const aBudget = fc.constantFrom(0, Infinity)
 const aStep = fc.oneof(
   { weight: 12, arbitrary: fc.record({ write: aKey, kind: fc.constant('usual' as const) }) },
@@ -108,7 +111,7 @@ type Past = readonly [version: unknown, supersededAt: number]
 const pastOf = (rows: readonly DirtyHistory[] = []): Past[] =>
   rows.map((row) => [row.packed, timestampOf(row.successor)])
 
-/** A key in a cache, beside plain lists of what the cache must say of it. */
+/** A key in a cache, together with a simple model of what the cache must report for it. */
 class Twin {
   head: Version | undefined
   sealed: Past[] = []
@@ -146,8 +149,8 @@ class Twin {
   }
 }
 
-describe('a cache of heads with a journal', () => {
-  it('keeps few pages, though a slow shard leaves a note in each page of a busy one', () => {
+describe('a head cache with a version buffer', () => {
+  it('retains few pages even if a slow shard leaves an entry in each page of a busy one', () => {
     const budget = new HeadCacheBudget(2 ** 20)
     const [slow, busy] = [0, 1].map((index) => new Twin(new HeadCache(budget, INCARNATION), index))
     const used = pagesTaken(budget.pages)
@@ -165,7 +168,7 @@ describe('a cache of heads with a journal', () => {
     assert(budget.pages.hasRoom)
   })
 
-  it('keeps the order of versions across a split, if the child is sealed first', () => {
+  it('keeps the order of versions across a split if the child is staged first', () => {
     const twin = new Twin(new HeadCache(new HeadCacheBudget(Infinity), INCARNATION), 1)
     for (const at of [1, 2]) twin.write(usual(at), true)
     twin.cache = twin.cache.splitOff(1)
@@ -174,7 +177,7 @@ describe('a cache of heads with a journal', () => {
     assert.equal(twin.sealed.length, 2)
   })
 
-  it('says what plain lists say, whenever it is looked at, sealed, cleaned or split', () => {
+  it('matches a simple model whenever it is read, staged, cleaned up or split', () => {
     holds(
       fc.property(fc.array(aStep, { maxLength: 150, size: 'max' }), aBudget, (steps, bytes) => {
         const budget = new HeadCacheBudget(bytes)
@@ -207,16 +210,20 @@ describe('a cache of heads with a journal', () => {
         clean()
         assert(
           twins.every(({ unsealed }) => unsealed.length === 0),
-          'a version was not sealed',
+          'a version was not staged',
         )
-        assert.equal(budget.usedBytes, bytesOfHeads(twins), 'notes are counted as what they become')
+        assert.equal(
+          budget.usedBytes,
+          bytesOfHeads(twins),
+          'buffered versions are accounted at their size after replay',
+        )
       }),
       200,
     )
   })
 })
 
-/** What a new cache with the same heads counts. */
+/** The bytes that a new cache with the same heads accounts for. */
 function bytesOfHeads(twins: readonly Twin[]): number {
   const cache = new HeadCache(new HeadCacheBudget(Infinity), INCARNATION)
   for (const { entry, head } of twins) cache.fill(entry, head, 0, false)

@@ -30,7 +30,7 @@ class Fixture {
   readonly engine = new SyncEngine()
   private index = 0
 
-  /** All of one entry. */
+  /** Records all ids as one entry. */
   record(ids: readonly OperationId[], outcome = applied(), lowWater = 0, time = T0): void {
     this.index += 1
     for (const id of ids) this.table.record(this.index, id, lowWater, outcome, timestamp(time))
@@ -67,7 +67,7 @@ class Fixture {
 }
 
 describe('outcome table', () => {
-  it('answers what was recorded, over a restart too', () => {
+  it('returns the recorded outcome, also after a restart', () => {
     const fixture = new Fixture()
     fixture.record([operationId(1)])
     fixture.record([operationId(2)], committed)
@@ -81,7 +81,7 @@ describe('outcome table', () => {
     assert.deepEqual(found(), expected)
   })
 
-  it('writes one row an entry, with all its ids', () => {
+  it('writes one row per entry, with all its ids', () => {
     const fixture = new Fixture()
     fixture.record([operationId(1), operationId(2), operationId(3, T0 + SECOND, 'c2')])
     fixture.seal()
@@ -89,7 +89,7 @@ describe('outcome table', () => {
     assert.equal(fixture.markRows, 2)
   })
 
-  it('a record made and dropped before the engine writes it is never written', () => {
+  it('never writes a record that is dropped before the next batch', () => {
     const fixture = new Fixture()
     fixture.record([operationId(1)])
     fixture.record([operationId(2)], applied(), 2)
@@ -99,7 +99,7 @@ describe('outcome table', () => {
     assert.equal(batch.size, 2)
   })
 
-  it('a row goes when the last of its records goes', () => {
+  it('deletes a row when its last record is dropped', () => {
     const fixture = new Fixture()
     fixture.record([operationId(1), operationId(2)])
     fixture.seal()
@@ -113,7 +113,7 @@ describe('outcome table', () => {
     assert.equal(fixture.outcomeRows, 2)
   })
 
-  it('what was dropped does not come back with its row', () => {
+  it('does not resurrect a dropped record when its row is loaded', () => {
     const fixture = new Fixture()
     fixture.record([operationId(1), operationId(2)])
     fixture.seal()
@@ -138,7 +138,7 @@ describe('outcome table', () => {
     assert.equal(fixture.find(operationId(1), expiry + 1), undefined)
   })
 
-  it('sweeping gives memory and rows back, marks too', () => {
+  it('frees the memory and rows of records and marks when sweeping', () => {
     const fixture = new Fixture()
     for (let i = 0; i < 100; i++) fixture.record([operationId(i, T0 + SECOND, `c${i % 10}`)])
     fixture.seal()
@@ -159,7 +159,7 @@ describe('outcome table', () => {
     assert.equal(fixture.markRows, 0)
   })
 
-  it('a mark never falls while it counts, and a client that comes back later starts anew', () => {
+  it('never lowers a live mark, and resets the mark of a client that returns after it expired', () => {
     const fixture = new Fixture()
     const expiry = T0 + 5 * SECOND
     fixture.record([operationId(10, expiry)], applied(), 9)
@@ -172,13 +172,13 @@ describe('outcome table', () => {
     assert(fixture.table.isAnswered(operationId(1), timestamp(later)))
   })
 
-  it('a forgotten commit stays forgotten over a restart', () => {
+  it('a forgotten commit stays forgotten after a restart', () => {
     const fixture = new Fixture()
     const id = operationId(1, T0 + SECOND)
     fixture.record([id], committed)
     fixture.seal()
     fixture.reload(T0 + 2 * SECOND)
-    assert(fixture.find(id, T0 + 2 * SECOND), 'kept, as nobody has said that all applied it')
+    assert(fixture.find(id, T0 + 2 * SECOND), 'kept, because no forget has been applied')
     fixture.table.forget(id, timestamp(T0))
     assert(fixture.find(id, T0), 'kept, as the client may ask')
     fixture.seal()
@@ -189,7 +189,7 @@ describe('outcome table', () => {
     assert.equal(fixture.find(id, T0 + 2 * SECOND), undefined)
   })
 
-  it('names commits past their expiry whose forget did not come, over a restart too', () => {
+  it('lists expired commits that still await their forget, also after a restart', () => {
     const fixture = new Fixture()
     const [early, late, single] = [1, 2, 3].map((sequence) =>
       operationId(sequence, T0 + sequence * SECOND),
@@ -213,7 +213,7 @@ describe('outcome table', () => {
     assert.deepEqual(named(T0 + 9 * SECOND), [late])
   })
 
-  it('loading is what running would have been: same records, same marks, at any time', () => {
+  it('loads the same records and marks that a running table has, at any time', () => {
     const step = fc.record({
       sequence: fc.nat(20),
       client: fc.constantFrom('c1', 'c2'),

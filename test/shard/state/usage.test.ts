@@ -29,8 +29,8 @@ import {
 const MINUTE = 60 * SECOND
 const at = timestamp
 
-describe('counts by time', () => {
-  it('go when the GC point has passed all of their span, not sooner', () => {
+describe('timed counts', () => {
+  it('are subtracted when the GC point has passed their whole span, not sooner', () => {
     const counts = new TimedCounts()
     counts.add(at(T0), 10, at(0))
     counts.add(at(T0 + 10 * MINUTE), 5, at(0))
@@ -42,7 +42,7 @@ describe('counts by time', () => {
     assert.deepEqual([counts.count, counts.bytes], [0, 0])
   })
 
-  it('of what the GC point has passed already are none', () => {
+  it('ignore items that the GC point has already passed', () => {
     const counts = new TimedCounts()
     counts.add(at(T0), 10, at(T0 + 10 * MINUTE))
     assert.equal(counts.count, 0)
@@ -50,7 +50,7 @@ describe('counts by time', () => {
     assert.equal(counts.count, 0)
   })
 
-  it('lose exactly what is removed, however spans were joined, and stay small', () => {
+  it('subtract exactly what is removed, however spans were merged, and stay small', () => {
     const anyTime = fc.integer({ min: 0, max: 1000 }).map((minute) => at(T0 + minute * MINUTE))
     const anyStep = fc.oneof(
       fc.record({ add: anyTime, bytes: fc.nat(100) }),
@@ -89,7 +89,7 @@ describe('counts by time', () => {
   })
 })
 
-/** By looking at every row. */
+/** Computes the usage by scanning every row. */
 function recount(replica: TestReplica): KeyspaceUse {
   const { segment, descriptor } = replica.machine
   const size = ({ value }: Version): number => (value === undefined ? 0 : valueBytes(value))
@@ -105,7 +105,7 @@ function recount(replica: TestReplica): KeyspaceUse {
   }
   let historyBytes = 0
   for (const { key, value } of rowsOf('history')) {
-    // No key here has a zero byte to be escaped.
+    // No key here contains a zero byte that would be escaped.
     const keyBytes = key.length - HEAD_PREFIX_BYTES - HISTORY_SUFFIX_BYTES
     for (const { version } of decodeHistoryRow(value, descriptor.incarnation)) {
       historyBytes += keyBytes + size(version)
@@ -121,8 +121,8 @@ function usageOf(replica: TestReplica): KeyspaceUse | undefined {
   return [...replica.machine.usage()].find(({ keyspace }) => keyspace === KEYSPACE)
 }
 
-describe('what a keyspace has in a shard', () => {
-  it('is counted with every write: new keys, larger and smaller values, deletes', () => {
+describe('the usage of a keyspace in a shard', () => {
+  it('is updated by every write: new keys, larger and smaller values, deletes', () => {
     const shard = new TestShard()
     shard.one(write(operationId(1), put('abc', text('12345'))))
     const size = (value: string) => 3 + valueBytes(text(value))
@@ -150,7 +150,7 @@ describe('what a keyspace has in a shard', () => {
     assert.equal(usageOf(shard.replica)?.keys, 1)
   })
 
-  it('loses history, and values that expired, when the GC point has passed them', () => {
+  it('drops history and expired values when the GC point has passed them', () => {
     const shard = new TestShard()
     shard.one(write(operationId(1), put('k', 'old')))
     shard.one(write(operationId(2), put('k', 'new')))
@@ -165,7 +165,7 @@ describe('what a keyspace has in a shard', () => {
     assert.equal(usageOf(shard.replica)?.keys, 2)
   })
 
-  it('is what a count of all rows finds, on every replica, also after a restart', () => {
+  it('matches a count of all rows on every replica, also after a restart', () => {
     const name = fc.constantFrom('a', 'b', 'c', 'd')
     const anyWrite = fc.oneof(
       fc
