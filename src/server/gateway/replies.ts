@@ -3,6 +3,7 @@
  */
 import { refusalError, RingKvError, type ErrorCode } from '../../base/errors.ts'
 import type { CommandReply, ReadReply } from '../../shard/messages/request.ts'
+import { clientMessageOf } from '../../txn/stored-messages.ts'
 import type { Refusal } from '../../txn/types.ts'
 import type { RoutedResult } from '../routing/routed-request.ts'
 
@@ -30,7 +31,8 @@ export function expectReply<Kind extends Reply['kind']>(
 
 export function errorOfRefusal(refusal: Refusal): RingKvError {
   const { code, message, conflicts } = refusal
-  return refusalError(code, message, conflicts.length > 0 ? { conflicts } : undefined)
+  const details = conflicts.length > 0 ? { conflicts } : undefined
+  return refusalError(code, clientMessageOf(message), details)
 }
 
 function errorOfResult(result: Extract<RoutedResult, { kind: 'failed' }>): RingKvError {
