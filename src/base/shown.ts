@@ -1,3 +1,4 @@
+/** Safe formatting of untrusted values in error messages. */
 import { truncated } from './text.ts'
 
 /**

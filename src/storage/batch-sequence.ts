@@ -1,7 +1,7 @@
 /**
  * Decides which batches of the engine's write-ahead log may be replayed after a crash. That log is
  * never synced, so a power failure can lose any part of it and keep a later one. Each operation has
- * a sequence number, and replay must stop at the first number that is missing.
+ * a sequence number, and replay must stop at the first missing number.
  */
 export class BatchSequence {
   /** Sequence number of the first operation that is neither flushed nor accepted. */
@@ -12,7 +12,7 @@ export class BatchSequence {
     this.next = lastFlushed + 1
   }
 
-  /** Accepts the batch of `count` operations from `first` on, unless a gap precedes it. */
+  /** Accepts the batch of `count` operations starting at `first`, unless a gap precedes it. */
   accept(first: number, count: number): boolean {
     if (first > this.next) return false
     this.next = Math.max(this.next, first + count)

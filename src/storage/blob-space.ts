@@ -1,59 +1,75 @@
 /**
- * Gives back the space of dead values in RocksDB's blob files (docs/decisions/0048).
+ * Garbage collection of RocksDB's blob files, which reclaims the space of dead values.
  *
- * A blob file goes when none of its values lives. RocksDB can bring that about by itself: then
- * every compaction writes the values of the oldest files again, whether or not any of them is dead.
- * The more values a node had, the slower it took new ones. So that is switched off, and values are
- * moved only while a third of the database is dead ones, or while small files pile up.
+ * A blob file is deleted once none of its values is live. RocksDB's built-in blob GC achieves this
+ * by rewriting the values of the oldest files in every compaction, whether or not any of them is
+ * dead. That write amplification slows writes down as a node's data grows, so the built-in GC is
+ * disabled. Values are relocated only while a third of the database is garbage, or while small
+ * files accumulate.
  *
- * A *pass* compacts all tables, and moves the live values of the oldest blob files. It moves about
- * as many bytes as the tables have, and fewer if the disk has little room. It goes slice by slice,
- * because a compaction cannot be cancelled when the engine closes.
+ * A *pass* compacts all SSTables and relocates the live values of the oldest blob files. It moves
+ * about as many bytes as the SSTables contain, or fewer if disk space is short. It proceeds in
+ * key-range slices, because a compaction cannot be canceled when the engine closes.
  */
 
 export interface BlobFile {
-  /** Younger files have greater ones. */
+  /** The file number; newer files have higher numbers. */
   readonly number: number
   readonly bytes: number
 }
 
 export interface Sizes {
-  /** Bytes on disk: of tables, of blob files, and of the dead values in those. */
+  /** Bytes on disk of the SSTables, of the blob files, and of the dead values in the blob files. */
   readonly tables: number
   readonly blobs: number
   readonly dead: number
   readonly blobFiles: number
 }
 
-/** What this needs of the database. */
+/** The database operations that blob GC needs. */
 export interface BlobDatabase {
   sizes(): Promise<Sizes>
-  /** Oldest first. */
+  /** The blob files, oldest first. */
   files(): Promise<readonly BlobFile[]>
-  /** Of the disk. */
+  /** Free bytes on the database's disk. */
   freeBytes(): Promise<number>
-  /** Bytes of the tables in [gte, lt). */
+  /** Bytes of the SSTables in [gte, lt). */
   tableBytes(gte: Buffer, lt: Buffer): Promise<number>
-  /** Compacts [gte, lt), and moves its values out of this share of the files, the oldest. */
+  /**
+   * Compacts [gte, lt), and relocates its values out of the oldest `share` (0 to 1) of the blob
+   * files.
+   */
   moveValues(gte: Buffer, lt: Buffer, share: number): Promise<void>
 }
 
 const MIB = 2 ** 20
 const DEAD_SHARE_MAX = 1 / 3
-/** Less is not worth a pass. */
+/** Minimum bytes of garbage that justify a pass. */
 const DEAD_BYTES_MIN = 4 * MIB
-/** Each flush may leave a file. There may be so many, and one more for so many bytes. */
+/**
+ * Each flush may create a blob file. `FILES_SPARE` files are tolerated, plus one for every
+ * `BYTES_PER_FILE` of data.
+ */
 const FILES_SPARE = 1000
 const BYTES_PER_FILE = 4 * MIB
-/** Bytes of tables in a slice, and of blob files in a pass of few tables: some seconds of work. */
+/**
+ * SSTable bytes per slice, and blob bytes per pass when the SSTables are smaller: a few seconds of
+ * work.
+ */
 const STEP_BYTES = 256 * MIB
-/** A pass takes at most this share of the disk's room. A compaction without room stalls writes. */
+/**
+ * Maximum fraction of the free disk space that a pass may use. A compaction that runs out of space
+ * stalls writes.
+ */
 const ROOM_SHARE = 1 / 3
-/** Slices are cut by so many first bytes of keys. */
+/** Length in bytes of the key prefixes that serve as slice boundaries. */
 const CUT_BYTES = 16
 const KEYS_END = 1n << BigInt(8 * CUT_BYTES)
 
-/** Makes passes while they pay and have room, until each blob file has had its turn. */
+/**
+ * Runs passes while they are worthwhile and disk space allows, until every blob file has been
+ * covered once.
+ */
 export async function freeBlobSpace(database: BlobDatabase): Promise<void> {
   let newest: number | undefined
   for (let done = -1; done < (newest ?? Infinity);) {
@@ -75,12 +91,12 @@ function isWasteful({ tables, blobs, dead, blobFiles }: Sizes): boolean {
   return dead >= Math.max(DEAD_BYTES_MIN, all * DEAD_SHARE_MAX)
 }
 
-/** The number of the youngest file of a pass of so many bytes; undefined = none fits. */
+/** The number of the newest file in a pass that may move `bytes`; undefined if no file fits. */
 function lastToMove(files: readonly BlobFile[], bytes: number): number | undefined {
   let sum = 0
   const fitting = files.findIndex((file) => (sum += file.bytes) > bytes)
-  // A compaction goes level by level. When one level has freed the files, the next takes as many
-  // again.
+  // A compaction proceeds level by level. Once one level has freed the selected files, the next
+  // level selects as many again, so select only half.
   const count = fitting < 0 ? files.length : Math.ceil(fitting / 2)
   return files[count - 1]?.number
 }
@@ -97,7 +113,10 @@ async function pass(database: BlobDatabase, last: number): Promise<void> {
   }
 }
 
-/** Where the tables have a step's bytes behind `start`, or the end of all keys. */
+/**
+ * Finds the key at which the SSTables after `start` reach `STEP_BYTES`, or the end of the key
+ * space.
+ */
 async function sliceEnd(database: BlobDatabase, start: bigint): Promise<bigint> {
   let [low, high] = [start, KEYS_END]
   while (high - low > 1n) {
@@ -108,7 +127,7 @@ async function sliceEnd(database: BlobDatabase, start: bigint): Promise<bigint> 
   return high
 }
 
-/** Both ends of all keys are empty. */
+/** Both ends of the key space are represented by an empty key. */
 function keyAt(place: bigint): Buffer {
   if (place === 0n || place === KEYS_END) return Buffer.alloc(0)
   return Buffer.from(place.toString(16).padStart(2 * CUT_BYTES, '0'), 'hex')

@@ -1,6 +1,6 @@
 /**
- * `contacts.json` in the data directory: where the other nodes were. It only says where to look
- * first, so a file that is missing or damaged is as good as an empty one.
+ * Reads and writes `contacts.json`, the node's persisted address book. It is only a hint for
+ * finding peers, so a missing or corrupt file is treated as empty.
  */
 import { type Contacts, NO_CONTACTS } from '../base/contacts.ts'
 import { nodeId } from '../base/ids.ts'

@@ -1,16 +1,17 @@
 /**
- * A node's data directory (docs/design/03-storage.md): `node.json` names the node that it belongs
- * to, `LOCK` the process that uses it, `raft/` holds the Raft log and `kv/` the engine.
+ * A node's data directory. `node.json` identifies the node that owns it, `LOCK` names the process
+ * that is using it, `raft/` contains the Raft log, and `kv/` the storage engine.
  *
  * Only one process may use the directory. Node.js has no file locks, but RocksDB takes one on
- * `kv/LOCK`, which the system releases when the process dies. So the engine is opened first, and
- * everything else happens under its lock. Our own `LOCK` only holds the process id, for the error
- * message.
+ * `kv/LOCK`, which the operating system releases when the process dies. The engine is therefore
+ * opened first, and everything else happens under its lock. The top-level `LOCK` only records the
+ * process id for the error message.
  *
- * `node.json` is written last when a directory is made. From then on the log and the engine must
- * exist. A node that has lost its votes, or rows that its log no longer holds, must not go on under
- * its old identity. A new directory has a random id of its own before it belongs to a node of a
- * cluster: under this id it asks to join, and gets the same node id however often it asks.
+ * `node.json` is written last when a directory is created. From then on the log and the engine must
+ * exist: a node that has lost its votes, or rows that its log no longer covers, must not continue
+ * under its old identity. A new directory gets a random id before it belongs to a cluster. The node
+ * sends this id in its join request, which makes joining idempotent: every retry yields the same
+ * node id.
  */
 import { assert } from '../base/assert.ts'
 import { FatalError } from '../base/errors.ts'
@@ -34,7 +35,7 @@ import type { RaftLog } from './raft-log.ts'
 
 /** The newest format of `node.json`. */
 export const DIRECTORY_FORMAT = 3
-/** Has no version of the cluster: that of a cluster which has the first one. */
+/** The format without a cluster version, used while the cluster is at version 1. */
 const FORMAT_WITHOUT_VERSION = 2
 /** Written by RingKV 0.1.0, which took the initial members from the configuration at each start. */
 const FORMAT_WITHOUT_MEMBERS = 1
@@ -49,7 +50,7 @@ const RAFT_DIRECTORY = 'raft'
 const ENGINE_DIRECTORY = 'kv'
 
 const RESTORE_OR_REBUILD =
-  'restore it, or let the machine join as a new node, by --join on an empty directory'
+  'restore it, or start kvd with --join on an empty directory to join as a new node'
 
 /** The node that the directory belongs to. */
 export interface NodeIdentity {
@@ -57,7 +58,7 @@ export interface NodeIdentity {
   readonly nodeId: NodeId
 }
 
-/** What a founding node needs to begin its cluster, even after a restart. */
+/** The settings that an initial member needs to bootstrap its cluster, even after a restart. */
 export interface Founding {
   readonly members: readonly { readonly node: number; readonly address: string }[]
   readonly replicas: number
@@ -65,7 +66,10 @@ export interface Founding {
 }
 
 export interface Membership extends NodeIdentity {
-  /** Undefined for a node that joined later. */
+  /**
+   * The bootstrap settings; undefined for a node that joined later. The name is a key of
+   * `node.json`.
+   */
   readonly founding: Founding | undefined
 }
 
@@ -75,64 +79,72 @@ interface Stored {
   readonly directoryId: string
   readonly bootCounter: number
   readonly membership: Membership | undefined
-  /** Of the cluster, as the node last heard of it. */
+  /** The latest cluster version known to this node. */
   readonly clusterVersion: KeptVersion
 }
 
 export interface DataDirectoryOptions {
   readonly fileSystem: FileSystem
   readonly path: string
-  /** What the configuration says of the directory's node. */
+  /** The identity that the configuration expects the directory to have. */
   readonly expected: { readonly [Field in keyof NodeIdentity]: NodeIdentity[Field] | undefined }
-  /** The initial members in the configuration, if any: a directory of format 1 lacks them. */
+  /**
+   * The bootstrap settings from the configuration, if any. A directory of format 1 does not store
+   * them.
+   */
   readonly founding?: Founding | undefined
-  /** What this software speaks. */
+  /** The cluster versions that this software supports. */
   readonly release: Release
-  /** Makes the random id of a new directory. */
+  /** Generates the random id of a new directory. */
   readonly newDirectoryId: () => string
   /** Written into `LOCK`, for error messages. */
   readonly processId: number
   /**
-   * Opens the engine in this directory and takes its lock. It may make a new engine only if
-   * `create`.
+   * Opens the engine at `path` and takes its lock. May create a new engine only if `create` is
+   * true.
    */
   readonly openEngine: (path: string, create: boolean) => Promise<Engine>
-  /** Opens the log in this directory, which exists; it may make a new log only if `create`. */
+  /**
+   * Opens the log in the existing directory `path`. May create a new log only if `create` is true.
+   */
   readonly openLog: (path: string, create: boolean) => Promise<RaftLog>
 }
 
 export interface DataDirectory {
-  /** The node and the cluster that it belongs to; undefined = to none yet. */
+  /**
+   * The node and cluster that own the directory; undefined until the node has bootstrapped or
+   * joined.
+   */
   readonly membership: Membership | undefined
   /**
-   * Random id that is made with the directory. It changes when a disk was wiped, so a node cannot
-   * go on as if it had its old data.
+   * A random id generated with the directory. It changes when the disk is wiped, so a node cannot
+   * continue as if it still had its data.
    */
   readonly directoryId: string
-  /** Rises with every start of the node; 1 at the first. */
+  /** Incremented at every start of the node, beginning with 1. */
   readonly bootCounter: number
   readonly engine: Engine
   readonly raftLog: RaftLog
-  /** Where the other nodes are, as it was last kept. */
+  /** The most recently saved peer addresses. */
   readonly contacts: Contacts
-  /** Makes it belong to this node, durably. Only for a directory that belongs to none. */
+  /** Durably assigns the directory to this node. The directory must be unassigned. */
   belongTo(membership: Membership): Promise<void>
-  /** Keeps the contacts, durably. One call at a time. Rejects with a `FatalError`. */
+  /** Durably saves the peer addresses. Calls must not overlap. Rejects with a `FatalError`. */
   keepContacts(contacts: Contacts): Promise<void>
   /**
-   * Keeps the version of the cluster, durably, unless a newer one is kept: from then on only
-   * software that speaks it opens the directory. A call that failed may be repeated.
+   * Durably saves the cluster version, unless a newer one is stored. From then on, only software
+   * that supports it can open the directory. A failed call may be retried.
    */
   keepVersion(version: KeptVersion): Promise<void>
-  /** Closes the log, then the engine and with it the lock. */
+  /** Closes the log, then the engine, which releases the lock. */
   close(): Promise<void>
 }
 
 /**
- * Opens the directory, or makes it. Throws `FatalError`: `data-directory-unusable` (not writable,
- * or parts are missing), `data-directory-foreign` (another node's or cluster's),
- * `data-directory-locked`, `format-unsupported`, `version-refused` (its cluster needs other
- * software), and the errors of the log and the engine.
+ * Opens or creates the directory. Throws `FatalError`: `data-directory-unusable` (not writable, or
+ * parts are missing), `data-directory-foreign` (owned by another node or cluster),
+ * `data-directory-locked`, `format-unsupported`, `version-refused` (its cluster version needs
+ * different software), and the errors of the log and the engine.
  */
 export async function openDataDirectory(options: DataDirectoryOptions): Promise<DataDirectory> {
   const { fileSystem, path } = options
@@ -174,7 +186,7 @@ export async function openDataDirectory(options: DataDirectoryOptions): Promise<
         return contacts
       },
       async belongTo(joined) {
-        assert(membership === undefined, `${path} belongs to a node already`)
+        assert(membership === undefined, `${path} already belongs to a node`)
         membership = joined
         await write()
       },
@@ -185,7 +197,7 @@ export async function openDataDirectory(options: DataDirectoryOptions): Promise<
       keepVersion(version) {
         if (isClosed) return keeping
         if (version.number > clusterVersion.number) clusterVersion = version
-        // One write at a time; the last one has the newest version.
+        // Writes are serialized, and each stores the newest version.
         const kept = keeping.then(async () => {
           const { number } = clusterVersion
           if (number === keptVersion) return
@@ -208,7 +220,7 @@ export async function openDataDirectory(options: DataDirectoryOptions): Promise<
   }
 }
 
-/** Whether a node has its data there. */
+/** Whether `path` contains a node's data. */
 export async function isDataDirectory(fileSystem: FileSystem, path: string): Promise<boolean> {
   return fileSystem.exists(joinPath(path, IDENTITY_FILE))
 }
@@ -235,7 +247,7 @@ async function openLog(options: DataDirectoryOptions, create: boolean): Promise<
   if (!create || used === undefined) return raftLog
   await raftLog.close()
   throw unusable(
-    `${joinPath(options.path, IDENTITY_FILE)} is missing beside a Raft log in use: ${RESTORE_OR_REBUILD}`,
+    `${joinPath(options.path, IDENTITY_FILE)} is missing, but the Raft log contains data: ${RESTORE_OR_REBUILD}`,
   )
 }
 
@@ -259,16 +271,17 @@ function parseStored(file: string, text: string, configured: Founding | undefine
   try {
     fields = JSON.parse(text) as Record<string, unknown> | null
   } catch {
-    // It is as bad as `null`, which is JSON too.
+    // Invalid JSON is reported below, like a literal `null`.
   }
-  if (fields === null) throw unusable(`${file} has no JSON object: ${RESTORE_OR_REBUILD}`)
+  if (fields === null)
+    throw unusable(`${file} does not contain a JSON object: ${RESTORE_OR_REBUILD}`)
   const { formatVersion, clusterId, nodeId: id, directoryId, bootCounter } = fields
   if (!FORMATS.includes(formatVersion)) {
     const { software } = fields
     const writer = typeof software === 'string' ? `RingKV ${software}, which` : 'the version that'
     throw new FatalError(
       'format-unsupported',
-      `${file} has format ${String(formatVersion)}, this program knows ${DIRECTORY_FORMAT}: ` +
+      `${file} has format ${String(formatVersion)}, but this software supports up to ${DIRECTORY_FORMAT}: ` +
         `run ${writer} wrote it, or a newer one`,
     )
   }
@@ -283,7 +296,7 @@ function parseStored(file: string, text: string, configured: Founding | undefine
   if (lacksMembers && configured === undefined) {
     throw new FatalError(
       'bad-configuration',
-      `${file} was written by RingKV 0.1.0: start this node once with the --members and --node-id that it had there`,
+      `${file} was written by RingKV 0.1.0: start this node once with the --members and --node-id that it used with that version`,
     )
   }
   const founding = lacksMembers ? configured : (fields['founding'] as Founding | undefined)
@@ -299,7 +312,7 @@ function isPositive(value: unknown): value is number {
 function writeStored(fileSystem: FileSystem, path: string, stored: Stored): Promise<void> {
   const { directoryId, bootCounter, membership, clusterVersion } = stored
   const { number, software } = clusterVersion
-  // Older software may run here again as long as the cluster has the first version.
+  // Keep the old format while the cluster is at version 1, so that the node can be downgraded.
   const version =
     number === FIRST_VERSION.number
       ? { formatVersion: FORMAT_WITHOUT_VERSION }
@@ -334,7 +347,9 @@ function checkIdentity(
   )
 }
 
-/** Nothing is touched by software that cannot take part in the cluster of this data. */
+/**
+ * Rejects software that does not support the stored cluster version, before it modifies anything.
+ */
 function checkVersion(path: string, found: KeptVersion | undefined, release: Release): void {
   const problem = found && rangeProblem(release.speaks, found)
   if (problem !== undefined) throw new FatalError('version-refused', `${path}: ${problem}`)

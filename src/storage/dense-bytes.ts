@@ -1,20 +1,23 @@
 /**
- * Memory for many small byte strings that live for about as long as their neighbours. A view of a
- * network frame, or of Node's pool of small buffers, keeps the whole frame or pool alive: a cache
- * of such views held more than three times the bytes that it counted. Here the strings of one
- * holder are copied side by side into its own slabs, and whole slabs are counted.
+ * A slab allocator for many small byte strings with similar lifetimes. A view into a network frame,
+ * or into Node's pool of small buffers, keeps the whole frame or pool alive, so a cache of such
+ * views can retain more than three times the bytes that it accounts for. This allocator copies the
+ * strings contiguously into its own slabs, and accounts for whole slabs.
  *
- * A slab counts until its last string is given back. It is never filled a second time, because a
- * reader may still hold a view of a string that was given back.
+ * A slab counts until its last string is released. It is never reused, because a reader may still
+ * hold a view of a released string.
  */
 import { assert } from '../base/assert.ts'
 
-/** A string longer than a slab divided by this gets memory of its own, so that little is wasted. */
+/**
+ * A string longer than the slab size divided by this gets a dedicated buffer, which limits wasted
+ * space.
+ */
 const ALONE_PART = 4
 
 export interface Slab {
   readonly bytes: Uint8Array
-  /** Strings that have not been given back. */
+  /** Number of strings in the slab that have not been released. */
   held: number
 }
 
@@ -35,18 +38,18 @@ export class DenseBytes {
   private filled = 0
   private used = 0
 
-  /** `slabBytes`: the size of one slab, at least 1. */
+  /** `slabBytes` is the size of one slab, at least 1. */
   constructor(slabBytes: number) {
     assert(slabBytes >= 1, () => `slabs of ${slabBytes} bytes`)
     this.slabBytes = slabBytes
   }
 
-  /** Bytes of all slabs that hold strings, and of the one that is being filled. */
+  /** Bytes of all slabs that contain live strings, including the one that is being filled. */
   get usedBytes(): number {
     return this.used
   }
 
-  /** Copies `data`. Call `giveBack` with the slab when the copy is no longer needed. */
+  /** Copies `data`. Call `release` with the slab when the copy is no longer needed. */
   copy(data: Uint8Array): DenseCopy {
     const { length } = data
     if (length * ALONE_PART > this.slabBytes) return this.alone(data)
@@ -61,7 +64,7 @@ export class DenseBytes {
   }
 
   giveBack(slab: Slab): void {
-    assert(slab.held > 0, 'a slab is given back too often')
+    assert(slab.held > 0, 'slab released more often than it was used')
     slab.held--
     if (slab.held === 0 && slab !== this.open) this.used -= slab.bytes.byteLength
   }

@@ -1,4 +1,4 @@
-/** Repeats a call that has failed because the process or the system had no free file descriptor. */
+/** Retries a call that failed because the process or the system ran out of file descriptors. */
 import type { Scheduler } from '../base/clock.ts'
 import { errorCodeOf } from './file-system.ts'
 
@@ -6,7 +6,7 @@ const RETRY_MS = 100
 /** A shortage that lasts longer is not transient, and the caller gets the error. */
 export const RETRY_FOR_MS = 60_000
 
-/** `call` must have no effect when it fails in this way. `waiting` runs before each pause. */
+/** `call` must have no effect when it fails this way. `waiting` is called before each pause. */
 export async function withDescriptorRetry<Result>(
   call: () => Promise<Result>,
   scheduler: Pick<Scheduler, 'after'>,
@@ -23,7 +23,7 @@ export async function withDescriptorRetry<Result>(
   }
 }
 
-/** RocksDB gives only the system's text, and its binding may put that into the cause. */
+/** RocksDB reports only the system's error text, which its binding may put in the cause. */
 function isOutOfDescriptors(error: unknown): boolean {
   if (!(error instanceof Error)) return false
   const code = errorCodeOf(error)

@@ -1,27 +1,27 @@
 /**
- * The ordered key-value engine that holds the rows of the state machines (docs/design/03-storage.md
- * "Key-value engine"). Two implementations, RocksDB and a memory twin for simulation, pass one
- * suite (test/storage/engine-suite.ts).
+ * The storage engine interface: an ordered key-value store for the rows of the state machines. Its
+ * two implementations, RocksDB and an in-memory engine for simulation, pass the same test suite
+ * (test/storage/engine-suite.ts).
  *
- * The contract, for both:
- * - Keys sort by their bytes. Byte strings that a caller passes in must stay unchanged until the
- *   call settles. Those that it gets back are its own and outlive the engine.
- * - A batch is atomic. Once a write has resolved, every later read of this process sees it. But it
- *   is *not* durable; only the Raft log is. `flush` makes every write durable that resolved before
- *   `flush` was called. After any crash a prefix of the batches survives, at least up to the last
- *   `flush` that resolved.
+ * The contract:
+ * - Keys sort bytewise. Buffers that a caller passes in must stay unchanged until the call settles.
+ *   Returned buffers belong to the caller and outlive the engine.
+ * - A batch is atomic. Once a write has resolved, every later read in this process sees it, but it
+ *   is *not* durable; only the Raft log is. `flush` makes durable every write that resolved before
+ *   the call. After any crash a prefix of the batches survives, at least up to the last `flush`
+ *   that resolved.
  * - All calls may overlap. Two overlapping writes are applied in either order, so a caller that
- *   needs an order must wait for one write before it makes the next.
- * - On a full disk `write` and `flush` wait until there is space, and `compact` gives up.
- *   Reads go on.
- * - Any other failure of the environment rejects with `FatalError('engine-failed')`, and so does
- *   every call after it; a call after `close` rejects with `RingKvError('SHUTTING_DOWN')`.
+ *   needs an order must wait for one write before issuing the next.
+ * - On a full disk, `write` and `flush` wait until there is space, `compact` gives up, and reads
+ *   continue.
+ * - Any other I/O failure rejects with `FatalError('engine-failed')`, and so does every later call.
+ *   A call after `close` rejects with `RingKvError('SHUTTING_DOWN')`.
  */
 import type { WriteBatch } from './write-batch.ts'
 
 /**
- * Values of at least this size go into blob files, so that compaction need not copy them
- * (docs/design/03-storage.md).
+ * Values of at least this many bytes are stored in blob files, so that compaction does not have to
+ * copy them.
  */
 export const BLOB_MIN_BYTES = 4096
 
@@ -34,7 +34,7 @@ export interface Row {
 export interface ScanRange {
   readonly gte: Buffer
   readonly lt: Buffer
-  /** From the greatest key down. */
+  /** Scans in descending key order. */
   readonly reverse?: boolean | undefined
   /** Limit for the number of rows; none if undefined. */
   readonly limit?: number | undefined
@@ -44,62 +44,62 @@ export interface ScanRange {
    */
   readonly maxBytes?: number | undefined
   /**
-   * A hint: whether the caller will look at the value of this row. If not, the row still comes, but
-   * may have another value that is cheaper to read.
+   * A hint: whether the caller needs the value of this row. If not, the row is still returned, but
+   * possibly with a different value that is cheaper to read.
    */
   readonly needsValue?: ((key: Buffer) => boolean) | undefined
 }
 
 /** The reads that the engine and its snapshots offer. */
 export interface EngineReader {
-  /** `undefined`: no such row. */
+  /** Resolves to undefined if the row does not exist. */
   get(key: Buffer): Promise<Buffer | undefined>
-  /** Returns the values in the order of the keys, with one trip to the thread pool. */
+  /** Returns the values in the order of the keys, using one round trip to the thread pool. */
   multiGet(keys: readonly Buffer[]): Promise<(Buffer | undefined)[]>
   /**
-   * One page of a range, in order. The range is exhausted when the page holds fewer rows than
-   * `limit` and fewer bytes than `maxBytes`; otherwise `rangeAfter` names the rest. Opening a scan
-   * is expensive: never use it for point reads.
+   * Returns one page of a range, in order. The range is exhausted when the page has fewer rows than
+   * `limit` and fewer bytes than `maxBytes`; otherwise `rangeAfter` gives the remainder. Opening a
+   * scan is expensive: never use it for point reads.
    */
   iterate(range: ScanRange): Promise<Row[]>
 }
 
-/** A frozen view. It keeps compaction from dropping superseded rows, so close it soon. */
+/**
+ * A point-in-time view. It prevents compaction from dropping superseded rows, so close it promptly.
+ */
 export interface EngineSnapshot extends EngineReader {
-  /** Reads that have begun still finish. Safe to call twice. */
+  /** Reads in flight still complete. Idempotent. */
   close(): Promise<void>
 }
 
 export interface Engine extends EngineReader {
   /**
-   * Applies the batch atomically. The batch must not be changed until the promise settles, and not
-   * be used again.
+   * Applies the batch atomically. The batch must not be modified until the promise settles, and
+   * must not be reused.
    */
   write(batch: WriteBatch): Promise<void>
-  /** Takes a snapshot at once. It holds every write that has resolved. */
+  /** Takes a snapshot synchronously. It contains every write that has resolved. */
   snapshot(): EngineSnapshot
   /** Makes all writes durable that resolved before this call. */
   flush(): Promise<void>
   /**
-   * Bytes on disk and in memory of the rows in [gte, lt): an estimate, for balancing and split
-   * points. Values in blob files are left out of it.
+   * Estimates the bytes on disk and in memory of the rows in [gte, lt), for balancing and split
+   * points. Values in blob files are not included.
    */
   approximateSize(gte: Buffer, lt: Buffer): Promise<number>
   /**
-   * Frees the space of deleted rows in [gte, lt), except of rows that a snapshot can see. The
-   * engine does that by itself only where enough is written. Reads and writes go on during the
-   * call, and `close` waits for it.
+   * Reclaims the space of deleted rows in [gte, lt), except rows visible to a snapshot. The engine
+   * does this automatically only in ranges that receive enough writes. Reads and writes continue
+   * during the call, and `close` waits for it.
    */
   compact(gte: Buffer, lt: Buffer): Promise<void>
-  /** The engine's own statistic of that name, as text; `undefined` if it has none. */
+  /** Returns the named engine statistic as text, or undefined if there is none. */
   property(name: string): Promise<string | undefined>
-  /**
-   * Refuses new calls, waits for those in flight, and releases files and locks. Safe to call twice.
-   */
+  /** Rejects new calls, waits for those in flight, and releases files and locks. Idempotent. */
   close(): Promise<void>
 }
 
-/** The rest of `range` after a page whose last row is `last`. */
+/** The remainder of `range` after a page whose last row is `last`. */
 function rangeAfter(range: ScanRange, last: Row): ScanRange {
   if (range.reverse === true) return { ...range, lt: last.key }
   return { ...range, gte: Buffer.concat([last.key, Buffer.alloc(1)]) }

@@ -1,7 +1,7 @@
 /**
- * The term and the place on disk of every live entry of a shard, in memory. A node may hold
- * millions of entries and thousands of shards. So an entry takes only twelve bytes in a typed array
- * (file generation, offset, data bytes), and each run of equal terms a pair of numbers.
+ * The in-memory index of a shard's live log entries: the term and disk location of each. A node may
+ * have millions of entries in thousands of shards, so an entry takes only twelve bytes in a typed
+ * array (file generation, offset, data length), and terms are run-length encoded.
  */
 import { assert } from '../base/assert.ts'
 
@@ -12,7 +12,7 @@ const DATA_BYTES = 2
 const INITIAL_CAPACITY = 4
 const NOTHING = new Uint32Array(0)
 
-/** Holds the entries from `before + 1` to `last`. */
+/** Indexes the entries from `before + 1` to `last`. */
 export class EntryIndex {
   private cells = NOTHING
   /** Row of the first live entry. */
@@ -42,7 +42,7 @@ export class EntryIndex {
     return this.dataBytes
   }
 
-  /** Adds the entry after the last one. `generation` must not fall. */
+  /** Appends an entry. `generation` must not decrease. */
   push(term: number, generation: number, offset: number, dataBytes: number): void {
     if ((this.head + this.count + 1) * COLUMNS > this.cells.length) this.makeRoom()
     const cell = (this.head + this.count) * COLUMNS
@@ -76,7 +76,7 @@ export class EntryIndex {
     return this.cell(index, DATA_BYTES)
   }
 
-  /** Forgets the entries after `lastKept`. */
+  /** Removes the entries after `lastKept`. */
   truncateTo(lastKept: number): void {
     assert(
       lastKept >= this.before,
@@ -92,7 +92,7 @@ export class EntryIndex {
     }
   }
 
-  /** Forgets the entries up to `index`, at most all of them. */
+  /** Removes the entries up to `index`, which may be beyond the last one. */
   compactTo(index: number): void {
     const count = Math.min(index - this.before, this.count)
     for (let i = 1; i <= count; i++) this.dataBytes -= this.dataBytesAt(this.before + i)
@@ -108,7 +108,7 @@ export class EntryIndex {
     if (this.count === 0) this.resetTo(this.before)
   }
 
-  /** Forgets all entries; the next one will be `before + 1`. */
+  /** Removes all entries; the next one will be `before + 1`. */
   resetTo(before: number): void {
     this.cells = NOTHING
     this.head = 0

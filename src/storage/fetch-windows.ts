@@ -1,7 +1,7 @@
 /**
- * Limits the memory for entries fetched from disk, for all shards together. A window holds the
- * fetched entries of one shard. The oldest window is dropped first. The newest one always stays, so
- * that the shard that asked for it finds it.
+ * Bounds the memory of log entries fetched from disk, across all shards. Each shard has at most one
+ * window of fetched entries. The oldest window is evicted first. The newest is never evicted, so
+ * the shard that requested it is sure to find it.
  */
 import type { Entry } from '../raft/messages.ts'
 import { cachedBytes } from './tail-cache.ts'
@@ -20,7 +20,10 @@ export class FetchWindows {
     this.maxBytes = maxBytes
   }
 
-  /** `owner` now holds these entries, instead of any earlier ones. */
+  /**
+   * Records that `owner`'s window now consists of these entries, and evicts older windows if
+   * necessary.
+   */
   keep(owner: WindowOwner, entries: readonly Entry[]): void {
     this.forget(owner)
     let size = 0
@@ -33,7 +36,7 @@ export class FetchWindows {
     }
   }
 
-  /** `owner` holds nothing any more. */
+  /** Records that `owner` has dropped its window. */
   forget(owner: WindowOwner): void {
     this.bytes -= this.owners.get(owner) ?? 0
     this.owners.delete(owner)

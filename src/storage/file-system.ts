@@ -1,43 +1,44 @@
 /**
- * The few file operations that the log and the data directory need, as an interface, so that a
- * simulated disk can take their place. Failures reject with an `Error` that has the system's `code`
- * (`ENOSPC`, `EIO`, `ENOENT` …). Callers turn it into a `FatalError` with a text that says what to
- * do.
+ * The file system interface used by the log and the data directory, so that the simulator can
+ * substitute its own disk. Failures reject with an `Error` that has the system's `code` (`ENOSPC`,
+ * `EIO`, `ENOENT` …). Callers convert it to a `FatalError` with an actionable message.
  *
- * Durability, for every implementation:
- * - data written through a file that was opened with `dataSync` is durable when `write` resolves;
- * - other data, and a file's size, are durable when `sync` of the file has resolved;
- * - names (created, renamed, removed files) are durable when `syncDirectory` of their directory has
- *   resolved. After a crash anything else may exist wholly, in part or not at all.
+ * Every implementation guarantees:
+ * - data written to a file opened with `dataSync` is durable when `write` resolves;
+ * - other data, and a file's size, are durable when the file's `sync` resolves;
+ * - directory entries (created, renamed and removed files) are durable when `syncDirectory`
+ *   resolves.
+ *
+ * After a crash, anything else may have survived completely, partially or not at all.
  */
 export interface OpenOptions {
-  /** Makes the file if it is missing. */
+  /** Creates the file if it does not exist. */
   readonly create?: boolean
-  /** O_DSYNC: one `write` is one durable write, in one trip to the thread pool. */
+  /** Opens with O_DSYNC, so that a durable write takes one round trip to the thread pool. */
   readonly dataSync?: boolean
 }
 
 export interface File {
   readonly path: string
   /**
-   * Writes all of `bytes` at `position`, or rejects; then a part of them may have been written. The
+   * Writes all of `bytes` at `position`. After a rejection, some of them may have been written. The
    * bytes must not change until the call settles. A file may have only one write in flight.
    */
   write(bytes: Uint8Array, position: number): Promise<void>
   /**
-   * Fills `into` with the bytes from `position` on. Returns their number, which is smaller than
-   * `into` only at the end of the file.
+   * Reads into `into` from `position`. Returns the number of bytes read, which is less than the
+   * length of `into` only at the end of the file.
    */
   read(into: Uint8Array, position: number): Promise<number>
   /** Current size in bytes. */
   size(): Promise<number>
   /**
-   * Adds `bytes` zeros at the end, so that the disk really allocates their space. Not durable
-   * before `sync`. After a failure a part of them may have been added.
+   * Appends `bytes` zeros, which forces the disk to allocate the space. Not durable before `sync`.
+   * After a failure, some of them may have been appended.
    */
   addZeros(bytes: number): Promise<void>
   sync(): Promise<void>
-  /** The file must have no call in flight. Safe to call twice. */
+  /** The file must have no call in flight. Idempotent. */
   close(): Promise<void>
 }
 
@@ -48,7 +49,7 @@ export interface FileSystem {
   unlink(path: string): Promise<void>
   /** Names in a directory, ascending, without `.` and `..`. */
   list(directory: string): Promise<string[]>
-  /** Makes the directory and its parents if they are missing. */
+  /** Creates the directory and any missing parents. */
   makeDirectory(path: string): Promise<void>
   syncDirectory(path: string): Promise<void>
   /** Whether there is a file or directory of that name. */
@@ -72,8 +73,8 @@ export function isDiskFull(error: unknown): boolean {
 export const FULL_DISK_RETRY_MS = 1000
 
 /**
- * Repeats `writeSome`, which acts like write(2), until all bytes are written. On a nearly full disk
- * a write takes what fits and returns that count; only the next one fails with `ENOSPC`.
+ * Repeats `writeSome`, which behaves like write(2), until all bytes are written. On a nearly full
+ * disk a write is short; only the next one fails with `ENOSPC`.
  */
 export function writeFully(
   writeSome: (bytes: Uint8Array, position: number) => Promise<number>,
@@ -120,8 +121,9 @@ export async function readSmallFile(
 }
 
 /**
- * Replaces a small file by `content`, durably: after a crash at any point the file has either the
- * old content or the new. Uses a second file whose name has `.new` at the end.
+ * Atomically and durably replaces a small file with `content`: after a crash at any point, the file
+ * has either the old or the new content. Writes a temporary file with the suffix `.new` and renames
+ * it.
  */
 export async function replaceSmallFile(
   fileSystem: FileSystem,

@@ -1,7 +1,7 @@
 /**
- * Reads entries back from the log's files: for a follower that is behind the tail cache, after a
- * restart, and when the tail of a shard has to move. It checks the checksum of every entry. A
- * damaged entry is fatal (`log-corrupt`), because it may have been acknowledged.
+ * Reads entries back from the write-ahead log files: for a follower that is behind the tail cache,
+ * after a restart, and when a shard's log is relocated. Every entry's checksum is verified. A
+ * corrupt entry is fatal (`log-corrupt`), because it may have been acknowledged.
  */
 import { assert } from '../base/assert.ts'
 import { ByteReader, MalformedBytes } from '../base/bytes.ts'
@@ -13,10 +13,13 @@ import { logCorrupt } from './log-errors.ts'
 import type { WalFile } from './wal-files.ts'
 import { encodedEntryBytes, readEntry } from './wal-records.ts'
 
-/** Size of the part of a file whose entries are read together, with the bytes between them. */
+/**
+ * Maximum bytes of one file read. Nearby entries are read together, including the bytes between
+ * them.
+ */
 const READ_BYTES_MAX = 1024 * 1024
 
-/** The entries that one read of one file brings. */
+/** One file read, and the entries that it covers. */
 interface ReadPlan {
   readonly generation: number
   readonly from: number
@@ -29,8 +32,8 @@ interface ReadPlan {
 export class LogReader {
   private readonly fileOf: (generation: number) => WalFile
   /**
-   * By file generation: the number of reads in flight, and the callback of `unread` that waits for
-   * their end.
+   * By file generation: the number of reads in flight, and the `waitForReads` callback that waits
+   * for them.
    */
   private readonly readers = new Map<number, number>()
   private readonly waiting = new Map<number, () => void>()
@@ -39,7 +42,7 @@ export class LogReader {
     this.fileOf = fileOf
   }
 
-  /** Reads the entries [low, high). `index` must hold all of them at the time of the call. */
+  /** Reads the entries [low, high). `index` must contain all of them at the time of the call. */
   async read(
     shard: ShardId,
     replica: ReplicaId,
@@ -132,7 +135,7 @@ async function readPlan(
   } catch (error) {
     throw logCorrupt(file.path, plan.from, `it cannot be read: ${fileErrorText(error)}`)
   }
-  if (count < bytes.length) throw logCorrupt(file.path, plan.from + count, 'the file ends there')
+  if (count < bytes.length) throw logCorrupt(file.path, plan.from + count, 'unexpected end of file')
   // If other bytes make up most of the buffer, copy the entries, so that they do not keep all of it
   // in memory.
   const sparse = plan.usefulBytes * 2 < bytes.length

@@ -1,20 +1,20 @@
 /**
- * Frees files of the log, always the oldest first (docs/design/03-storage.md "Space").
+ * Garbage collection of write-ahead log files, always oldest first.
  *
- * Before a file is freed, all records in it that still count must be durable in a newer file. Hard
- * states, log starts, removal records and unflushed snapshot marks are always written again. The
- * whole log of a shard is written again only if
+ * Before a file is freed, every live record in it must be durable in a newer file. Hard states, log
+ * starts, removal records and unflushed snapshot marks are always rewritten. A shard's entries are
+ * relocated, by rewriting its whole log, only if all of the following hold:
  *
- * - it is small, and no append to it is in flight,
- * - the files take more than half of the budget,
- * - the full files are more than twice as large as all live entries. Otherwise logs that nearly
- *   fill the budget would be written again without end, because a round over all files frees only
- *   the dead bytes.
+ * - The log is small and has no append in flight.
+ * - The files take more than half of the budget.
+ * - The full files are more than twice as large as all live entries. Otherwise logs that nearly
+ *   fill the budget would be rewritten endlessly, because a pass over all files frees only the dead
+ *   bytes.
  *
- * A shard with many live entries in the file keeps the file until it compacts its log. When the
- * budget is exceeded, the server makes the shards with the largest logs compact.
+ * A shard with many live entries in a file pins it until the shard compacts its log. When the
+ * budget is exceeded, the server forces the shards with the largest logs to compact.
  *
- * The frame with the rewritten records also says that the file is free, so that recovery knows
+ * The frame with the rewritten records also records that the file is free, so that recovery knows
  * which files may be missing.
  */
 import { assert } from '../base/assert.ts'
@@ -28,11 +28,11 @@ import type { Wal } from './wal.ts'
 import { pagesOf } from './wal-format.ts'
 import { writeFilesFreed } from './wal-records.ts'
 
-/** A log with more data than this is not written again. */
+/** Maximum bytes of entry data in a log that is relocated. */
 const MOVED_BYTES_MAX = 256 * 1024
-/** Nor is a log that is larger than a normal file divided by this. */
+/** A relocated log must also be no larger than the normal file size divided by this. */
 const MOVED_FILE_PARTS = 8
-/** Logs are written again only while the full files are larger than all live logs times this. */
+/** Logs are relocated only while the full files exceed the size of all live logs by this factor. */
 const LIVE_PARTS_MAX = 2
 
 export interface ReclaimOptions {
@@ -57,8 +57,8 @@ export class LogReclaim {
   }
 
   /**
-   * Checks in the background whether a file can be freed. To be called after any change that may
-   * allow it.
+   * Checks in the background whether a file can be freed. Call it after any change that may allow
+   * that.
    */
   kick(): void {
     this.wanted = true
@@ -76,7 +76,7 @@ export class LogReclaim {
     )
   }
 
-  /** Frees no further files. Resolves when the work in progress is done. */
+  /** Stops freeing files. Resolves when the work in progress is done. */
   async stop(): Promise<void> {
     this.stopped = true
     await this.running
@@ -119,7 +119,7 @@ export class LogReclaim {
     return logs
   }
 
-  /** Whether the files take enough space, and would shrink enough, to write logs again. */
+  /** Whether the files take enough space, and would shrink enough, to justify relocating logs. */
   private movingPays(): boolean {
     const { wal, maxBytes, shards } = this.options
     if (wal.totalBytes <= maxBytes / 2) return false
@@ -138,8 +138,8 @@ export class LogReclaim {
   }
 
   /**
-   * Writes a shard's whole log again. Returns false if the log is in use: a busy shard with a small
-   * log will compact soon.
+   * Relocates a shard's whole log to the current file. Returns false if the log is in use: a busy
+   * shard with a small log will compact soon anyway.
    */
   private async move(log: ShardLog): Promise<boolean> {
     for (let low = log.firstIndex(); low <= log.lastIndex();) {
@@ -187,8 +187,8 @@ export class LogReclaim {
   }
 
   /**
-   * Encodes at once. `durable` is called with the frame's place when the frame is durable, in the
-   * order of all frames.
+   * Encodes synchronously. `durable` is called with the frame's location once it is durable, in
+   * frame order.
    */
   private write(
     encode: (writer: ByteWriter) => void,

@@ -1,13 +1,13 @@
 /**
- * Rebuilds the shards' logs from the records of all frames, in order.
+ * Rebuilds the shards' logs by replaying the records of all write-ahead log frames in order.
  *
- * Old files may have been freed, and with them the first records of a shard. The records in them
- * that still counted were written again later (docs/design/03-storage.md "Space"). So during replay
- * a log may be in a state that it never had. Its entries may come before its start record. Or the
- * entries after a start record may be missing, because they were compacted or replaced later.
- * Replay therefore keeps two things apart: the newest start record, and one unbroken run of
- * entries. At the end the run must begin right after the start. A gap in the run, a start that
- * falls, or a log without a start means that records are missing.
+ * Old files may have been freed, and with them a shard's first records; those that were still live
+ * were rewritten later in the log. During replay a log may therefore pass through states that it
+ * never had. Its entries may precede its start record, or the entries after a start record may be
+ * missing because they were later compacted or replaced. Replay therefore tracks two things
+ * separately: the newest start record, and one contiguous run of entries. At the end the run must
+ * begin immediately after the start. A gap in the run, a start that moves backward, or a log
+ * without a start means that records are missing.
  */
 import { type ByteReader, MalformedBytes } from '../base/bytes.ts'
 import type { ReplicaId, ShardId } from '../base/ids.ts'
@@ -30,10 +30,7 @@ class ReplayedShard {
   smallestAcceptable = NO_REPLICA
   /** The newest start record. */
   start: LogPosition | undefined
-  /**
-   * The run of entries; `undefined` if there is none. The start of this log is the index before the
-   * run.
-   */
+  /** The contiguous run of entries, if any. This log's start is the index before the run. */
   run: ShardLog | undefined
   hardState: HardState | undefined
   mark: SnapshotMark | undefined
@@ -69,10 +66,7 @@ export class LogReplay implements RecordVisitor {
     readRecords(records, this)
   }
 
-  /**
-   * Returns the shards as all records together describe them. Throws `MalformedBytes` if records
-   * are missing.
-   */
+  /** Returns the final state of all shards. Throws `MalformedBytes` if records are missing. */
   finish(): Map<ShardId, ShardRecords> {
     const result = new Map<ShardId, ShardRecords>()
     for (const [shard, found] of this.shards) {
@@ -87,7 +81,9 @@ export class LogReplay implements RecordVisitor {
   entry(shard: ShardId, replica: ReplicaId, entry: Entry, offset: number): void {
     const found = this.replicaOf(shard, replica)
     if (entry.index <= (found.start?.index ?? 0)) {
-      throw new MalformedBytes(`entry ${entry.index} of shard ${shard} before the start of its log`)
+      throw new MalformedBytes(
+        `entry ${entry.index} of shard ${shard} precedes the start of its log`,
+      )
     }
     found.run ??= this.makeLog(shard, found, { index: entry.index - 1, term: UNKNOWN_TERM })
     if (entry.index !== found.run.lastIndex() + 1) {
@@ -107,7 +103,7 @@ export class LogReplay implements RecordVisitor {
     const found = this.replicaOf(shard, replica)
     if (position.index < (found.start?.index ?? 0)) {
       throw new MalformedBytes(
-        `the start of the log of shard ${shard} falls from ${found.start!.index} to ${position.index}`,
+        `the start of the log of shard ${shard} moves backward from ${found.start!.index} to ${position.index}`,
       )
     }
     found.start = position
@@ -129,8 +125,8 @@ export class LogReplay implements RecordVisitor {
   snapshotMark(shard: ShardId, replica: ReplicaId, mark: SnapshotMark): void {
     const found = this.replicaOf(shard, replica)
     found.mark = mark
-    // A rewritten mark may be older than the log's start, which a later record names. Ignore its
-    // position then.
+    // A rewritten mark may be older than the log start that another record has set. In that case,
+    // ignore its position.
     if (found.start === undefined || mark.index > found.start.index) {
       this.logStart(shard, replica, { index: mark.index, term: mark.term })
     }
@@ -140,7 +136,7 @@ export class LogReplay implements RecordVisitor {
     const found = this.shardOf(shard)
     found.removalFile = this.generation
     if (smallestAcceptable < found.smallestAcceptable) {
-      throw new MalformedBytes(`removed replicas of shard ${shard} come back`)
+      throw new MalformedBytes(`the minimum replica id of shard ${shard} moves backward`)
     }
     found.smallestAcceptable = smallestAcceptable
     if (found.replica < smallestAcceptable) found.forgetReplica()

@@ -1,7 +1,7 @@
 /**
- * `FileSystem` over Node's file system calls. `write` and `read`, which the log calls most, use the
- * callback functions on a bare descriptor. So each takes one trip to the thread pool, without the
- * promises of a `FileHandle`.
+ * The `FileSystem` implementation for Node.js. `write` and `read`, the log's hot path, use the
+ * callback API on a raw descriptor, so each takes one round trip to the thread pool without the
+ * promise overhead of a `FileHandle`.
  */
 import { close, constants, fstat, fsync, open, read, write } from 'node:fs'
 import { access, mkdir, readdir, rename, statfs, unlink } from 'node:fs/promises'

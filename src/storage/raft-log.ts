@@ -1,17 +1,16 @@
 /**
- * The node's Raft log: the logs of all its shards on one write-ahead log (docs/design/03-storage.md
- * "Raft log").
+ * The node's Raft log store: the logs of all its shards, multiplexed onto one write-ahead log with
+ * group commit.
  *
- * - An `append` is durable when its promise resolves. After a crash all of its items are there, or
- *   none. Calls become durable in the order in which they were made. Those made while a write is in
- *   flight share the next write. Call it once per turn of the event loop, with everything that the
- *   turn produced.
- * - A `ShardLog` shows only what is durable: it changes just before the promise of the append
+ * - An `append` is atomic, and durable when its promise resolves. Calls become durable in call
+ *   order, and those made while a write is in flight share the next write. Call it once per
+ *   event-loop turn, with everything that the turn produced.
+ * - A `ShardLog` exposes only durable state: it is updated just before the append's promise
  *   resolves.
- * - After a failed write there is no other: this append and all later calls reject with
- *   `FatalError('log-write-failed')`. Failures outside a call (freeing files, reading back damaged
- *   entries) go to `onFatal`. After either the process must stop.
- * - The data of entries are kept by reference and must never change.
+ * - A failed write is final: that append and all later calls reject with
+ *   `FatalError('log-write-failed')`. Background failures (freeing files, reading corrupt entries)
+ *   are reported to `onFatal`. In either case the process must stop.
+ * - Entry data is kept by reference and must never be modified.
  */
 import { assert } from '../base/assert.ts'
 import { MalformedBytes } from '../base/bytes.ts'
@@ -35,24 +34,24 @@ import { beginningOf, recoverWal, type FrameReplay, type RecoveredEnd } from './
 import type { LogPosition, SnapshotMark } from './wal-records.ts'
 
 const NO_OWNER: LogOwner = { snapshotOf: () => 'fetching', entriesFetched: () => undefined }
-/** Entries fetched from disk may take as much memory as the cache, divided by this. */
+/** Entries fetched from disk may use the cache size divided by this. */
 const WINDOWS_PART = 4
 
 export interface RaftLogOptions {
   readonly fileSystem: FileSystem
   readonly scheduler: Scheduler
-  /** For the salt of a new log; from the operating system in production. */
+  /** Generates the salt of a new log. In production it is backed by the operating system. */
   readonly random: Random
   /** Directory of the log; must exist. */
   readonly directory: string
   /**
-   * Whether a new log may be made if there is none. If not, `open` throws
+   * Whether to create the log if there is none. If false, `open` throws
    * `FatalError('data-directory-unusable')`.
    */
   readonly createIfMissing: boolean
   /**
-   * Size of a file, a multiple of 4096; production 64 MiB, tests smaller. A larger append gets a
-   * file of its own.
+   * Size of a file in bytes, a multiple of 4096: 64 MiB in production, smaller in tests. A larger
+   * append gets a dedicated file.
    */
   readonly fileBytes: number
   /** `raft.log.max-bytes`: budget for all files. */
@@ -64,7 +63,7 @@ export interface RaftLogOptions {
 
 export interface LogStart extends LogPosition {
   readonly replica: ReplicaId
-  /** The log of an earlier replica ends in the same write, as by `drop`. */
+  /** If true, the same write removes the previous replica's log, as `drop` would. */
   readonly replaces?: boolean
 }
 
@@ -76,7 +75,7 @@ export interface LogItem {
   readonly shard: ShardId
   /** Starts a new log. Must come before all other items of this replica. */
   readonly start?: LogStart | undefined
-  /** An installed snapshot replaces all entries. Needs `hardState` beside it. */
+  /** An installed snapshot, which replaces all entries. Requires `hardState`. */
   readonly snapshotMark?: SnapshotMark | undefined
   /**
    * Consecutive entries. They replace the log's entries from the first one's index on, which must
@@ -86,7 +85,7 @@ export interface LogItem {
   readonly hardState?: HardState | undefined
 }
 
-/** A shard whose entries take space. */
+/** The log space that one shard uses. */
 export interface Laggard {
   readonly shard: ShardId
   /** Bytes of its entries' data. */
@@ -95,7 +94,7 @@ export interface Laggard {
   readonly pinsOldest: boolean
 }
 
-/** A change of the shard's log that an append makes once it is durable. */
+/** A change to a shard's log that is applied once its append is durable. */
 interface Effect {
   readonly item: LogItem
   readonly records: ShardRecords
@@ -111,8 +110,8 @@ export class RaftLog {
   private readonly reclaim: LogReclaim
 
   /**
-   * Opens or makes the log. Throws `FatalError`: `log-corrupt` if something durable is missing or
-   * damaged, `log-write-failed`, `format-unsupported`, `data-directory-unusable`.
+   * Opens or creates the log. Throws `FatalError`: `log-corrupt` if durable data is missing or
+   * damaged, `log-write-failed`, `format-unsupported`, or `data-directory-unusable`.
    */
   static async open(options: RaftLogOptions): Promise<RaftLog> {
     const files = new WalFiles(options)
@@ -154,7 +153,7 @@ export class RaftLog {
     const end = await recover((records, file) => replay.replay(records, file))
     const [oldest] = found
     if (oldest!.generation > replay.freedThrough + 1) {
-      throw logCorrupt(oldest!.path, 0, 'files before it are missing')
+      throw logCorrupt(oldest!.path, 0, 'earlier log files are missing')
     }
     let shards: Map<ShardId, ShardRecords>
     try {
@@ -181,7 +180,7 @@ export class RaftLog {
     this.reclaim = new LogReclaim({ ...options, wal, shards, reader: context.reader })
   }
 
-  /** Call once, before replicas use the log. */
+  /** Sets the owner's callbacks. Call it once, before replicas use the log. */
   ownedBy(owner: LogOwner): void {
     this.context.owner = owner
   }
@@ -191,7 +190,7 @@ export class RaftLog {
     this.context.cache.limitTo(share)
   }
 
-  /** The log of a shard that has one. */
+  /** Returns the shard's log, which must exist. */
   shard(shard: ShardId): ShardLog {
     const log = this.findShard(shard)
     assert(log !== undefined, () => `no log of shard ${shard}`)
@@ -209,8 +208,8 @@ export class RaftLog {
   }
 
   /**
-   * Replicas of the shard with ids below this one have been removed from this node for good; 0 if
-   * none was.
+   * The lowest replica id of the shard that this node still accepts. Lower ids have been
+   * permanently removed; 0 if none has.
    */
   smallestAcceptable(shard: ShardId): ReplicaId {
     return this.shards.get(shard)?.smallestAcceptable ?? NO_REPLICA
@@ -243,9 +242,9 @@ export class RaftLog {
   }
 
   /**
-   * Removes the shard's log, and refuses replicas of the shard below `smallestAcceptable` for ever.
-   * Works without a log, too. The removal is durable when the promise resolves. The next item of
-   * the shard must have a new `start`.
+   * Removes the shard's log, if any, and permanently rejects its replicas with ids below
+   * `minReplicaId`. The removal is durable when the promise resolves. The shard's next item must
+   * have a new `start`.
    */
   drop(shard: ShardId, smallestAcceptable: ReplicaId): Promise<void> {
     return new Promise((resolve, reject) => {
@@ -267,8 +266,8 @@ export class RaftLog {
   }
 
   /**
-   * Forgets the entries up to `index`, which must be durably applied. That writes nothing, so after
-   * a restart the log may begin earlier again.
+   * Discards the entries up to `index`, which must be durably applied. This writes nothing, so
+   * after a restart the log may start earlier again.
    */
   compact(shard: ShardId, index: number): void {
     const log = this.shard(shard)
@@ -283,8 +282,8 @@ export class RaftLog {
   }
 
   /**
-   * Forgets the mark of the snapshot at `index`. The engine has flushed the snapshot's `meta`, so
-   * the mark is no longer needed.
+   * Discards the mark of the snapshot at `index`, which is no longer needed once the engine has
+   * flushed the snapshot's `meta` row.
    */
   forgetSnapshotMark(shard: ShardId, index: number): void {
     const log = this.shard(shard)
@@ -299,7 +298,7 @@ export class RaftLog {
     return this.findShard(shard)?.liveBytes() ?? 0
   }
 
-  /** Number of durable frames ever written. It never falls, not even over a restart. */
+  /** Total number of durable frames ever written. It never decreases, even across restarts. */
   get durableFrames(): number {
     return this.wal.durableFrames
   }
@@ -308,7 +307,10 @@ export class RaftLog {
     return this.options.directory
   }
 
-  /** The error to throw when the owner finds that something durable is missing at the log's end. */
+  /**
+   * Creates the error to throw when the owner detects that durable data is missing from the end of
+   * the log.
+   */
   damaged(what: string): FatalError {
     const { path, offset } = this.wal.end
     return logCorrupt(path, offset, what)
@@ -325,7 +327,7 @@ export class RaftLog {
   }
 
   /**
-   * The shards with the most bytes, largest first. They have to compact when the budget is
+   * The shards with the largest logs, largest first. They have to compact when the budget is
    * exceeded.
    */
   largestLaggards(count: number): Laggard[] {
@@ -340,7 +342,7 @@ export class RaftLog {
     return laggards.sort((a, b) => b.liveBytes - a.liveBytes).slice(0, count)
   }
 
-  /** Writes what was appended, then closes the files. No method may be called afterwards. */
+  /** Writes all pending appends, then closes the files. No method may be called afterwards. */
   async close(): Promise<void> {
     await this.reclaim.stop()
     for (const { generation } of this.wal.liveFiles) await this.context.reader.unread(generation)
@@ -350,7 +352,7 @@ export class RaftLog {
   private fileOf(generation: number): WalFile {
     const files = this.wal.liveFiles
     const file = files[generation - files[0]!.generation]
-    assert(file?.generation === generation, () => `log file ${generation} is not there`)
+    assert(file?.generation === generation, () => `log file ${generation} is not open`)
     return file
   }
 
@@ -411,7 +413,7 @@ function encodeItem(
 function logMissing(directory: string): FatalError {
   return new FatalError(
     'data-directory-unusable',
-    `the Raft log in ${directory} is gone: the node must not go on without its votes. Start it on ` +
+    `the Raft log in ${directory} is missing: the node must not continue without its votes. Start it on ` +
       'an empty directory with --join (without --node-id and --members), and remove its old id',
   )
 }

@@ -1,4 +1,7 @@
-/** What the RocksDB engine does with calls that fail, find the disk full, or come too late. */
+/**
+ * Error handling and shutdown for calls into RocksDB: failures are sticky, a full disk is retried,
+ * and calls after `close` are rejected.
+ */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { FatalError, RingKvError } from '../base/errors.ts'
 import { FULL_DISK_RETRY_MS, isDiskFull } from './file-system.ts'
@@ -10,7 +13,7 @@ export function messageOf(error: unknown): string {
 }
 
 /**
- * Counts the calls in flight of the engine and its snapshots, and refuses calls after a failure or
+ * Counts the in-flight calls of the engine and its snapshots, and rejects calls after a failure or
  * `close`.
  */
 export class CallGate {
@@ -25,7 +28,7 @@ export class CallGate {
     try {
       return await call()
     } catch (error) {
-      // RocksDB rejects writes while the disk is full, and resumes by itself. Reads go on.
+      // RocksDB rejects writes while the disk is full and resumes automatically. Reads continue.
       if (isDiskFull(error)) throw error
       this.failure ??= new FatalError('engine-failed', `RocksDB ${name}: ${messageOf(error)}`, {
         cause: error,
@@ -37,7 +40,7 @@ export class CallGate {
     }
   }
 
-  /** As `run`, but repeats the call while the disk is full, until the engine closes. */
+  /** Like `run`, but retries the call while the disk is full, until the engine closes. */
   async runWithSpace(name: string, call: () => Promise<void>): Promise<void> {
     for (;;) {
       try {
@@ -55,7 +58,7 @@ export class CallGate {
     if (this.closing) throw new RingKvError('SHUTTING_DOWN', 'the storage engine is closed')
   }
 
-  /** Refuses new calls; resolves when none is in flight. */
+  /** Rejects new calls, and resolves when none is in flight. */
   async shut(): Promise<void> {
     this.closing = true
     if (this.inFlight === 0) return

@@ -1,4 +1,7 @@
-/** Manual compactions of RocksDB: of a range of deleted rows, and for blob-space.ts. */
+/**
+ * Manual RocksDB compactions, for ranges of deleted rows and for blob garbage collection
+ * (blob-gc.ts).
+ */
 import { readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import RocksDB, { type CompactOptions } from 'rocksdb-native'
@@ -6,14 +9,15 @@ import type { BlobDatabase, BlobFile } from './blob-space.ts'
 import { nodeFileSystem } from './node-files.ts'
 import type { CallGate } from './rocks-call-gate.ts'
 
-/** Allowance for table files that a compaction reads although they reach beyond its range. */
+/** Allowance for SSTables that a compaction reads in full although they extend beyond its range. */
 const COMPACTION_OVERLAP_BYTES = 256 * 2 ** 20
-/** Allowance for the write buffers, for which RocksDB keeps space free during a compaction. */
+/** Allowance for the memtables, for which RocksDB reserves disk space during a compaction. */
 const COMPACTION_SPARE_BYTES = 256 * 2 ** 20
 
 /**
- * The binding's public method takes a `Buffer` in the place of the end for its options, and
- * compacts up to the last key. test/storage/rocks-engine.test.ts fails when `_state` changes.
+ * Uses the binding's private `_state`, because its public method mistakes a `Buffer` end key for
+ * the options and compacts up to the last key. test/storage/rocks-engine.test.ts fails if `_state`
+ * changes.
  */
 export async function compactRange(
   database: RocksDB,
@@ -28,8 +32,8 @@ export async function compactRange(
 
 /**
  * Once RocksDB has run out of space, it rejects a compaction whose input is larger than the free
- * space. That status has no message, and the binding crashes the process on it. So after any
- * background error, a range is compacted only if its input certainly fits.
+ * space. That status has no message, and the binding crashes the process on it. After any
+ * background error, a range is therefore compacted only if its input is certain to fit.
  */
 async function mayCompact(database: RocksDB, gte: Buffer, lt: Buffer): Promise<boolean> {
   const figure = async (name: string): Promise<number> =>
@@ -37,7 +41,7 @@ async function mayCompact(database: RocksDB, gte: Buffer, lt: Buffer): Promise<b
   if ((await figure('background-errors')) === 0) return true
   const all = await figure('live-sst-files-size')
   const inRange = lt.length === 0 ? all : await database.approximateSize(gte, lt)
-  // Twice, because a background compaction may have reserved as much.
+  // Doubled, because a background compaction may have reserved the same amount.
   const input = 2 * Math.min(all, inRange + COMPACTION_OVERLAP_BYTES)
   return (await nodeFileSystem.freeBytes(database.path)) >= input + COMPACTION_SPARE_BYTES
 }

@@ -1,16 +1,17 @@
 /**
- * The engine over RocksDB, through the binding rocksdb-native. Every call runs on libuv's thread
- * pool, so a slow read or a write stall does not delay Raft heartbeats. There is one column family,
- * because a batch of this binding cannot span several. The first byte of a key names its table.
+ * The `Engine` implementation for RocksDB, using the rocksdb-native binding. Every call runs on
+ * libuv's thread pool, so a slow read or a write stall does not delay Raft heartbeats. There is one
+ * column family, because a batch of this binding cannot span several. The first byte of a key
+ * identifies its logical table.
  *
- * These facts were checked with the real binding. Values come in array buffers of their own and
- * outlive the database. `flush` returns after the table, blob and manifest files have been fsynced,
- * and a write alone is not fsynced, as the engine contract says. `close` waits for calls in flight,
- * but fails calls that come during it with a plain error. So this class counts its own calls, and
- * closes when they are done.
+ * The implementation relies on the following behavior of the binding. Values are returned in their
+ * own array buffers and outlive the database. `flush` returns after the SSTable, blob and manifest
+ * files have been fsynced, while a write alone is not fsynced, which matches the engine contract.
+ * `close` waits for calls in flight, but fails calls that arrive during it with a generic error, so
+ * this class counts its own calls and closes once they are done.
  *
- * Memory is bounded: block cache 32 MiB (RocksDB's default; the binding cannot set it), index and
- * filter blocks inside it, and two write buffers.
+ * Memory is bounded by a 32 MiB block cache (RocksDB's default, which the binding cannot change),
+ * which includes index and filter blocks, and two memtables.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import RocksDB from 'rocksdb-native'
@@ -32,16 +33,22 @@ const WRITE_BUFFER_BYTES = 16 * MIB
 const WRITE_BUFFERS_MAX = 2
 const BACKGROUND_JOBS_MAX = 2
 const OPEN_FILES_MAX = 512
-/** No row has this key, because every key begins with its table. */
+/** No row has this key, because every key starts with a table byte. */
 const UNUSED_KEY = Buffer.alloc(0)
 /**
- * Rows that a scan reads per trip to the thread pool. With more, large values would take memory
+ * Rows that a scan reads per round trip to the thread pool. With more, large values would be loaded
  * only to be dropped because of `maxBytes`.
  */
 const ROWS_PER_TRIP = 32
-/** A trip with so many keys takes no more: several threads keep a disk busier than one. */
+/**
+ * Number of keys at which a read batch is submitted. Several threads utilize a disk better than
+ * one.
+ */
 const KEYS_PER_TRIP = 64
-/** A batch with more rows lets the event loop have a turn before it goes to the binding. */
+/**
+ * A write batch with more rows than this yields to the event loop before it is passed to the
+ * binding.
+ */
 const ROWS_AT_ONCE = 256
 
 interface RocksEngineOptions {
@@ -49,9 +56,9 @@ interface RocksEngineOptions {
   readonly path: string
   /** If false, a missing database is an error. */
   readonly createIfMissing: boolean
-  /** Size of one write buffer, 16 MiB if undefined. There are at most two. */
+  /** Size of one memtable in bytes, 16 MiB if undefined. There are at most two. */
   readonly writeBufferBytes?: number
-  /** Table and blob files that RocksDB keeps open, 512 if undefined. */
+  /** Maximum number of SSTable and blob files that RocksDB keeps open, 512 if undefined. */
   readonly openFilesMax?: number
 }
 
@@ -91,12 +98,12 @@ async function openDatabase(options: RocksEngineOptions): Promise<RocksDB> {
     enableBlobFiles: true,
     minBlobSize: BLOB_MIN_BYTES,
     blobFileSize: BLOB_FILE_BYTES,
-    // See blob-space.ts.
+    // Replaced by blob-gc.ts.
     enableBlobGarbageCollection: false,
     writeBufferSize: options.writeBufferBytes ?? WRITE_BUFFER_BYTES,
     maxWriteBufferNumber: WRITE_BUFFERS_MAX,
-    // By default the binding pins all index and filter blocks. With much data they would outgrow
-    // the block cache.
+    // By default the binding pins all index and filter blocks, which would outgrow the block cache
+    // on a large database.
     topLevelIndexPinningTier: pinningTier.FLUSHED_AND_SIMILAR,
     partitionPinningTier: pinningTier.NONE,
     unpartitionedPinningTier: pinningTier.FLUSHED_AND_SIMILAR,
@@ -107,8 +114,8 @@ async function openDatabase(options: RocksEngineOptions): Promise<RocksDB> {
 
 function openError(path: string, error: unknown): FatalError {
   const text = messageOf(error)
-  // RocksDB has no error code for a lock that is taken, only a text: "While lock file: …/LOCK:
-  // Resource temporarily unavailable", or "lock hold by current process" within one process.
+  // RocksDB has no error code for a held lock, only a text: "While lock file: …/LOCK: Resource
+  // temporarily unavailable", or "lock hold by current process" within one process.
   if (/\block\b.*\/LOCK:/i.test(text)) {
     return new FatalError(
       'data-directory-locked',
@@ -122,8 +129,9 @@ function openError(path: string, error: unknown): FatalError {
 }
 
 /**
- * Lets gets share a trip to the thread pool, which costs as much as five keys. A trip leaves when
- * the present callback is over: the requests of one frame have all asked by then.
+ * Batches concurrent gets into one round trip to the thread pool, which costs as much as reading
+ * five keys. The batch is submitted in a microtask, by which time all requests of one network frame
+ * have added their keys.
  */
 class SharedTrips {
   private readonly database: RocksDB
@@ -202,8 +210,8 @@ function collectRows(database: RocksDB, range: ScanRange): Promise<Row[]> {
       lt: range.lt,
       reverse: range.reverse ?? false,
       limit,
-      // One more than the limit, so that the trip that reaches the limit also sees the end of the
-      // scan.
+      // One more than the limit, so that the round trip that reaches the limit also sees the end of
+      // the scan.
       capacity: Math.min(limit + 1, ROWS_PER_TRIP),
     })
     iterator.on('data', (row) => {
@@ -233,7 +241,7 @@ class RocksEngine extends RocksReader implements Engine {
   write(batch: WriteBatch): Promise<void> {
     return this.gate.runWithSpace('write', async () => {
       if (batch.size === 0) return
-      // The binding needs as long to take the rows as the caller has just needed to make them.
+      // Passing the rows to the binding takes as long as building them did, so yield in between.
       if (batch.size > ROWS_AT_ONCE) await nextTurn()
       const native = this.database.write({ capacity: batch.size, autoDestroy: true })
       batch.forEach({
@@ -277,12 +285,12 @@ class RocksEngine extends RocksReader implements Engine {
       if (isDiskFull(error)) return
       throw error
     }
-    // What is under way has not seen what died just now.
+    // A GC run that is already in progress has not seen the garbage from this compaction.
     await this.freeing
     await this.freeSpace()
   }
 
-  /** Never rejects: the gate keeps RocksDB's failures for the next call. `close` ends the work. */
+  /** Never rejects: the gate saves a RocksDB failure for the next call. `close` stops the work. */
   private freeSpace(): Promise<void> {
     this.freeing ??= freeBlobSpace(blobsOf(this.database, this.gate))
       .catch(() => undefined)

@@ -1,10 +1,10 @@
 /**
- * Reads the record format that RocksDB uses for its write-ahead files and its manifest.
+ * A reader for the record format of RocksDB's write-ahead log files and its manifest.
  *
- * A file consists of blocks of 32 KiB, and a record of fragments that do not cross a block. A
- * fragment is a masked CRC-32C of its type and data (u32), the length of the data (u16), the type
- * (u8) and the data. Numbers are little-endian. A block's rest that is too short for a fragment
- * header is padding.
+ * A file consists of 32 KiB blocks, and a record consists of fragments that do not cross a block
+ * boundary. A fragment is a masked CRC-32C of its type and data (u32), the length of the data
+ * (u16), the type (u8) and the data. Numbers are little-endian. If the remainder of a block is too
+ * short for a fragment header, it is padding.
  */
 import { crc32c } from '@node-rs/crc32'
 import type { File } from './file-system.ts'
@@ -16,13 +16,13 @@ const FRAGMENT = { whole: 1, first: 2, middle: 3, last: 4 } as const
 const CHECKSUM_MASK = 0xa282ead8
 /** Bytes read from the file at once. */
 const READ_BYTES = 32 * BLOCK_BYTES
-/** Bytes at the start of a record that a visitor gets. */
+/** Number of leading bytes of each record that the visitor receives. */
 const HEAD_BYTES = 256
 
 /**
  * Passes the start of each record to `visit`, until that returns false or a record is incomplete or
- * damaged. Returns the offset behind the last record that `visit` accepted. The visitor must not
- * keep the buffer.
+ * corrupt. Returns the offset after the last record that `visit` accepted. The visitor must not
+ * retain the buffer.
  */
 export async function scanRecords(file: File, visit: (head: Buffer) => boolean): Promise<number> {
   const buffer = Buffer.alloc(READ_BYTES)
@@ -52,7 +52,7 @@ export async function scanRecords(file: File, visit: (head: Buffer) => boolean):
   }
 }
 
-/** Undefined if no undamaged fragment begins at this offset. */
+/** Returns undefined if no intact fragment starts at this offset. */
 function fragmentAt(bytes: Buffer, at: number): { type: number; data: Buffer } | undefined {
   const start = at + HEADER_BYTES
   if (start > bytes.length) return undefined

@@ -1,9 +1,10 @@
 /**
- * Cuts RocksDB's write-ahead files at their first gap, before RocksDB replays them.
+ * Truncates RocksDB's write-ahead log files at their first gap before RocksDB replays them.
  *
- * The binding can neither sync these files nor turn them off. RocksDB's recovery stops at a damaged
- * record, but it skips zeroed blocks, and goes on to the next file when one is short or missing.
- * It would then hold a shard's applied index without the rows of earlier entries.
+ * The binding can neither sync these files nor disable them. RocksDB's recovery stops at a corrupt
+ * record, but it skips zeroed blocks, and continues with the next file when one is short or
+ * missing. The database could then contain a shard's applied index without the rows of earlier
+ * entries.
  */
 import { open } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -28,7 +29,7 @@ const TAG = {
 } as const
 const LEADING_TAGS: ReadonlySet<number> = new Set(Object.values(TAG))
 
-/** What the manifest says about the last flush. */
+/** The position of the last flush, according to the manifest. */
 interface Flushed {
   /** Write-ahead files with a smaller number are obsolete. */
   logNumber: number
@@ -37,13 +38,14 @@ interface Flushed {
 
 interface Cut {
   readonly path: string
-  /** The size that the file must get. */
+  /** The size to which the file must be truncated. */
   readonly bytes: number
 }
 
 /**
- * Leaves a gapless prefix of the unflushed batches. The Raft log repeats the others.
- * @param assertUnlocked throws if a process has the database open: its files must not be touched
+ * Leaves a gapless prefix of the unflushed batches. The others are reapplied from the Raft log.
+ * @param assertUnlocked throws if a process has the database open, in which case its files must not
+ *   be modified
  */
 export async function repairWriteAheadFiles(
   directory: string,

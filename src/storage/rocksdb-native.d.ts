@@ -29,7 +29,7 @@ declare module 'rocksdb-native' {
     readonly lt: Buffer
     readonly reverse?: boolean
     readonly limit?: number
-    /** Rows per trip to the thread pool. */
+    /** Rows per round trip to the thread pool. */
     readonly capacity?: number
   }
 
@@ -44,7 +44,7 @@ declare module 'rocksdb-native' {
   }
 
   interface Options {
-    /** In the place of the default column family. */
+    /** Replaces the default column family. */
     readonly columnFamily?: ColumnFamily
     readonly createIfMissing?: boolean
     readonly maxBackgroundJobs?: number
@@ -63,7 +63,7 @@ declare module 'rocksdb-native' {
   export default class RocksDB {
     readonly path: string
     readonly _state: {
-      /** An empty key leaves its end open. */
+      /** An empty key makes that end of the range unbounded. */
       compactRange(of: RocksDB, start: Buffer, end: Buffer, options: CompactOptions): Promise<void>
     }
     constructor(path: string, options?: Options)

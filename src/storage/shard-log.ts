@@ -1,10 +1,10 @@
 /**
- * One shard's log as the consensus core reads it: all calls are synchronous, and everything in it
- * is durable. The terms and places of all live entries are in memory (`EntryIndex`), and so are the
- * newest entries (`CachedTail`). Older entries are fetched from disk into a window on demand. Then
- * `entries` returns `fetching`, and the owner hears when to ask again.
+ * One shard's log as the Raft core reads it: all calls are synchronous, and all its contents are
+ * durable. The terms and disk locations of all live entries are in memory (`EntryIndex`), as are
+ * the newest entries (`CachedTail`). Older entries are fetched from disk into a window on demand:
+ * `entries` returns `fetching`, and the owner is notified when to retry.
  *
- * Only `RaftLog` changes a `ShardLog`, and only when the frame with the change is durable.
+ * Only `RaftLog` modifies a `ShardLog`, and only once the frame with the change is durable.
  */
 import { assert } from '../base/assert.ts'
 import type { ReplicaId, ShardId } from '../base/ids.ts'
@@ -28,14 +28,11 @@ const FETCH_BYTES_MAX = 1024 * 1024
 
 export const EMPTY_HARD_STATE: HardState = { term: 0, vote: NONE, commit: 0 }
 
-/** The callbacks of the log into the node that owns it. */
+/** Callbacks from the log to the node that owns it. */
 export interface LogOwner {
-  /** Gives the answer to `ShardLog.snapshot`. */
+  /** Supplies the result of `ShardLog.snapshot`. */
   readonly snapshotOf: (shard: ShardId) => Snapshot | 'fetching'
-  /**
-   * Called when the entries are in memory for which `ShardLog.entries` returned `fetching`: ask
-   * again.
-   */
+  /** Called once the entries for which `ShardLog.entries` returned `fetching` are in memory. */
   readonly entriesFetched: (shard: ShardId) => void
 }
 
@@ -62,8 +59,8 @@ export class ShardLog implements LogStorage {
   private window: readonly Entry[] = []
   private fetching: Promise<void> | undefined
   /**
-   * Rises when entries are removed at the end of the log, because a fetch in flight may bring some
-   * of them.
+   * Incremented whenever entries are removed from the end of the log, to invalidate a fetch in
+   * flight that may include them.
    */
   private truncations = 0
 
@@ -76,7 +73,7 @@ export class ShardLog implements LogStorage {
     this.tail = new CachedTail(context.cache)
   }
 
-  // Methods for the consensus core.
+  // Methods for the Raft core.
 
   initialState(): { readonly hardState: HardState; readonly confState: ConfState } {
     return { hardState: this.state, confState: this.members }
@@ -126,8 +123,8 @@ export class ShardLog implements LogStorage {
   // Methods for the server.
 
   /**
-   * Sets the membership that the core starts with. It is stored in the engine, not in the log. Set
-   * it before the core is made.
+   * Sets the core's initial membership, which is stored in the engine and not in the log. Call it
+   * before the core is created.
    */
   setConfState(members: ConfState): void {
     this.members = members
@@ -138,8 +135,8 @@ export class ShardLog implements LogStorage {
   }
 
   /**
-   * The newest snapshot mark, unless it was forgotten. If it is newer than the engine's `meta`, the
-   * install of the snapshot must be finished.
+   * The newest snapshot mark, unless it has been cleared. If it is newer than the engine's `meta`
+   * row, the snapshot installation must be completed.
    */
   snapshotMark(): SnapshotMark | undefined {
     return this.mark
@@ -155,7 +152,7 @@ export class ShardLog implements LogStorage {
     return this.index.size === 0 ? undefined : this.index.generationAt(this.start.index + 1)
   }
 
-  /** As `entries`, but waits for entries that must be fetched from disk. */
+  /** Like `entries`, but waits for entries that must be fetched from disk. */
   async load(
     low: number,
     high: number,
@@ -168,8 +165,8 @@ export class ShardLog implements LogStorage {
     }
   }
 
-  // Methods for `RaftLog`, which calls them in the order of the log's frames. `generation` and
-  // `offset` name the file and the place in it.
+  // Methods for `RaftLog`, which calls them in frame order. `generation` identifies the file, and
+  // `offset` the position in it.
 
   /** Adds entries after the last one. The i-th begins at `frameOffset` + `offsets[i]`. */
   append(
@@ -189,7 +186,7 @@ export class ShardLog implements LogStorage {
     }
   }
 
-  /** Adds an entry that recovery has found. Its data do not stay in memory. */
+  /** Adds an entry found during recovery. Its data is not kept in memory. */
   recover(entry: Entry, generation: number, offset: number): void {
     this.index.push(entry.term, generation, offset, entry.data.length)
   }
@@ -211,7 +208,7 @@ export class ShardLog implements LogStorage {
     this.forgetWindow()
   }
 
-  /** Lets the log begin after `position`. Entries after it stay. */
+  /** Moves the log's start to `position`. Later entries are kept. */
   startBehind(position: LogPosition): void {
     if (position.index >= this.index.last) {
       this.truncations++
@@ -227,8 +224,8 @@ export class ShardLog implements LogStorage {
   }
 
   /**
-   * Notes the new places of all entries, which have been written again. Leaves out those that were
-   * compacted since.
+   * Records the new locations of all entries after they have been rewritten. Skips entries that
+   * were compacted in the meantime.
    */
   relocate(
     entries: readonly Entry[],
@@ -243,7 +240,7 @@ export class ShardLog implements LogStorage {
     }
   }
 
-  /** Forgets all entries, because the replica has left this node. */
+  /** Discards all entries, because the replica has been removed from this node. */
   clear(): void {
     this.truncations++
     this.index.resetTo(this.start.index)
@@ -251,7 +248,7 @@ export class ShardLog implements LogStorage {
     this.forgetWindow()
   }
 
-  /** Forgets the fetched entries. */
+  /** Discards the fetched entries. */
   forgetWindow(): void {
     this.window = []
     this.context.windows.forget(this)

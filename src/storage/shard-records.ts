@@ -1,8 +1,8 @@
 /**
- * The state of one shard after all of its log records, those included that are not durable yet, and
- * the file that holds the newest durable record of each kind. New records are encoded from this
- * state: for example, entries that replace others need a truncation first. So are the records that
- * must be written again before a file is freed.
+ * The write-side state of one shard's log: the result of all its records, including those that are
+ * not yet durable, and the file that contains the newest durable record of each kind. New records
+ * are encoded from this state; for example, entries that replace others need a truncation record
+ * first. It also supplies the records that must be rewritten before a file is freed.
  */
 import { assert } from '../base/assert.ts'
 import type { ByteWriter } from '../base/bytes.ts'
@@ -25,23 +25,28 @@ export const NO_REPLICA = replicaId(0)
 
 export class ShardRecords {
   readonly shard: ShardId
-  /** The durable log; `undefined` before its start is durable and after its removal is. */
+  /**
+   * The durable log; undefined until its start record is durable, and again once its removal is.
+   */
   log: ShardLog | undefined
-  /** Appends submitted and not durable yet. */
+  /** Number of submitted appends that are not yet durable. */
   pending = 0
 
   /** The replica that the log belongs to; `NO_REPLICA` if there is no log. */
   replica = NO_REPLICA
-  /** Smallest replica id that may still get a log here. */
+  /** The lowest replica id that may still get a log on this node. */
   smallestAcceptable = NO_REPLICA
   private start: LogPosition = { index: 0, term: 0 }
   private last = 0
   private hardState: HardState = EMPTY_HARD_STATE
   private mark: SnapshotMark | undefined
-  /** Index of the start in the newest record. Compaction raises `start` without a record. */
+  /** The start index in the newest record. Compaction advances `start` without writing a record. */
   private recordedStart = 0
 
-  /** File generations of the newest durable start or mark, and removal; 0 if there is none. */
+  /**
+   * File generations of the newest durable start (or mark) record and removal record; 0 if there is
+   * none.
+   */
   private startFile = 0
   private removalFile = 0
 
@@ -49,13 +54,13 @@ export class ShardRecords {
     this.shard = shard
   }
 
-  // Encoding. Each method writes records, and changes this state as they do.
+  // Encoding. Each method writes records and updates this state accordingly.
 
   encodeStart(writer: ByteWriter, replica: ReplicaId, position: LogPosition): void {
-    assert(this.replica === NO_REPLICA, () => `shard ${this.shard} has a log already`)
+    assert(this.replica === NO_REPLICA, () => `shard ${this.shard} already has a log`)
     assert(
       replica > NO_REPLICA && replica >= this.smallestAcceptable,
-      () => `replica ${replica} of shard ${this.shard} was removed for good`,
+      () => `replica ${replica} of shard ${this.shard} was permanently removed`,
     )
     this.replica = replica
     this.start = position
@@ -129,7 +134,7 @@ export class ShardRecords {
     writeReplicaRemoved(writer, this.shard, smallestAcceptable)
   }
 
-  // Changes without a record.
+  // Changes that write no record.
 
   compactTo(position: LogPosition): void {
     if (position.index > this.start.index) this.start = position
@@ -139,17 +144,19 @@ export class ShardRecords {
     if (this.mark !== undefined && this.mark.index <= index) this.mark = undefined
   }
 
-  // Space.
+  // Space reclamation.
 
-  /** The newest records of these kinds are durable in the file with this generation. */
+  /**
+   * Records that the newest records of these kinds are durable in the file with this generation.
+   */
   noteDurable(kinds: DurableKinds, generation: number): void {
     if (kinds.start === true) this.startFile = generation
     if (kinds.removal === true) this.removalFile = generation
   }
 
   /**
-   * Whether records other than entries must be written again before files up to `generation` are
-   * freed.
+   * Whether any records other than entries must be rewritten before the files up to `generation`
+   * are freed.
    */
   needsRewrite(generation: number): boolean {
     if (this.smallestAcceptable !== NO_REPLICA && this.removalFile <= generation) return true
@@ -159,7 +166,7 @@ export class ShardRecords {
     return this.recordedStart !== this.start.index || this.startFile <= generation
   }
 
-  /** Writes all records again, except entries. */
+  /** Rewrites all records except entries. */
   encodeRewrite(writer: ByteWriter): DurableKinds {
     const removal = this.smallestAcceptable !== NO_REPLICA
     if (removal) writeReplicaRemoved(writer, this.shard, this.smallestAcceptable)
@@ -173,7 +180,7 @@ export class ShardRecords {
     return { removal, start: true }
   }
 
-  /** Writes the whole log again: `entries` are all of its entries. */
+  /** Rewrites the whole log. `entries` must be all of its entries. */
   encodeMove(writer: ByteWriter, entries: readonly Entry[], offsets: number[]): DurableKinds {
     assert(this.pending === 0, 'a log is moved while an append to it is in flight')
     assert(
@@ -192,7 +199,7 @@ export class ShardRecords {
 
   // Recovery.
 
-  /** Takes over the state that replay has found. */
+  /** Initializes this state from the result of replay. */
   recovered(found: RecoveredShard): void {
     this.log = found.log
     this.replica = found.replica
@@ -213,7 +220,7 @@ export interface DurableKinds {
   readonly removal?: boolean
 }
 
-/** A shard as replay leaves it. */
+/** The state of a shard after replay. */
 export interface RecoveredShard {
   readonly log: ShardLog | undefined
   readonly replica: ReplicaId

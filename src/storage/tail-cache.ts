@@ -1,28 +1,25 @@
 /**
- * Keeps the newest entries of all shards in memory, because followers and apply nearly always need
- * these. One limit holds for the whole node (`raft.cache-bytes`). The entries that came first leave
- * first, whatever their shard. So the cached entries of one shard are always an unbroken run up to
- * its last entry.
+ * The Raft entry cache. It keeps the newest entries of all shards in memory, because replication
+ * and apply almost always need those. One limit applies to the whole node (`raft.cache-bytes`).
+ * Eviction is FIFO across all shards, so the cached entries of a shard always form a contiguous run
+ * that ends at its last entry.
  *
- * The cache keeps copies, side by side (`DenseBytes`), because an entry comes as a view of a
- * network frame and would keep all of it in memory.
+ * The cache stores copies in slabs (`SlabAllocator`), because an entry arrives as a view of a
+ * network frame and would keep the whole frame in memory.
  */
 import { assert } from '../base/assert.ts'
 import type { Entry } from '../raft/messages.ts'
 import { DenseBytes, type Slab } from './dense-bytes.ts'
 
-/** Estimated memory of an entry besides its data: its objects and its places in lists. */
+/** Estimated bytes per entry in addition to its data: its objects and its array slots. */
 const ENTRY_OVERHEAD_BYTES = 256
 /**
- * When the queue is longer than twice the cached entries by this number, entries that have left the
- * cache are removed from it.
+ * Evicted entries are swept from the queue once its length exceeds twice the number of cached
+ * entries by this much.
  */
 const SWEEP_SLACK = 1024
 const SLAB_BYTES_MAX = 64 * 1024
-/**
- * A slab takes at most the cache's bytes divided by this, so that a slab that is half empty wastes
- * little.
- */
+/** A slab is at most the cache size divided by this, so that a half-empty slab wastes little. */
 const SLAB_PART = 64
 
 /** Estimated memory of an entry. */
@@ -30,7 +27,7 @@ export function cachedBytes(entry: Entry): number {
   return entry.data.length + ENTRY_OVERHEAD_BYTES
 }
 
-/** Stays in lists for a while after it has left the cache, but then without its bytes. */
+/** After eviction this stays in the arrays for a while, but without its data. */
 interface CachedEntry {
   readonly tail: CachedTail
   readonly index: number
@@ -43,7 +40,7 @@ export class TailCache {
   private limitBytes: number
   private readonly dense: DenseBytes
   private count = 0
-  /** Entries in the order in which they came. Those before `queueHead` have left the cache. */
+  /** Entries in arrival order. Those before `queueHead` have been evicted. */
   private queue: CachedEntry[] = []
   private queueHead = 0
 
@@ -164,7 +161,7 @@ export class CachedTail {
     this.truncateTo(0)
   }
 
-  /** Shortens the array once half of it are entries that have left the cache. */
+  /** Shrinks the array once half of its entries have been evicted. */
   private forgetPassed(): void {
     if (this.head * 2 < this.entries.length && this.head < SWEEP_SLACK) return
     this.entries = this.entries.slice(this.head)

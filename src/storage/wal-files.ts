@@ -1,13 +1,12 @@
 /**
- * The files of the write-ahead log, from their making to their reuse. A file is named
- * `0000000007.wal` while its frames count, `.idle` while it waits to be used again, and `.tmp`
- * while it is being filled with zeros.
+ * Preallocation and recycling of write-ahead log files. A file is named `0000000007.wal` while it
+ * is live, `.idle` while it waits to be recycled, and `.tmp` while it is being filled with zeros.
  *
- * The *next* file is made ready while the current one fills: it is allocated (or recycled), and its
- * header and name are durable. So the change to it takes no time. After every change of a name the
+ * The *next* file is prepared while the current one fills: it is allocated or recycled, and its
+ * header and name are made durable, so rotation does not stall writes. After every rename the
  * directory is fsynced before the next step. In particular, a freed file durably loses its `.wal`
- * name before its header is overwritten and before the next file is freed. So after any crash the
- * generations of the files are consecutive.
+ * name before its header is overwritten and before the next file is freed. File generations are
+ * therefore consecutive after any crash.
  */
 import { assert } from '../base/assert.ts'
 import type { Scheduler } from '../base/clock.ts'
@@ -34,42 +33,42 @@ const IDLE_SUFFIX = '.idle'
 const DRAFT_SUFFIX = '.tmp'
 const GENERATION_DIGITS = 10
 /**
- * A new file is filled in parts, with a pause after each. The log goes on meanwhile, and its small
- * writes would else wait until the disk has taken all of the zeros.
+ * A new file is zero-filled in chunks of this size, with a pause after each. Otherwise the log's
+ * small concurrent writes would queue behind all of the zeros.
  */
 const PART_BYTES = 1024 * 1024
 const PAUSE_MS = 20
 
-/** One file whose frames count. */
+/** A live write-ahead log file. */
 export interface WalFile {
   readonly generation: number
   readonly path: string
   readonly file: File
   /** Size in bytes. */
   readonly bytes: number
-  /** Start value of the checksums of its frames. */
+  /** Seed of its frame checksums. */
   readonly seed: number
 }
 
 export interface WalFilesOptions {
   readonly fileSystem: FileSystem
   readonly scheduler: Scheduler
-  /** For the salt of a new log. */
+  /** Generates the salt of a new log. */
   readonly random: Random
   /** Directory of the log; must exist. */
   readonly directory: string
-  /** Size of a normal file, a multiple of the page. */
+  /** Size of a normal file in bytes, a multiple of the page size. */
   readonly fileBytes: number
 }
 
 export class WalFiles {
   private readonly options: WalFilesOptions
-  /** A normal-sized file that may be used again. */
+  /** Path of a normal-sized file that can be recycled. */
   private idle: string | undefined
-  /** Files for the next frames, in order of generation. At most one is still being made. */
+  /** Files for future frames, in order of generation. At most one is still being created. */
   private readonly ready: Promise<WalFile>[] = []
   private salt: number
-  /** Somebody waits for the file that is being made. */
+  /** True while a writer is waiting for the file that is being created. */
   private isAwaited = false
   private closing = false
 
@@ -88,7 +87,7 @@ export class WalFiles {
     return this.options.fileBytes
   }
 
-  /** Opens the files in the directory, in order of generation, and deletes half-made ones. */
+  /** Opens the files in the directory in order of generation, and deletes incomplete ones. */
   async openAll(): Promise<WalFile[]> {
     const { fileSystem, directory, fileBytes } = this.options
     const files: WalFile[] = []
@@ -105,7 +104,7 @@ export class WalFiles {
     return files.sort((a, b) => a.generation - b.generation)
   }
 
-  /** Begins to make the file of this generation, unless a next file is ready or being made. */
+  /** Starts creating the file of this generation, unless a next file is ready or in progress. */
   prepare(generation: number): void {
     if (this.ready.length > 0) return
     const file = this.make(generation, this.options.fileBytes)
@@ -114,13 +113,13 @@ export class WalFiles {
     this.ready.push(file)
   }
 
-  /** Takes files that `openAll` has found and that have no frames yet. They are used next. */
+  /** Queues files that `openAll` found and that have no frames yet, to be used next. */
   adopt(files: readonly WalFile[]): void {
     for (const file of files) this.ready.push(Promise.resolve(file))
   }
 
   /**
-   * Returns the next file as soon as it is ready. On a full disk this waits until there is room.
+   * Returns the next file as soon as it is ready. On a full disk this waits until there is space.
    */
   async takeNext(generation: number): Promise<WalFile> {
     this.prepare(generation)
@@ -130,8 +129,8 @@ export class WalFiles {
   }
 
   /**
-   * Makes a file for one frame that is too large for a normal file; `undefined` while another file
-   * must be used first.
+   * Creates a file for one frame that is too large for a normal file. Returns undefined if a
+   * prepared file must be used first.
    */
   async makeLarge(generation: number, frameBytes: number): Promise<WalFile | undefined> {
     if (this.ready.length > 0) return undefined
@@ -162,7 +161,7 @@ export class WalFiles {
     }
   }
 
-  /** Waits for the file, which is made without pauses from now on. */
+  /** Waits for the file, and disables the pauses in its preallocation. */
   private async hurry(file: Promise<WalFile>): Promise<WalFile> {
     this.isAwaited = true
     try {
@@ -180,7 +179,7 @@ export class WalFiles {
     const header = decodeFileHeader(page)
     if (header.kind === 'unsupported') throw logFormatUnsupported(path, header.version)
     if (header.kind === 'damaged' || header.generation !== generation) {
-      throw logCorrupt(path, 0, 'the file header is not the one that was written')
+      throw logCorrupt(path, 0, 'invalid file header')
     }
     this.salt = header.salt
     const seed = frameSeed(generation, header.salt)
@@ -199,15 +198,18 @@ export class WalFiles {
       try {
         return await this.tryMake(generation, bytes)
       } catch (error) {
-        // It is safe to wait: appends wait too, and the store refuses writes long before the disk
-        // is full (docs/design/03-storage.md "Disk full").
+        // Waiting is safe: appends wait too, and the store rejects writes long before the disk is
+        // full.
         if (!isDiskFull(error) || this.closing) throw error
         await this.untilSpaceFor(bytes)
       }
     }
   }
 
-  /** An attempt that cannot succeed would only take the last free bytes from other writers. */
+  /**
+   * Waits for enough free space, because a doomed attempt would only take the last free bytes from
+   * other writers.
+   */
   private async untilSpaceFor(bytes: number): Promise<void> {
     const { fileSystem, directory, fileBytes } = this.options
     do {
@@ -228,7 +230,8 @@ export class WalFiles {
       await fileSystem.rename(source, path)
       await fileSystem.syncDirectory(directory)
     } catch (error) {
-      // These need space, too, on a copy-on-write file system. The next attempt starts afresh.
+      // On a copy-on-write file system these steps need space too. The next attempt starts from
+      // scratch.
       await file.close()
       if (await fileSystem.exists(source)) await fileSystem.unlink(source)
       throw error
@@ -243,7 +246,7 @@ export class WalFiles {
     try {
       await this.fill(file, bytes)
     } catch (error) {
-      // The next try begins anew, and the disk may be full.
+      // Remove the partial file: the next attempt starts from scratch, and the disk may be full.
       await file.close()
       await fileSystem.unlink(path)
       throw error

@@ -1,14 +1,14 @@
 /**
- * The bytes of a write-ahead log file, as docs/FORMATS.md, "Write-ahead log", describes them.
+ * The file and frame format of the write-ahead log; see docs/internals/formats.md.
  *
- * A file is a header page and then frames, each of which takes whole pages. So a torn write can
- * never damage the frame before it, and the kernel never has to read a page in order to write a
- * part of it.
+ * A file is a header page followed by frames, each padded to whole pages. A torn write can
+ * therefore never damage the previous frame, and the kernel never has to read a page in order to
+ * write part of it.
  *
- * The checksum of a frame is seeded with the file's generation XOR the log's salt. For the same
- * bytes, a CRC with another start value is always different. So a frame that a recycled file still
- * holds from an earlier generation never passes as a frame of this one. The salt is a random number
- * chosen when the log is made. It keeps clients from writing values that look like frames.
+ * A frame's checksum is seeded with the file's generation XOR the log's salt. For the same bytes,
+ * CRCs with different seeds always differ, so a stale frame left in a recycled file never
+ * validates. The salt is a random number chosen when the log is created. It prevents clients from
+ * writing values that look like frames.
  */
 import { crc32c } from '@node-rs/crc32'
 import { assert } from '../base/assert.ts'
@@ -18,7 +18,7 @@ export const PAGE_BYTES = 4096
 /** length u32, crc32c u32, sequence u64. */
 export const FRAME_HEADER_BYTES = 16
 export const WAL_FORMAT_VERSION = 1
-/** Limit for one frame, so that a damaged length is noticed. */
+/** Maximum bytes of one frame, so that a corrupt length is detected. */
 const FRAME_BYTES_MAX = 0x3fff_ffff
 
 const MAGIC = Buffer.from('RINGKVWL', 'latin1')
@@ -36,12 +36,14 @@ export function pagesOf(bytes: number): number {
   return Math.ceil(bytes / PAGE_BYTES) * PAGE_BYTES
 }
 
-/** Start value of the checksums in a file. */
+/** The checksum seed of a file's frames. */
 export function frameSeed(generation: number, salt: number): number {
   return (generation ^ salt) >>> 0
 }
 
-/** The first page of the file with this generation (1 … 2^32 − 1, rising, never reused). */
+/**
+ * Encodes the first page of the file with this generation (1 … 2^32 − 1, increasing, never reused).
+ */
 export function encodeFileHeader(generation: number, salt: number): Buffer {
   assert(generation >= 1 && generation <= 0xffff_ffff, `file generation ${generation}`)
   const page = Buffer.alloc(PAGE_BYTES)
@@ -74,7 +76,7 @@ function headerChecksum(page: Buffer): number {
   return crc32c(page.subarray(GENERATION_AT, HEADER_END), page.readUInt32BE(VERSION_AT))
 }
 
-/** Leaves room for the frame's header; the records follow. */
+/** Reserves space for the frame header; the records follow. */
 export function beginFrame(writer: ByteWriter): void {
   writer.reset().raw(ZEROS.subarray(0, FRAME_HEADER_BYTES))
 }
@@ -95,7 +97,7 @@ export function sealFrame(writer: ByteWriter, sequence: number, seed: number): B
   return frame
 }
 
-/** A frame's place within its file's bytes. */
+/** A frame's location within its file. */
 export interface FrameSpan {
   readonly sequence: number
   /** Where the records begin, after the frame's header. */
@@ -104,8 +106,8 @@ export interface FrameSpan {
 }
 
 /**
- * The frame that begins at `offset` of a file's bytes; `undefined` if no whole, undamaged frame
- * does.
+ * The frame that starts at `offset` of a file's bytes; undefined if there is no complete, intact
+ * frame.
  */
 export function frameAt(file: Buffer, offset: number, seed: number): FrameSpan | undefined {
   if (offset + FRAME_HEADER_BYTES > file.length) return undefined
@@ -119,9 +121,9 @@ export function frameAt(file: Buffer, offset: number, seed: number): FrameSpan |
 }
 
 /**
- * Offset of the first undamaged frame at or after `offset` whose sequence is at least
- * `sequenceMin`; `undefined` if there is none. The sequence is compared first, because that rules
- * out nearly all pages without a checksum.
+ * Offset of the first intact frame at or after `offset` whose sequence is at least `sequenceMin`;
+ * undefined if there is none. The sequence is compared first, because that rules out nearly all
+ * pages without computing a checksum.
  */
 export function findFrame(
   file: Buffer,

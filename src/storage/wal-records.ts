@@ -1,10 +1,11 @@
 /**
- * The records inside a log frame; docs/FORMATS.md, "Write-ahead log", lists their bytes. All
- * records but those of the last kind name their shard and replica. A node may have had two replicas
- * of one shard at different times, and replay must not mix them up.
+ * The records inside a write-ahead log frame; docs/internals/formats.md lists their bytes. Every
+ * record except `FILES_FREED` identifies its shard and replica, because a node may have hosted two
+ * replicas of one shard at different times, and replay must not mix them up.
  *
- * Each entry has a checksum of its own besides the frame's. An entry is read back alone, long after
- * its frame was checked, and must not be sent or applied if the disk has damaged it meanwhile.
+ * Each entry has its own checksum in addition to the frame's. An entry is read back individually,
+ * long after its frame was verified, and must not be sent or applied if the disk has corrupted it
+ * since.
  */
 import { crc32c } from '@node-rs/crc32'
 import { unreachable } from '../base/assert.ts'
@@ -29,8 +30,8 @@ export interface LogPosition {
 }
 
 /**
- * A snapshot that has been installed in `segment`. The log was replaced, and begins after its
- * position (docs/design/03-storage.md "Snapshot install").
+ * A snapshot that has been installed in `segment`. It replaces the log, which now starts after this
+ * position.
  */
 export interface SnapshotMark extends LogPosition {
   readonly segment: Segment
@@ -130,8 +131,8 @@ export function writeSnapshotMark(
 }
 
 /**
- * Records that replicas of this shard below `smallestAcceptable` are removed from this node for
- * good.
+ * Records that this shard's replicas with ids below `minReplicaId` are permanently removed from
+ * this node.
  */
 export function writeReplicaRemoved(
   writer: ByteWriter,
@@ -146,7 +147,7 @@ export function writeFilesFreed(writer: ByteWriter, generation: number): void {
   writer.u8(FILES_FREED).varint(generation)
 }
 
-/** Gets each record, in the order in which they were written. */
+/** Receives each record in the order of writing. */
 export interface RecordVisitor {
   /**
    * One entry; `offset` is where it begins in the reader's buffer. `data` is a view of that buffer.
@@ -216,7 +217,7 @@ function readShardRecord(
       visitor.replicaRemoved(shard, replica)
       return
     default:
-      throw new MalformedBytes(`log record of kind ${kind}`)
+      throw new MalformedBytes(`unknown log record kind ${kind}`)
   }
 }
 
@@ -233,7 +234,7 @@ export function readEntry(
   const term = reader.varint()
   const number = reader.u8()
   const type = ENTRY_TYPES[number]
-  if (type === undefined) throw new MalformedBytes(`entry of type ${number}`)
+  if (type === undefined) throw new MalformedBytes(`unknown entry type ${number}`)
   const size = reader.varint()
   const checksum = reader.u32be()
   const entry: Entry = { term, index, type, data: reader.raw(size) }
@@ -255,8 +256,8 @@ function varintBytes(value: number): number {
 }
 
 /**
- * Checksum of the data. Its start value depends on shard, replica, index, term and type, so that
- * the bytes of another entry do not pass as this one.
+ * Checksum of the data. Its seed depends on the shard, replica, index, term and type, so that
+ * another entry's bytes do not validate as this one.
  */
 function entryChecksum(shard: ShardId, replica: ReplicaId, entry: Entry): number {
   let seed = Math.imul(shard, 0x9e3779b1) ^ Math.imul(replica, 0x85ebca77)

@@ -1,11 +1,11 @@
 /**
- * Reads a write-ahead log back after a stop or a crash (docs/design/03-storage.md "Recovery").
+ * Write-ahead log recovery after a shutdown or crash.
  *
- * Frames are replayed in sequence, file by file. Where no undamaged frame with the next sequence
- * follows, the log either ends or is damaged. It ends if nothing was written there yet, or if the
- * last write was torn. To tell the two apart, recovery looks for later undamaged frames. Frames are
- * written one at a time, so none can follow a torn one. If one does, something durable has been
- * lost, possibly an acknowledged entry or a vote, and the node must not start.
+ * Frames are replayed in sequence, file by file. If no intact frame with the next sequence number
+ * follows, the log either ends there or is corrupt. It ends if nothing more was written, or if the
+ * last write was torn. To tell the two cases apart, recovery searches for later intact frames.
+ * Frames are written one at a time, so none can follow a torn one. If one does, durable data has
+ * been lost, possibly an acknowledged entry or a vote, and the node must not start.
  */
 import { ByteReader, MalformedBytes } from '../base/bytes.ts'
 import { fileErrorText } from './file-system.ts'
@@ -14,8 +14,8 @@ import type { WalFile } from './wal-files.ts'
 import { FIRST_FRAME_OFFSET, findFrame, frameAt, pagesOf } from './wal-format.ts'
 
 /**
- * Gets the records of each frame, in order. The reader's offsets are offsets within the file.
- * Throws `MalformedBytes` if the records make no sense.
+ * Receives the records of each frame, in order. The reader's offsets are file offsets. Throws
+ * `MalformedBytes` if the records are invalid.
  */
 export type FrameReplay = (records: ByteReader, file: WalFile) => void
 
@@ -27,11 +27,11 @@ export interface RecoveredEnd {
   readonly offset: number
   /** Sequence of the last frame; 0 if there is none. */
   readonly sequence: number
-  /** The files after those. They were made ready, and have no frames yet. */
+  /** The preallocated files after those, which have no frames yet. */
   readonly ready: readonly WalFile[]
 }
 
-/** Where a log begins that was just made, with this file: nothing is read back. */
+/** The write position of a newly created log with this file, which has nothing to replay. */
 export function beginningOf(file: WalFile): RecoveredEnd {
   return { live: [file], offset: FIRST_FRAME_OFFSET, sequence: 0, ready: [] }
 }
@@ -87,7 +87,7 @@ class RecoveryReader {
     } catch (error) {
       throw logCorrupt(file.path, 0, `it cannot be read: ${fileErrorText(error)}`)
     }
-    if (count < file.bytes) throw logCorrupt(file.path, count, 'the file ends there')
+    if (count < file.bytes) throw logCorrupt(file.path, count, 'unexpected end of file')
     return content
   }
 
@@ -95,8 +95,8 @@ class RecoveryReader {
   private replayFile(file: WalFile, content: Buffer, position: number): number {
     const { seed } = file
     let offset = FIRST_FRAME_OFFSET
-    // Every file before the current one holds a frame. So if a file without frames comes before
-    // this one, frames in this one mean damage.
+    // Every file before the current one contains a frame. So if a file without frames precedes this
+    // one, any frames in this one indicate corruption.
     const mayContinue = position <= this.liveCount
     while (mayContinue) {
       const frame = frameAt(content, offset, seed)
@@ -112,7 +112,7 @@ class RecoveryReader {
     throw logCorrupt(
       here ? file.path : this.files[this.liveCount - 1]!.path,
       here ? offset : this.offset,
-      `no undamaged frame follows there, but one does at offset ${later} of ${file.path}`,
+      `there is no valid frame at that offset, but there is a later one at offset ${later} of ${file.path}`,
     )
   }
 
@@ -127,7 +127,11 @@ class RecoveryReader {
       this.replay(new ByteReader(content, start, end), file)
     } catch (error) {
       if (!(error instanceof MalformedBytes)) throw error
-      throw logCorrupt(file.path, offset, `the frame is whole but makes no sense: ${error.message}`)
+      throw logCorrupt(
+        file.path,
+        offset,
+        `the frame has a valid checksum but invalid records: ${error.message}`,
+      )
     }
   }
 }

@@ -1,12 +1,10 @@
 /**
- * The write-ahead log as a queue of frames. Callers encode their records straight into the frame
- * that is being filled. One frame is written at a time, and all records submitted during that write
- * go into the next frame (group commit). One frame is one O_DSYNC write, and one trip to the thread
- * pool.
+ * The write-ahead log writer, with group commit. Callers encode their records directly into the
+ * open frame. One frame is written at a time, and all records submitted during that write go into
+ * the next frame. Each frame is one O_DSYNC write and one round trip to the thread pool.
  *
- * A failed write is final (docs/design/02-raft.md "Safety on disk errors"): from then on the log
- * acknowledges no records, because after a failed write neither the disk nor the page cache can be
- * trusted. All later calls fail with the same error.
+ * A failed write is final: the log acknowledges no further records, because neither the disk nor
+ * the page cache can be trusted afterwards. All later calls fail with the same error.
  */
 import { assert } from '../base/assert.ts'
 import { ByteWriter } from '../base/bytes.ts'
@@ -22,7 +20,10 @@ import {
 } from './wal-format.ts'
 import type { RecoveredEnd } from './wal-recovery.ts'
 
-/** Hears whether submitted records are durable. Listeners are called in the order of submission. */
+/**
+ * Notified when submitted records are durable or have failed. Listeners are called in submission
+ * order.
+ */
 export interface FrameListener {
   /** The records are durable, in a frame at `offset` of the file with this generation. */
   durable(generation: number, offset: number): void
@@ -30,10 +31,11 @@ export interface FrameListener {
 }
 
 /**
- * A frame of at least this size takes no further records: the next submission begins another frame.
+ * A frame of at least this many bytes accepts no more records: the next submission starts a new
+ * frame.
  */
 const FRAME_FULL_BYTES = 4 * 1024 * 1024
-/** Buffers of frames larger than this are not kept for the next frame. */
+/** The buffer of a frame larger than this is not reused. */
 const BUFFER_KEPT_BYTES = 8 * 1024 * 1024
 const BUFFERS_KEPT = 3
 
@@ -49,7 +51,7 @@ interface Frame {
 
 export class Wal {
   private readonly files: WalFiles
-  /** Files whose frames count, oldest first. Frames are written to the last one. */
+  /** The live files, oldest first. Frames are written to the last one. */
   private readonly live: WalFile[]
   private offset: number
   private sequence: number
@@ -60,7 +62,7 @@ export class Wal {
   private failure: FatalError | undefined
   private closing = false
   private onIdle: (() => void) | undefined
-  /** Called after each change to a new file. */
+  /** Called after each rotation to a new file. */
   private readonly rolled: () => void
 
   constructor(files: WalFiles, end: RecoveredEnd, rolled: () => void) {
@@ -75,8 +77,8 @@ export class Wal {
 
   /**
    * Returns the writer into which the caller encodes its records. The caller must encode and
-   * `submit` in one turn and must not throw in between, because records cannot be taken out of a
-   * frame again. Throws the failure that stopped the log.
+   * `submit` in the same turn and must not throw in between, because records cannot be removed from
+   * a frame. Throws if the log has failed.
    */
   openFrame(): ByteWriter {
     if (this.failure !== undefined) throw this.failure
@@ -95,7 +97,7 @@ export class Wal {
     if (!this.writing) void this.writeAll()
   }
 
-  /** Files whose frames count, oldest first. */
+  /** The live files, oldest first. */
   get liveFiles(): readonly WalFile[] {
     return this.live
   }
@@ -121,8 +123,8 @@ export class Wal {
   }
 
   /**
-   * Frees the oldest file, which must not be the current one. The caller must have made sure,
-   * durably, that nothing in it is needed, and that no read of it is in flight.
+   * Frees the oldest file, which must not be the current one. The caller must have durably ensured
+   * that nothing in it is needed, and no read of it may be in flight.
    */
   async freeOldest(): Promise<void> {
     assert(this.live.length > 1, 'the current log file cannot be freed')
@@ -185,11 +187,11 @@ export class Wal {
     return { generation, offset }
   }
 
-  /** Changes to a new file that has room for a frame of `frameBytes`. */
+  /** Rotates to a new file with space for a frame of `frameBytes`. */
   private async roll(frameBytes: number): Promise<void> {
     do {
-      // Every file before the current one must hold a frame. Otherwise recovery could not tell a
-      // file whose only frame is damaged from one without frames.
+      // Every file before the current one must contain a frame. Otherwise recovery could not
+      // distinguish a file whose only frame is corrupt from one without frames.
       if (this.offset === FIRST_FRAME_OFFSET) await this.writeEmptyFrame()
       const generation = this.current.generation + 1
       const isLarge = FIRST_FRAME_OFFSET + pagesOf(frameBytes) > this.files.fileBytes

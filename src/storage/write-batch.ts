@@ -19,7 +19,7 @@ const NO_VALUE = Buffer.alloc(0)
 export class WriteBatch {
   private readonly kinds: number[] = []
   private readonly keys: Buffer[] = []
-  /** Value of a put, end of a range delete. */
+  /** The value of a put, or the end key of a range deletion. */
   private readonly seconds: Buffer[] = []
   private bytes = 0
 

@@ -1,12 +1,11 @@
 /**
- * The engine's twin in memory. It is deterministic, keeps the same contract, and loses writes in a
- * crash as RocksDB without fsync does.
+ * An in-memory storage engine for simulation. It is deterministic, follows the `Engine` contract,
+ * and loses writes in a crash as RocksDB without fsync does.
  *
- * A `MemoryStore` stands for the disk, which outlives processes. `open` stands for a process that
- * opens the database, and `crash` for a power failure. That loses some of the batches written since
- * the last completed `flush` and keeps those behind it, as when an older write-ahead file loses its
- * tail. Recovery has to stop at the gap. Calls in flight at a crash never settle, as in a process
- * that has died.
+ * A `MemoryStore` models the disk, which outlives processes. `open` models a process opening the
+ * database, and `crash` a power failure. A crash loses some of the batches written since the last
+ * completed `flush` and keeps later ones, as when an older write-ahead log file loses its tail;
+ * recovery must stop at the gap. Calls in flight during a crash never settle, as in a dead process.
  */
 import { assert } from '../../base/assert.ts'
 import type { Scheduler } from '../../base/clock.ts'
@@ -21,18 +20,18 @@ type EngineOperation = 'get' | 'iterate' | 'write' | 'flush' | 'size' | 'compact
 
 /** Hooks by which a simulator delays or fails the engine's calls. All are optional. */
 export interface MemoryEngineHooks {
-  /** Delays answers: an operation takes effect when it begins, and answers after `latencyMs`. */
+  /** Delays results: an operation takes effect when it starts, and completes after `latencyMs`. */
   readonly scheduler?: Scheduler | undefined
   /** Milliseconds that an operation takes; 0 if undefined. */
   readonly latencyMs?: ((operation: EngineOperation) => number) | undefined
-  /** If it returns a text, this operation and every later one fail with `engine-failed`. */
+  /** If it returns a reason, this operation and every later one fail with `engine-failed`. */
   readonly failure?: ((operation: EngineOperation) => string | undefined) | undefined
 }
 
 const PROPERTY_ROWS = 'rocksdb.estimate-num-keys'
 
 export class MemoryStore {
-  /** The rows that a crash cannot take away. */
+  /** The rows that survive any crash. */
   private durable = new SortedRows()
   /** Batches that are not in `durable` yet, in order. */
   private unflushed: OwnBatch[] = []
@@ -43,7 +42,7 @@ export class MemoryStore {
   /** Throws `FatalError('data-directory-locked')` while another engine is open on this store. */
   open(hooks: MemoryEngineHooks = {}): Engine {
     if (this.current !== undefined) {
-      throw new FatalError('data-directory-locked', 'the memory store is open already')
+      throw new FatalError('data-directory-locked', 'the memory store is already open')
     }
     const rows = this.durable.freeze()
     for (const batch of this.unflushed) batch.applyTo(rows)
@@ -51,7 +50,7 @@ export class MemoryStore {
     return this.current
   }
 
-  /** The process dies and the power fails. Works whether or not an engine is open. */
+  /** Simulates a power failure, whether or not an engine is open. */
   crash(random: Random): void {
     this.current?.kill()
     this.current = undefined
@@ -67,7 +66,7 @@ export class MemoryStore {
     this.unflushed = []
   }
 
-  /** For the engine only: keeps a batch that was applied. */
+  /** For the engine only: records an applied batch. */
   recordWrite(batch: OwnBatch): void {
     this.unflushed.push(batch)
   }
@@ -78,11 +77,11 @@ export class MemoryStore {
   }
 
   /**
-   * For the engine only: `rows` are durable now. They are the result of the first `count` batches
+   * For the engine only: marks `rows` as durable. They are the result of the first `count` batches
    * ever written.
    */
   flushed(count: number, rows: SortedRows): void {
-    // Flushes may end in another order than they began.
+    // Flushes may complete out of order.
     if (count <= this.flushedCount) return
     this.unflushed.splice(0, count - this.flushedCount)
     this.flushedCount = count
@@ -90,7 +89,7 @@ export class MemoryStore {
   }
 
   /**
-   * For the engine only. As with RocksDB, closing makes nothing durable: a crash may still take the
+   * For the engine only. As with RocksDB, closing makes nothing durable: a crash may still lose the
    * unflushed batches.
    */
   recordClose(): void {
@@ -104,8 +103,8 @@ export class MemoryStore {
  */
 class OwnBatch {
   /**
-   * One item for each item of `keys`. A buffer: the value put at the key. Undefined: the key is
-   * deleted. A string: the rows from this string up to the key are deleted.
+   * Parallel to `keys`. A buffer is the value to put at the key, undefined deletes the key, and a
+   * string deletes the range from that string up to the key.
    */
   private readonly seconds: (Buffer | string | undefined)[] = []
   private readonly keys: string[] = []
@@ -159,14 +158,14 @@ class MemoryGate {
     this.hooks = hooks
   }
 
-  /** A method, so that the type checker does not assume that an earlier answer still holds. */
+  /** A method, so that the type checker does not narrow the value across calls. */
   private isDead(): boolean {
     return this.dead
   }
 
   /**
-   * `effect` runs at once, in the order of the calls. The function that it returns makes the answer
-   * when that is due.
+   * `effect` runs synchronously, in call order. The function that it returns produces the result
+   * when the operation completes.
    */
   run<Result>(operation: EngineOperation, effect: () => () => Result): Promise<Result> {
     return new Promise((resolve, reject) => {

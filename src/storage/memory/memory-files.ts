@@ -1,12 +1,13 @@
 /**
- * A simulated disk. `MemoryDisk` is the disk and outlives processes; `mount` is a process that uses
- * it; `crash` is the power failing under that process.
+ * A simulated disk with crash and fault injection. `MemoryDisk` outlives processes, `mount` models
+ * a process that uses it, and `crash` models a power failure.
  *
- * The model is harsher than most real disks and never kinder than the contract in file-system.ts.
- * Names not yet synced are lost from some point on: a directory's changes survive as a prefix. What
- * becomes of a file's content is in memory-inode.ts.
+ * The model is harsher than most real disks, and never more forgiving than the contract in
+ * file-system.ts. Of a directory's unsynced changes, only a prefix survives a crash.
+ * memory-inode.ts describes what happens to file contents.
  *
- * Calls in flight at a crash never settle. Faults are injected by `DiskHooks`, rot by `flipBits`.
+ * Calls in flight during a crash never settle. `DiskHooks` injects faults, and `flipBits` injects
+ * bit rot.
  */
 import { assert } from '../../base/assert.ts'
 import type { Scheduler } from '../../base/clock.ts'
@@ -23,21 +24,21 @@ import { Inode } from './memory-inode.ts'
 export type DiskOperation =
   'open' | 'write' | 'read' | 'fill' | 'sync' | 'rename' | 'unlink' | 'sync-directory' | 'metadata'
 
-/** How a simulator takes part in the life of a disk. All may be left out. */
+/** Hooks by which a simulator delays or fails disk operations. All are optional. */
 export interface DiskHooks {
-  /** With it, operations take effect and answer `latencyMs` after they begin. */
+  /** If set, operations take effect and complete `latencyMs` after they start. */
   readonly scheduler?: Scheduler | undefined
-  /** Milliseconds that an operation takes; 0 without. */
+  /** Milliseconds that an operation takes; 0 if undefined. */
   readonly latencyMs?: ((operation: DiskOperation, path: string) => number) | undefined
   /**
-   * Called as each operation begins. A returned code (`EIO`, `ENOSPC` …) makes it fail with no
-   * effect, except that parts of a failed `dataSync` write may turn up after a crash. May call
+   * Called as each operation starts. A returned code (`EIO`, `ENOSPC` …) makes it fail with no
+   * effect, except that parts of a failed `dataSync` write may appear after a crash. May call
    * `crash`.
    */
   readonly fault?: ((operation: DiskOperation, path: string) => string | undefined) | undefined
   /**
-   * Size of the disk in bytes; unbounded if undefined. As on a real disk, a write beyond it is
-   * short, and the next one fails with `ENOSPC`.
+   * Size of the disk in bytes; unbounded if undefined. As on a real disk, a write that exceeds it
+   * is short, and the next one fails with `ENOSPC`.
    */
   readonly capacityBytes?: (() => number) | undefined
 }
@@ -51,7 +52,7 @@ class DiskError extends Error {
   }
 }
 
-/** A change of names that the next `syncDirectory` makes durable. */
+/** A directory change that the next `syncDirectory` makes durable. */
 interface NameChange {
   readonly directory: string
   readonly remove: string | undefined
@@ -65,14 +66,14 @@ export class MemoryDisk {
   private durableNames = new Map<string, Inode>()
   private changes: NameChange[] = []
   private readonly directories = new Set<string>(['/', '.'])
-  /** Rises with every crash; calls of an older one never settle. */
+  /** Incremented by every crash. Calls from an earlier boot never settle. */
   private life = 0
 
   constructor(hooks: DiskHooks = {}) {
     this.hooks = hooks
   }
 
-  /** The disk as the process sees it that runs now; dead after the next crash. */
+  /** Returns the current process's view of the disk, which stops responding at the next crash. */
   mount(): FileSystem {
     return new MemoryFileSystem(this, this.life)
   }
@@ -96,12 +97,12 @@ export class MemoryDisk {
     for (const inode of new Set(this.names.values())) inode.crash(random)
   }
 
-  /** Rot: XORs one byte of a file with `mask`. */
+  /** Injects bit rot: XORs one byte of a file with `mask`. */
   flipBits(path: string, position: number, mask: number): void {
     this.inode(path, 'open').flipBits(position, mask)
   }
 
-  /** A file's bytes as the process sees them, copied. */
+  /** Returns a copy of a file's bytes as the process sees them. */
   contentOf(path: string): Buffer {
     const inode = this.inode(path, 'open')
     const content = Buffer.alloc(inode.size)
@@ -109,12 +110,12 @@ export class MemoryDisk {
     return content
   }
 
-  /** Overwrites part of a file, durably, behind the process's back. */
+  /** Durably overwrites part of a file, bypassing the mounted file system. */
   overwrite(path: string, bytes: Uint8Array, position: number): void {
     this.inode(path, 'open').writeThrough(bytes, position)
   }
 
-  // What follows is for the mounted file system only.
+  // The remaining methods are for the mounted file system only.
 
   isAlive(life: number): boolean {
     return life === this.life
@@ -163,8 +164,7 @@ export class MemoryDisk {
   }
 
   makeDirectory(path: string): void {
-    // Directories are made once at the start of a node's life; that they could be lost is not
-    // modelled.
+    // Directories are created only once, when a node first starts, so their loss is not modeled.
     for (let at = path; !this.directories.has(at); at = directoryOf(at)) this.directories.add(at)
   }
 
@@ -182,7 +182,7 @@ export class MemoryDisk {
     return Math.max(0, capacity - used)
   }
 
-  /** How many of `bytes` bytes from `position` on the disk has space for. */
+  /** How many of the `bytes` to be written at `position` fit on the disk. */
   fitting(inode: Inode, position: number, bytes: number): number {
     if (position + bytes <= inode.size) return bytes
     return Math.max(0, Math.min(bytes, inode.size - position + this.freeBytes()))
@@ -212,7 +212,7 @@ class MemoryFileSystem implements FileSystem {
     return this.disk.isAlive(this.life)
   }
 
-  /** Runs `effect` when the operation is due; never settles if the process died meanwhile. */
+  /** Runs `effect` when the operation is due. Never settles if the process has died by then. */
   run<Result>(operation: DiskOperation, path: string, effect: () => Result): Promise<Result> {
     return new Promise((resolve, reject) => {
       if (!this.isAlive()) return

@@ -1,13 +1,12 @@
 /**
- * The content of one file on the simulated disk (memory-files.ts): what is durable, and the pages
- * written since.
+ * The content of one file on the simulated disk (memory-files.ts): its durable bytes and its dirty
+ * pages.
  *
- * What a crash leaves:
- * - data not yet synced is kept or lost page by page (4 KiB), by the caller's generator;
- * - a `dataSync` write in flight at the crash leaves any mixture of its 512-byte sectors, old and
- *   new;
- * - a file's size not yet synced falls back to the durable one (what is cut off is gone, what is
- *   regained is zeros).
+ * In a crash:
+ * - each unsynced 4 KiB page is kept or lost at random, using the caller's generator;
+ * - a `dataSync` write in flight is torn, leaving any mix of old and new 512-byte sectors;
+ * - an unsynced file size reverts to the durable one (truncated bytes are lost, and regained bytes
+ *   read as zeros).
  */
 import { assert } from '../../base/assert.ts'
 import type { Random } from '../../base/random.ts'
@@ -19,9 +18,9 @@ export class Inode {
   private durable = Buffer.alloc(0)
   private durableSize = 0
   private readonly dirty = new Map<number, Buffer>()
-  /** As the process sees it. */
+  /** The file size as the process sees it. */
   size = 0
-  /** A dataSync write that has not been answered. */
+  /** The `dataSync` write that has not completed yet, if any. */
   inFlight: { readonly bytes: Uint8Array; readonly position: number } | undefined
 
   read(into: Uint8Array, position: number): number {
@@ -53,7 +52,7 @@ export class Inode {
     }
   }
 
-  /** A dataSync write reached the disk: its own bytes, and the size if it grew the file. */
+  /** Completes a `dataSync` write: makes its bytes durable, and the size if it grew the file. */
   writeThrough(bytes: Uint8Array, position: number): void {
     const end = position + bytes.length
     this.size = Math.max(this.size, end)

@@ -20,8 +20,8 @@ export class SortedRows {
   private owner: object = {}
 
   /**
-   * Makes a frozen copy. That copies only the list of chunks; each chunk is copied when it is next
-   * written to.
+   * Creates a frozen copy. Only the list of chunks is copied now; each chunk is copied on its next
+   * write.
    */
   freeze(): SortedRows {
     const copy = new SortedRows()
@@ -79,7 +79,10 @@ export class SortedRows {
     }
   }
 
-  /** Calls `visit` for the rows of [start, end) in order (or against it) until it returns false. */
+  /**
+   * Calls `visit` for the rows of [start, end), in ascending or `reverse` order, until it returns
+   * false.
+   */
   scan(
     start: string,
     end: string,
@@ -91,7 +94,7 @@ export class SortedRows {
   }
 
   /**
-   * Bytes of the keys and values in [start, end). The count of a whole chunk is kept until the
+   * Bytes of the keys and values in [start, end). The size of a whole chunk is cached until the
    * chunk changes.
    */
   bytesIn(start: string, end: string): number {
