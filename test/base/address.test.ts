@@ -20,14 +20,14 @@ const WRONG: readonly (readonly [string, RegExp])[] = [
 ]
 
 describe('addresses', () => {
-  it('are a host and a port', () => {
+  it('consist of a host and a port', () => {
     for (const address of ['localhost:1', '127.0.0.1:65535', '[::1]:7401', 'a-b.example:7401']) {
       assert.equal(addressProblem(address), undefined, address)
     }
     for (const [address, problem] of WRONG) assert.match(addressProblem(address)!, problem, address)
   })
 
-  it('that are none are refused by name before anything is dialled', async () => {
+  it('are rejected by name before any connection attempt if they are invalid', async () => {
     const refused = (named: string) => (error: unknown) =>
       error instanceof RingKvError &&
       error.code === 'INVALID_ARGUMENT' &&

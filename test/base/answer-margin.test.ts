@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { answerMarginMs } from '../../src/base/answer-margin.ts'
 
-describe('the margin of an answer', () => {
-  it('is 5 % of the time left, at least 20 ms and at most 250 ms', () => {
+describe('response margin', () => {
+  it('is 5% of the remaining time, clamped to 20 to 250 ms', () => {
     assert.equal(answerMarginMs(1_000), 50)
     assert.equal(answerMarginMs(100), 20)
     assert.equal(answerMarginMs(400), 20)
@@ -10,14 +10,14 @@ describe('the margin of an answer', () => {
     assert.equal(answerMarginMs(3_600_000), 250)
   })
 
-  it('leaves at least half of a very short time to the work', () => {
+  it('leaves at least half of a very short timeout for the work', () => {
     assert.equal(answerMarginMs(5), 2.5)
     assert.equal(answerMarginMs(30), 15)
     assert.equal(answerMarginMs(0), 0)
     assert.equal(answerMarginMs(-100), 0)
   })
 
-  it('can be kept by one node after the other', () => {
+  it('can be subtracted by each node on the request path', () => {
     const gateway = 1_000 - answerMarginMs(1_000)
     const leader = gateway - answerMarginMs(gateway)
     assert.ok(leader <= gateway - 20 && gateway <= 1_000 - 20)

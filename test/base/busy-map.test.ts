@@ -2,8 +2,8 @@ import assert from 'node:assert/strict'
 import { BusyMap } from '../../src/base/busy-map.ts'
 import { SeededRandom } from '../../src/base/random.ts'
 
-describe('a busy map', () => {
-  it('holds what a Map would, in its order, through many renewals', () => {
+describe('HighChurnMap', () => {
+  it('has the contents and order of a Map across many reallocations', () => {
     const random = new SeededRandom(1)
     const [busy, model] = [new BusyMap<number, number>(), new Map<number, number>()]
     for (let step = 0; step < 5000; step++) {
@@ -14,7 +14,7 @@ describe('a busy map', () => {
     }
   })
 
-  it('does not visit what was deleted during a visit', () => {
+  it('skips entries that are deleted during iteration', () => {
     const map = new BusyMap<number, true>()
     for (let key = 0; key < 1000; key++) map.set(key, true)
     for (const key of map.keys()) map.delete(key + 1)

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { ByteBudget } from '../../src/base/byte-budget.ts'
 
-describe('a budget of bytes', () => {
-  it('gives no more than there are, and again what comes back', () => {
+describe('ByteBudget', () => {
+  it('rejects reservations over the limit, and accepts them again after a release', () => {
     const budget = new ByteBudget(100)
     assert(budget.take(60))
     assert(!budget.take(41))
@@ -12,7 +12,7 @@ describe('a budget of bytes', () => {
     assert.equal(budget.usedBytes, 100)
   })
 
-  it('gives one holder more than it has rather than never anything', () => {
+  it('accepts an oversized reservation while nothing else is reserved', () => {
     const budget = new ByteBudget(100)
     assert(budget.take(101))
     assert(!budget.take(1))

@@ -43,7 +43,7 @@ const anyItem: fc.Arbitrary<Item> = fc.oneof(
 )
 
 describe('ByteWriter and ByteReader', () => {
-  it('give back any sequence of values, from any growth of the buffer', () => {
+  it('round-trip any sequence of values, however the buffer grows', () => {
     fc.assert(
       fc.property(fc.array(anyItem), fc.integer({ min: 1, max: 64 }), (items, initialBytes) => {
         const writer = new ByteWriter(initialBytes)
@@ -60,7 +60,7 @@ describe('ByteWriter and ByteReader', () => {
     )
   })
 
-  it('sort fixed-width integers like the numbers', () => {
+  it('encode fixed-width integers so that byte order is numeric order', () => {
     fc.assert(
       fc.property(anyNatural, anyNatural, (a, b) => {
         const [left, right] = [a, b].map((n) => new ByteWriter().u64be(n).finish())
@@ -69,7 +69,7 @@ describe('ByteWriter and ByteReader', () => {
     )
   })
 
-  it('hand out bytes that nothing written later changes, whatever was begun and thrown away between', () => {
+  it('return bytes that later writes and resets do not modify', () => {
     const anySize = fc.oneof(fc.nat(40), fc.nat(5000), fc.nat(40_000))
     const anyMessage = fc.record({ size: anySize, thrownAway: fc.boolean() })
     const anyMessages = fc.array(anyMessage, { maxLength: 60 })
@@ -91,7 +91,7 @@ describe('ByteWriter and ByteReader', () => {
     )
   })
 
-  it('keep little more alive than a small message, also after a large one', () => {
+  it('retain little extra memory for a small message, even after a large one', () => {
     const writer = new ByteWriter()
     writer.raw(Buffer.alloc(1 << 20)).finish()
     const small = writer.utf8('small').finish()
@@ -108,7 +108,7 @@ describe('ByteWriter and ByteReader', () => {
     assert.throws(() => reader.u8(), MalformedBytes)
   })
 
-  it('refuse to write integers that would not come back', () => {
+  it('reject integers that would not round-trip', () => {
     for (const wrong of [-1, 0.5, 2 ** 53, NaN, Infinity]) {
       assert.throws(() => new ByteWriter().varint(wrong), AssertionError)
       assert.throws(() => new ByteWriter().u64be(wrong), AssertionError)
@@ -128,7 +128,7 @@ describe('ByteReader on damaged bytes', () => {
     )
   })
 
-  it('throws nothing else on any bytes', () => {
+  it('throws only MalformedBytes on arbitrary input', () => {
     const reads = ['bool', 'u64be', 'varint', 'bytes', 'latin1', 'utf8', 'i64', 'u32be'] as const
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), fc.constantFrom(...reads), (bytes, read) => {
@@ -143,14 +143,14 @@ describe('ByteReader on damaged bytes', () => {
     )
   })
 
-  it('refuses integers beyond 2^53 and booleans beyond 1', () => {
+  it('rejects integers beyond 2^53 and booleans beyond 1', () => {
     const huge = Buffer.alloc(9, 0xff)
     assert.throws(() => new ByteReader(huge).varint(), MalformedBytes)
     assert.throws(() => new ByteReader(huge).u64be(), MalformedBytes)
     assert.throws(() => new ByteReader(Buffer.from([2])).bool(), MalformedBytes)
   })
 
-  it('says so when bytes are left over', () => {
+  it('reports trailing bytes', () => {
     assert.throws(() => new ByteReader(Buffer.from([0])).expectEnd(), MalformedBytes)
   })
 })

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import { systemScheduler, TurnEnd } from '../../src/base/clock.ts'
 
-describe('the end of a turn', () => {
+describe('end-of-turn queue', () => {
   let turns: (() => void)[]
   let end: TurnEnd
   let ran: string[]
@@ -20,7 +20,7 @@ describe('the end of a turn', () => {
     return ran.splice(0)
   }
 
-  it('runs work before what sends its results, whatever was planned first', () => {
+  it('runs work before flushes, regardless of scheduling order', () => {
     end.addFlush(note('flush'))
     end.addWork(note('one'))
     end.addWork(note('two'))
@@ -28,7 +28,7 @@ describe('the end of a turn', () => {
     assert.deepEqual(turns, [], 'nothing is left')
   })
 
-  it('sends in the same turn what its work has made', () => {
+  it('runs a flush in the same turn as the work that scheduled it', () => {
     end.addWork(() => {
       ran.push('work')
       end.addFlush(note('flush'))
@@ -36,14 +36,14 @@ describe('the end of a turn', () => {
     assert.deepEqual(nextTurn(), ['work', 'flush'])
   })
 
-  it('lets new events in before work that work has planned', () => {
+  it('defers work scheduled by other work to the next turn', () => {
     end.addWork(() => end.addWork(note('later')))
     end.addFlush(note('flush'))
     assert.deepEqual(nextTurn(), ['flush'])
     assert.deepEqual(nextTurn(), ['later'])
   })
 
-  it('lets new events in before what a flush has planned', () => {
+  it('defers callbacks scheduled by a flush to the next turn', () => {
     end.addFlush(() => {
       end.addWork(note('work'))
       end.addFlush(note('flush'))
@@ -52,7 +52,7 @@ describe('the end of a turn', () => {
     assert.deepEqual(nextTurn(), ['work', 'flush'])
   })
 
-  it('runs the rest in the next turn when something throws', () => {
+  it('runs the remaining callbacks in the next turn if one throws', () => {
     end.addWork(() => assert.fail('broken'))
     end.addWork(note('work'))
     end.addFlush(note('flush'))
@@ -61,7 +61,7 @@ describe('the end of a turn', () => {
     assert.deepEqual(turns, [])
   })
 
-  it('comes after the events that have arrived, in the system', async () => {
+  it('runs after pending events with the system scheduler', async () => {
     systemScheduler.afterTurn(note('flush'))
     systemScheduler.endOfTurn(note('work'))
     await Promise.resolve().then(note('event'))
@@ -71,7 +71,7 @@ describe('the end of a turn', () => {
   })
 })
 
-describe('timers that run again and again', () => {
+describe('periodic timers', () => {
   let time: sinon.SinonFakeTimers
 
   beforeEach(() => {
@@ -82,7 +82,7 @@ describe('timers that run again and again', () => {
     time.restore()
   })
 
-  it('run together where they have one interval, whenever they began', () => {
+  it('fire together if they have the same interval, regardless of start time', () => {
     const runs: string[] = []
     const note = (name: string) => () => runs.push(`${name} ${performance.now()}`)
     const early = systemScheduler.every(1000, note('early'))
@@ -97,7 +97,7 @@ describe('timers that run again and again', () => {
     assert.deepEqual(runs.slice(4), ['late 3000'])
   })
 
-  it('end where they are cancelled in one of their runs', () => {
+  it('stop when canceled from their own callback', () => {
     const run = sinon.fake(() => timer.cancel())
     const timer = systemScheduler.every(1000, run)
     time.tick(5000)

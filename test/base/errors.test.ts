@@ -12,7 +12,7 @@ import {
 const CODES = Object.keys(ERROR_TABLE) as ErrorCode[]
 
 describe('the error table', () => {
-  it('gives every code its own positive wire number, and finds it again', () => {
+  it('gives every code a unique positive wire number that maps back to it', () => {
     for (const code of CODES) {
       assert.ok(ERROR_TABLE[code].wire > 0)
       assert.equal(errorCodeOfWire(ERROR_TABLE[code].wire), code)
@@ -24,7 +24,7 @@ describe('the error table', () => {
     assert.equal(errorCodeOfWire(0), 'INTERNAL')
   })
 
-  it('names a gRPC status other than OK for every code', () => {
+  it('maps every code to a gRPC status other than OK', () => {
     for (const code of CODES) {
       const { grpc } = ERROR_TABLE[code]
       assert.ok(Number.isInteger(grpc) && grpc >= 1 && grpc <= 16, code)
@@ -43,7 +43,7 @@ describe('RingKvError', () => {
 })
 
 describe('FatalError', () => {
-  it('ends the process with a code of its own for each kind', () => {
+  it('has a distinct exit code for each kind', () => {
     const exits = Object.values(FATAL_EXIT_CODES)
     assert.equal(new Set(exits).size, exits.length)
     const cause = new Error('EIO')
@@ -60,7 +60,7 @@ describe('assert', () => {
     assert.throws(() => invariant(false, () => 'built late'), new AssertionError('built late'))
   })
 
-  it('names the value that nobody expected', () => {
+  it('includes the unexpected value in its message', () => {
     assert.throws(() => unreachable({ kind: 'new' } as never), /unreachable: \{"kind":"new"\}/)
   })
 })

@@ -15,7 +15,7 @@ describe('HybridClock', () => {
     assert.deepEqual([clock.pin(), clock.pin(), clock.now()], [100, 100, 101])
   })
 
-  it('rises strictly, whatever the wall clock and merged readings do', () => {
+  it('increases strictly, regardless of the wall clock and merged timestamps', () => {
     const step = fc.record({
       wall: fc.integer({ min: 0, max: 1000 }),
       merge: fc.option(fc.integer({ min: 0, max: 2000 })),
@@ -54,7 +54,7 @@ describe('HybridClock', () => {
     assert.equal(clock.now(), 5_001)
   })
 
-  it('does not use up readings by peeking', () => {
+  it('does not advance on peek', () => {
     const clock = new HybridClock(wallAt(10))
     assert.equal(clock.peek(), 10)
     assert.equal(clock.now(), 10)
@@ -62,7 +62,7 @@ describe('HybridClock', () => {
     assert.equal(clock.now(), 11)
   })
 
-  it('refuses a reading of a peer or a client too far ahead and stays where it was', () => {
+  it('rejects a remote timestamp that is too far ahead, and does not advance', () => {
     const clock = new HybridClock(wallAt(100_000))
     assert.equal(clock.mergeNear(timestamp(100_501), 500), false)
     assert.equal(clock.now(), 100_000)
@@ -70,7 +70,7 @@ describe('HybridClock', () => {
     assert.equal(clock.now(), 100_501)
   })
 
-  it('is not pushed ahead step by step, but follows what was counted elsewhere from a log that is ahead', () => {
+  it('cannot be pushed ahead in small steps, but accepts timestamps just above a log that is ahead', () => {
     const clock = new HybridClock(wallAt(100_000))
     for (let step = 1; step <= 10; step++) {
       clock.mergeNear(timestamp(100_000 + 500 * step), 500)

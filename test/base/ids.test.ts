@@ -16,7 +16,7 @@ import { printable } from '../../src/base/printable.ts'
 const anyText = fc.string({ unit: 'grapheme' })
 
 describe('keys', () => {
-  it('hold any bytes exactly', () => {
+  it('preserve arbitrary bytes', () => {
     fc.assert(
       fc.property(fc.uint8Array(), (bytes) => {
         const key = keyOfBytes(bytes)
@@ -26,12 +26,12 @@ describe('keys', () => {
     )
   })
 
-  it('made of a view take the view and not the memory around it', () => {
+  it('created from a view contain only the bytes of the view', () => {
     const bytes = new Uint8Array([1, 2, 3, 4]).subarray(1, 3)
     assert.equal(keyOfBytes(bytes), '\x02\x03')
   })
 
-  it('of a text are its UTF-8 bytes', () => {
+  it('created from text contain its UTF-8 bytes', () => {
     fc.assert(
       fc.property(anyText, (text) => {
         assert.equal(keyOfText(text), keyOfBytes(Buffer.from(text, 'utf8')))
@@ -51,11 +51,11 @@ describe('keys', () => {
     )
   })
 
-  it('are named by their text, with \\xHH for bytes that are none', () => {
+  it('print as text, with \\xHH for invalid UTF-8', () => {
     assert.equal(keyText(keyOfText('Grüße 😀 C:\\temp')), 'Grüße 😀 C:\\temp')
     assert.equal(keyText('user:\xff\x00' as Key), 'user:\\xff\\x00')
     assert.equal(keyText(keyOfText('a\n\x1b[2J\u202e')), 'a\\x0a\\x1b[2J\\xe2\\x80\\xae')
-    // Bytes of half a character, an overlong one, half a surrogate pair.
+    // A truncated character, an overlong encoding, and an unpaired surrogate.
     assert.equal(
       keyText('\xc3\xe0\x80\x80\xed\xa0\x80' as Key),
       '\\xc3\\xe0\\x80\\x80\\xed\\xa0\\x80',
@@ -63,12 +63,12 @@ describe('keys', () => {
     assert.equal(keyOfName('user:\\xFF'), 'user:\xff')
   })
 
-  it('that look like names have names of their own', () => {
+  it('that contain escape sequences have distinct printable names', () => {
     assert.equal(keyText(keyOfText('bin\\x64')), 'bin\\x5cx64')
     assert.equal(keyOfName('bin\\x5cx64'), 'bin\\x64')
   })
 
-  it('are found again by their names, whatever is in them', () => {
+  it('round-trip through their printable names', () => {
     const tricky = fc.constantFrom('\\', 'x', '\\x41', '\\x5c', '4', 'é', '\x1b', '\xff', '\u2028')
     const texts = fc.array(tricky).map((parts) => Buffer.from(parts.join('')))
     fc.assert(
@@ -81,14 +81,14 @@ describe('keys', () => {
     )
   })
 
-  it('come to programs as their exact text', () => {
+  it('are returned to programs as their exact text', () => {
     assert.equal(keyString(keyOfText('bin\\x64\n')), 'bin\\x64\n')
     assert.equal(keyString('\xff' as Key), '\\xff')
   })
 })
 
 describe('operation ids', () => {
-  it('are told apart by client and sequence, not by expiry', () => {
+  it('are distinguished by client and sequence, not by expiry', () => {
     const id = { client: 'ab', sequence: 1, expiry: timestamp(5) }
     assert.equal(operationKey(id), operationKey({ ...id, expiry: timestamp(6) }))
     assert.notEqual(operationKey(id), operationKey({ ...id, sequence: 2 }))

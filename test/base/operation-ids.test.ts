@@ -9,7 +9,7 @@ function make(): { ids: OperationIds; time: FakeTime } {
 }
 
 describe('operation ids', () => {
-  it('keep the low-water mark at the least open sequence, whatever the order of answers', () => {
+  it('keep the low-water mark at the lowest open sequence, for any order of responses', () => {
     fc.assert(
       fc.property(fc.array(fc.nat(5000), { minLength: 1, maxLength: 400 }), (choices) => {
         const { ids } = make()
@@ -17,7 +17,8 @@ describe('operation ids', () => {
         let next = 1
         let last: SentId | undefined
         for (const choice of choices) {
-          // Mostly mint, in bursts beyond the first window; settle any open one.
+          // Mostly generate ids, in bursts larger than the initial window; otherwise acknowledge
+          // any open one.
           if (open.size === 0 || choice % 3 > 0) {
             for (let i = 0; i < 1 + (choice % 40); i++) {
               last = ids.mint(1000)
@@ -36,7 +37,7 @@ describe('operation ids', () => {
     )
   })
 
-  it('live as long as the call waits, and no longer than ten minutes', () => {
+  it('live at least as long as the call waits, and at most ten minutes', () => {
     const { ids, time } = make()
     assert.equal(ids.mint(1000).expiry, time.wallMicros() + 60_000_000)
     assert.equal(ids.mint(100_000).expiry, time.wallMicros() + 130_000_000)
@@ -45,14 +46,14 @@ describe('operation ids', () => {
 })
 
 describe('series of operation ids', () => {
-  /** Mints and settles so many. Returns the last. */
+  /** Generates and acknowledges `count` ids. Returns the last one. */
   function write(ids: OperationIds, count: number): SentId {
     const id = ids.mint(1000)
     ids.settle(id)
     return count === 1 ? id : write(ids, count - 1)
   }
 
-  it('go on in another one after an unknown outcome, and come back when it is resolved', () => {
+  it('switch after an unknown outcome, and switch back when it is resolved', () => {
     const { ids } = make()
     const doubtful = ids.mint(1000)
     ids.giveUp(doubtful)
@@ -67,7 +68,7 @@ describe('series of operation ids', () => {
     assert.equal(ids.lowWater(back), back.sequence + 1)
   })
 
-  it('come back when the unknown outcome has expired, and not before', async () => {
+  it('switch back only once the id with the unknown outcome has expired', async () => {
     const { ids, time } = make()
     ids.giveUp(ids.mint(1000))
     await time.pass(59_000)
@@ -76,7 +77,7 @@ describe('series of operation ids', () => {
     assert.equal(write(ids, 100).client, null)
   })
 
-  it('go on in another one while an answer is long in coming, but not for a slow one', async () => {
+  it('switch while a response is overdue, but not for one that is merely slow', async () => {
     const { ids, time } = make()
     const stuck = ids.mint(10_000)
     write(ids, 100)
@@ -88,7 +89,7 @@ describe('series of operation ids', () => {
     assert.equal(write(ids, 100).client, null)
   })
 
-  it('never give an id twice, nor a mark beyond an open id, also when all are held up', async () => {
+  it('never repeat an id or advance a mark past an open id, even if all series are stalled', async () => {
     const { ids, time } = make()
     const open: SentId[] = []
     const seen = new Set<string>()
@@ -108,7 +109,7 @@ describe('series of operation ids', () => {
     for (const id of open) assert.ok(ids.lowWater(id) <= id.sequence)
   })
 
-  it('take no notice of a resolved id that they have not given', () => {
+  it('ignore the resolution of an id that they did not issue', () => {
     const { ids } = make()
     const open = ids.mint(1000)
     ids.resolved({ ...ids.operationId(open), client: 'f'.repeat(32) })

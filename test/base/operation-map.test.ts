@@ -8,8 +8,8 @@ const id = (client: string, sequence: number, expiry = 9): OperationId => ({
   expiry: timestamp(expiry),
 })
 
-describe('a map by operation id', () => {
-  it('tells clients and sequences apart, whatever the expiry', () => {
+describe('OperationMap', () => {
+  it('distinguishes clients and sequences, and ignores the expiry', () => {
     const map = new OperationMap<string>()
     map.set(id('a', 1), 'a1')
     map.set(id('a', 2), 'a2')

@@ -6,7 +6,7 @@ const draws = (random: SeededRandom, count = 20) =>
   Array.from({ length: count }, () => random.float())
 
 describe('SeededRandom', () => {
-  it('repeats itself for a seed and differs between seeds, those beyond 32 bits included', () => {
+  it('is reproducible for a seed and differs between seeds, including those beyond 32 bits', () => {
     fc.assert(
       fc.property(fc.maxSafeNat(), fc.maxSafeNat(), (a, b) => {
         fc.pre(a !== b)
@@ -32,7 +32,7 @@ describe('SeededRandom', () => {
     )
   })
 
-  it('is even enough', () => {
+  it('is approximately uniform', () => {
     const random = new SeededRandom(1)
     const buckets = new Array<number>(10).fill(0)
     for (let i = 0; i < 10_000; i++) buckets[Math.floor(random.float() * 10)]!++

@@ -10,8 +10,8 @@ const anyChanges = fc.array(
   }),
 )
 
-describe('rare maps and sets', () => {
-  it('do what those of the language do', () => {
+describe('LazyMap and LazySet', () => {
+  it('behave like Map and Set', () => {
     fc.assert(
       fc.property(anyChanges, (changes) => {
         const maps = [new Map<number, number>(), new RareMap<number, number>()] as const

@@ -4,13 +4,13 @@ import { VERSION } from '../../src/base/version.ts'
 import { EVALUATION_VERSION } from '../../src/shard/messages/command.ts'
 
 describe('the release', () => {
-  it('has a cluster version for its newest rules of evaluation, and no older rules after that', () => {
+  it('has a cluster version for its newest evaluation version, and never goes back to an older one', () => {
     const { steps, speaks } = RELEASE
     assert.equal(stepAt(RELEASE, speaks.newest).evaluation, EVALUATION_VERSION)
     steps.slice(1).forEach(({ evaluation }, at) => assert(evaluation >= steps[at]!.evaluation))
   })
 
-  it('names software for its newest version that is not newer than itself', () => {
+  it('does not attribute its newest cluster version to software newer than itself', () => {
     const numbers = (version: string): number => {
       const [major = 0, minor = 0, patch = 0] = version.split('.').map(Number)
       return (major * 1000 + minor) * 1000 + patch
@@ -18,7 +18,7 @@ describe('the release', () => {
     assert(numbers(RELEASE.steps.at(-1)!.software) <= numbers(VERSION))
   })
 
-  it('takes a node that says nothing for software of the first version', () => {
+  it('assumes version 1 for a node that reports no version range', () => {
     assert.deepEqual(rangeOf(0, 0), { oldest: 1, newest: 1 })
     assert.deepEqual(rangeOf(2, 4), { oldest: 2, newest: 4 })
   })

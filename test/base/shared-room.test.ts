@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { SharedRoom } from '../../src/base/shared-room.ts'
 
-describe('a shared room', () => {
-  it('sends away the one that holds most, and only when all together hold too much', () => {
+describe('EvictingBudget', () => {
+  it('evicts the largest holder, and only when the total exceeds the limit', () => {
     const gone: string[] = []
     const room = new SharedRoom<string>(100, (holder) => gone.push(holder))
     room.holds('modest', 10)

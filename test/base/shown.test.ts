@@ -2,8 +2,8 @@ import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { shown } from '../../src/base/shown.ts'
 
-describe('shown', () => {
-  it('gives primitives as they are, and the kind of anything else', () => {
+describe('describeValue', () => {
+  it('describes primitives by value and anything else by kind', () => {
     const cases: readonly (readonly [unknown, string])[] = [
       ['text', 'text'],
       [1.5, '1.5'],
@@ -18,11 +18,11 @@ describe('shown', () => {
     for (const [value, expected] of cases) assert.equal(shown(value), expected)
   })
 
-  it('cuts long texts', () => {
+  it('truncates long strings', () => {
     assert.equal(shown('x'.repeat(81)), `${'x'.repeat(80)}…`)
   })
 
-  it('never throws, whatever a value pretends to be', () => {
+  it('never throws, even if the value cannot be converted to a string', () => {
     const traps = ['toString', 'valueOf', 'toJSON', 'length']
     fc.assert(
       fc.property(

@@ -78,7 +78,7 @@ describe('tokenOf', () => {
 })
 
 describe('partitionOf', () => {
-  it('takes what stands between the first { and the next }', () => {
+  it('uses the text between the first { and the next }', () => {
     assert.equal(partition('acct:{eu}:1', WHOLE), 'eu')
     assert.equal(partition('{a}{b}', WHOLE), 'a')
     assert.equal(partition('}{a}', WHOLE), 'a')
@@ -86,13 +86,13 @@ describe('partitionOf', () => {
     assert.equal(partition('a:b:{c}', FIRST_TWO), 'c')
   })
 
-  it('ignores a tag that is empty or not closed, even when a good one follows', () => {
+  it('ignores an empty or unclosed tag, even if a valid one follows', () => {
     for (const text of ['{}', 'a{}b{c}', '{abc', 'abc}', '{', '}{']) {
       assert.equal(partition(text, WHOLE), text)
     }
   })
 
-  it('takes the first parts of a key, without what follows them', () => {
+  it('uses only the leading components of a key', () => {
     assert.equal(partition('user:17:name', FIRST_TWO), 'user:17')
     assert.equal(partition('user:17', FIRST_TWO), 'user:17')
     assert.equal(partition('user:17:', FIRST_TWO), 'user:17')
@@ -103,7 +103,7 @@ describe('partitionOf', () => {
     assert.equal(partition('a---b', { kind: 'first', parts: 2, separator: '--' }), 'a---b')
   })
 
-  it('agrees with cutting and joining', () => {
+  it('agrees with split and join', () => {
     fc.assert(
       fc.property(
         taggyKey.filter((key) => !key.includes('{')),

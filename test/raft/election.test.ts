@@ -21,7 +21,10 @@ const addVoter = (index: number, id: number): Entry => ({
   }),
 })
 
-/** What `first` has to say and what comes of it, until nobody has more for the other. */
+/**
+ * Exchanges messages between the two replicas, starting with those of `first`, until neither has
+ * any left.
+ */
 function exchange(first: TestReplica, second: TestReplica): void {
   for (let pending = first.drain(); pending.length > 0;) {
     const answers: Message[] = []
@@ -46,7 +49,7 @@ describe('raft elections', () => {
     assert.equal(again!.reject, false)
   })
 
-  it('are tried again soon where votes were split, twice, and then after full timeouts', () => {
+  it('are retried quickly after a split vote, twice, and then with full timeouts', () => {
     const config = { preVote: true, shortCampaigns: 4 }
     const pauses: number[] = []
     for (let seed = 1; seed <= 20; seed++) {
@@ -54,8 +57,8 @@ describe('raft elections', () => {
       const replica = new TestReplica({ config: { ...config, random } })
       replica.node.campaign(0)
       for (let attempt = 0; attempt < 4; attempt++) {
-        // The other candidate would vote for this one, has voted for itself, and the third does not
-        // answer.
+        // The other candidate grants the pre-vote but has voted for itself, and the third replica
+        // does not respond.
         assert.equal(ofType(replica.drain(), 'MsgPreVote').length, 2)
         const { term } = replica.node
         assert.equal(replica.receive('MsgPreVoteResp', 2, { term: term + 1 }).length, 2)
@@ -70,10 +73,10 @@ describe('raft elections', () => {
         pauses.push(ticks)
       }
     }
-    assert(new Set(pauses).size > 8, 'they are drawn')
+    assert(new Set(pauses).size > 8, 'the timeouts are randomized')
   })
 
-  it('are tried again soon after every leader, also one that this replica voted for', () => {
+  it('use short retries again after every leader, including one that this replica voted for', () => {
     const replica = new TestReplica({ config: { shortCampaigns: 1 } })
     replica.node.campaign(0)
     replica.drain()
@@ -86,7 +89,7 @@ describe('raft elections', () => {
     assert.equal(replica.node.term, 4)
   })
 
-  it('remember a vote over a restart', () => {
+  it('remember a vote across a restart', () => {
     const before = new TestReplica()
     before.receive('MsgVote', 2, { term: 3 })
     const { term, vote } = before.storage.hardState
@@ -95,7 +98,7 @@ describe('raft elections', () => {
     assert.equal(after.receive('MsgVote', 2, { term: 3 })[0]!.reject, false)
   })
 
-  it('hand a vote out only together with the hard state that remembers it', () => {
+  it('emit a vote only together with the hard state that records it', () => {
     const replica = new TestReplica()
     replica.give('MsgVote', 2, { term: 3 })
     const ready = replica.node.ready()
@@ -104,7 +107,7 @@ describe('raft elections', () => {
     assert.equal(ready.messages[0]!.type, 'MsgVoteResp')
   })
 
-  it('let a vote leave only after the hard state is durable, with asynchronous storage', () => {
+  it('send a vote only after the hard state is durable, with asynchronous storage', () => {
     const replica = new TestReplica({ config: { asyncStorageWrites: true } })
     replica.give('MsgVote', 2, { term: 3 })
     const { messages } = replica.node.ready()
@@ -119,7 +122,7 @@ describe('raft elections', () => {
     )
   })
 
-  it('ask for votes only when the own one is durable, but for pre-votes at once', () => {
+  it('request votes only once the own vote is durable, but pre-votes immediately', () => {
     const replica = new TestReplica({ config: { asyncStorageWrites: true, preVote: true } })
     const typesOf = (messages: readonly Message[]): string[] => messages.map(({ type }) => type)
     replica.node.campaign(0)
@@ -135,10 +138,10 @@ describe('raft elections', () => {
     assert.deepEqual(typesOf(messages[0]!.responses), ['MsgVoteResp', 'MsgVote', 'MsgVote'])
   })
 
-  it('elect nobody twice in one term, whenever the power fails', () => {
+  it('never elect a replica twice in one term, whenever the power fails', () => {
     const config = { asyncStorageWrites: true }
     const replica = new TestReplica({ entries: log(1, 1), config })
-    // Its disk stalls: the third entry, the new term and the own vote are on their way.
+    // Its disk stalls: the third entry, the new term and its own vote are not durable yet.
     replica.give('MsgApp', 2, { index: 2, logTerm: 1, entries: [entry(1, 3)] })
     replica.node.campaign(0)
     const { messages } = replica.node.ready()
@@ -163,7 +166,7 @@ describe('raft elections', () => {
     assert.deepEqual([restarted.node.term, restarted.node.lastIndex], [3, 3])
   })
 
-  it('count the own vote only once it is durable', () => {
+  it('count the own vote of a candidate only once it is durable', () => {
     const replica = new TestReplica({
       conf: conf({ voters: [1] }),
       config: { asyncStorageWrites: true },
@@ -175,7 +178,7 @@ describe('raft elections', () => {
     assert.equal(replica.node.role, 'leader')
   })
 
-  it('refuse a candidate whose log is behind', () => {
+  it('reject a candidate whose log is behind', () => {
     const replica = new TestReplica({ entries: log(1, 2, 2) })
     const vote = (logTerm: number, index: number): boolean =>
       replica.receive('MsgVote', 2, { term: replica.node.term + 1, logTerm, index })[0]!.reject
@@ -194,7 +197,7 @@ describe('raft elections', () => {
     assert.equal(replica.node.role, 'leader')
   })
 
-  it('are lost where either half of a joint membership refuses', () => {
+  it('are lost if either half of a joint membership rejects', () => {
     const joint = conf({ voters: [1, 2, 3], votersOutgoing: [1, 4, 5] })
     const replica = new TestReplica({ conf: joint })
     replica.lead(2, 3)
@@ -228,13 +231,13 @@ describe('raft elections', () => {
     assert.equal(replica.node.role, 'candidate')
   })
 
-  it('are not held up by a membership change that is not committed', () => {
+  it('are not blocked by an uncommitted membership change', () => {
     const replica = new TestReplica({ entries: [...log(1, 1), addVoter(3, 4)], commit: 2 })
     replica.node.campaign(0)
     assert.equal(replica.node.role, 'candidate')
   })
 
-  it('start later after a vote was granted, but not after one was refused', () => {
+  it('are postponed by a granted vote, but not by a rejected one', () => {
     const elapsed = (logTerm: number): string => {
       const replica = new TestReplica({ entries: log(1) })
       replica.node.setRandomizedElectionTimeout(ELECTION_TICKS)
@@ -247,10 +250,10 @@ describe('raft elections', () => {
       return replica.node.role
     }
     assert.equal(elapsed(1), 'follower', 'the vote was granted')
-    assert.equal(elapsed(0), 'candidate', 'the vote was refused')
+    assert.equal(elapsed(0), 'candidate', 'the vote was rejected')
   })
 
-  it('raise no term while a pre-vote is undecided or lost', () => {
+  it('do not increment the term while a pre-vote is pending or lost', () => {
     const replica = new TestReplica({ term: 4, config: { preVote: true } })
     replica.node.campaign(0)
     assert.deepEqual(
@@ -264,7 +267,7 @@ describe('raft elections', () => {
     assert.deepEqual([replica.node.role, replica.node.term], ['follower', 4])
   })
 
-  it('follow a won pre-vote', () => {
+  it('start after a successful pre-vote', () => {
     const replica = new TestReplica({ term: 4, config: { preVote: true } })
     replica.node.campaign(0)
     replica.drain()
@@ -273,7 +276,7 @@ describe('raft elections', () => {
     assert.equal(ofType(sent, 'MsgVote').length, 2)
   })
 
-  it('are refused by followers of a live leader, unless a transfer ordered them', () => {
+  it('are ignored by followers of a live leader, unless triggered by a transfer', () => {
     const follower = (): TestReplica => {
       const replica = new TestReplica({ config: { checkQuorum: true } })
       replica.receive('MsgHeartbeat', 2, { term: 1 })
@@ -281,12 +284,12 @@ describe('raft elections', () => {
     }
     const stubborn = follower()
     assert.deepEqual(stubborn.receive('MsgVote', 3, { term: 2 }), [])
-    assert.equal(stubborn.node.term, 1, 'not even the term is taken over')
+    assert.equal(stubborn.node.term, 1, 'the term is not adopted')
     const [answer] = follower().receive('MsgVote', 3, { term: 2, transfer: true })
     assert.equal(answer!.reject, false)
   })
 
-  it('tell a leader of an older term, so that check-quorum and pre-vote do not lock each other out', () => {
+  it('notify a leader of an older term, so that check-quorum and pre-vote do not deadlock', () => {
     const replica = new TestReplica({ term: 5, config: { checkQuorum: true, preVote: true } })
     const [answer] = replica.receive('MsgHeartbeat', 2, { term: 3 })
     assert.deepEqual([answer!.type, answer!.term], ['MsgAppResp', 5])
@@ -308,8 +311,9 @@ describe('raft elections', () => {
     assert.equal(ticksToCampaign(), ticks)
   })
 
-  it('do not lock up where a removed leader has the longer log: its refusal says what is committed', () => {
-    // 2 led, committed its own removal (entry 2), stepped down, and holds an entry that 1 lacks.
+  it('do not deadlock if a removed leader has the longer log: its rejection carries the commit index', () => {
+    // Replica 2 was leader, committed its own removal (entry 2), stepped down, and has an entry
+    // that 1 lacks.
     const removed = new TestReplica({
       id: 2,
       conf: conf({ voters: [1] }),
@@ -326,9 +330,9 @@ describe('raft elections', () => {
     assert.equal(candidate.node.commit, 2)
   })
 
-  it('do not lock up where a learner was made a voter, has not heard of it and has the longer log', () => {
-    // 3 led alone, made 1 a voter (entry 2), sent it two entries more and crashed before its own
-    // disk had them.
+  it('do not deadlock if a learner with the longer log does not know that it was promoted', () => {
+    // Replica 3 was the only voter, promoted 1 (entry 2), sent it two more entries, and crashed
+    // before persisting them.
     const behind = conf({ voters: [3], learners: [1] })
     const learner = new TestReplica({
       id: 1,
@@ -356,16 +360,17 @@ describe('raft elections', () => {
     assert.equal(candidate.node.lastIndex, learner.node.lastIndex)
   })
 
-  it('end where a voter that has not heard of the candidate keeps raising its own term', () => {
-    // 1 asks only the voters that it knows, so its requests never tell 5 the higher term.
+  it('complete if a voter that does not know the candidate keeps incrementing its term', () => {
+    // Replica 1 sends requests only to the voters that it knows, so 5 never learns the higher term
+    // from them.
     const behind = new TestReplica({ conf: conf({ voters: [1, 2, 3] }), term: 9 })
     const [answer] = behind.receive('MsgVote', 5, { term: 4, index: 9, logTerm: 3 })
     assert.deepEqual([answer?.type, answer?.term, answer?.reject], ['MsgVoteResp', 9, true])
-    // 2 will hear of it by a request.
+    // Replica 2 will learn the term from a vote request.
     assert.deepEqual(behind.receive('MsgVote', 2, { term: 4, index: 9, logTerm: 3 }), [])
   })
 
-  it('compare what is committed by refusals of lower terms, too', () => {
+  it('exchange commit indexes on rejections from lower terms too', () => {
     const refusal = { term: 3, reject: true, commit: 1, logTerm: 1 }
     const candidate = new TestReplica({ entries: log(1, 1), term: 4, commit: 2 })
     const [news, ...others] = candidate.receive('MsgPreVoteResp', 2, refusal)
@@ -379,9 +384,10 @@ describe('raft elections', () => {
     assert.equal(behind.node.commit, 1)
   })
 
-  it('do not lock up where a voter with the longer log asks who was removed: it is told when it refuses', () => {
-    // 2 led, removed itself and added 3: entry 2 entered the joint membership, entry 3 left it. 1
-    // has not heard that entry 3 is committed, and 2 is gone for good.
+  it('do not deadlock if a voter with the longer log needs a removed replica: it gets the commit index', () => {
+    // Replica 2 was leader, removed itself and added 3: entry 2 entered the joint membership, and
+    // entry 3 left it. Replica 1 does not know that entry 3 is committed, and 2 is permanently
+    // lost.
     const leaves: Entry = { ...addVoter(3, 3), data: encodeConfChange(LEAVE_JOINT) }
     const entries = [...log(1, 1), leaves]
     const voter = new TestReplica({
@@ -410,7 +416,7 @@ describe('raft elections', () => {
     assert.equal(voter.node.isLeader, true)
   })
 
-  it('end for a candidate that learns of a membership change: it might be its own removal', () => {
+  it('are abandoned by a candidate that learns of a membership change, which might remove it', () => {
     for (const [type, from] of [
       ['MsgCommitted', 9],
       ['MsgVoteResp', 4],
@@ -436,7 +442,7 @@ describe('raft elections', () => {
     }
   })
 
-  it('believe what is committed in every term, and only of an entry that they have', () => {
+  it('accept a commit index from any term, but only for an entry in the local log', () => {
     const replica = new TestReplica({ entries: log(1, 1), term: 4 })
     replica.receive('MsgCommitted', 2, { term: 0, commit: 2, logTerm: 3 })
     replica.receive('MsgCommitted', 2, { term: 0, commit: 3, logTerm: 1 })
@@ -445,9 +451,9 @@ describe('raft elections', () => {
     assert.deepEqual([replica.node.commit, replica.node.term], [2, 4])
   })
 
-  it('end although a removed replica raises the terms: who may not campaign refuses a lower term aloud', () => {
-    // 2 is removed by entry 2, which only it knows to be committed, and has heard a higher term
-    // from somebody else.
+  it('complete although a removed replica raises the term: a non-voter rejects lower terms explicitly', () => {
+    // Replica 2 is removed by entry 2, which only it knows to be committed, and has learned a
+    // higher term from another replica.
     const removed = new TestReplica({
       id: 2,
       conf: conf({ voters: [1] }),
@@ -465,12 +471,12 @@ describe('raft elections', () => {
     assert.deepEqual([candidate.node.term, candidate.node.commit], [9, 2])
   })
 
-  it('leave a lower term to a voter to overtake by its own election', () => {
+  it('do not require a voter to respond to a lower term: its own campaign overtakes it', () => {
     const voter = new TestReplica({ term: 9 })
     assert.deepEqual(voter.receive('MsgVote', 2, { term: 4 }), [])
   })
 
-  it('take no commit index from a refusal that speaks of other entries', () => {
+  it('ignore the commit index of a rejection that refers to different entries', () => {
     const candidate = new TestReplica({ entries: log(1, 1), term: 2 })
     candidate.lead()
     candidate.receive('MsgVoteResp', 2, { reject: true, commit: 2, logTerm: 2 })
@@ -478,14 +484,14 @@ describe('raft elections', () => {
     assert.equal(candidate.node.commit, 0)
   })
 
-  it('end for a candidate that hears the leader of its term', () => {
+  it('end for a candidate that hears from the leader of its term', () => {
     const replica = new TestReplica()
     replica.lead()
     replica.receive('MsgHeartbeat', 2)
     assert.deepEqual([replica.node.role, replica.node.leader], ['follower', 2])
   })
 
-  it('leave no leader known to who lost', () => {
+  it('leave a losing candidate without a known leader', () => {
     const replica = new TestReplica()
     replica.lead()
     for (const voter of [2, 3]) replica.receive('MsgVoteResp', voter, { reject: true })

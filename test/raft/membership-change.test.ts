@@ -25,7 +25,7 @@ function changeEntry(index: number, text: string, transition?: ConfChangeTransit
 const types = (entries: readonly Entry[]): string[] => entries.map(({ type }) => type)
 
 describe('raft membership changes', () => {
-  it('come one at a time: none is proposed while one is unapplied', () => {
+  it('are serialized: none is proposed while one is unapplied', () => {
     const leader = new TestReplica()
     leader.leadAndCommit(2)
     assert.deepEqual(leader.node.proposeConfChange(change('v4')), { index: 2, term: 1 })
@@ -36,7 +36,7 @@ describe('raft membership changes', () => {
     assert.deepEqual(leader.node.proposeConfChange(change('v5')), { index: 3, term: 1 })
   })
 
-  it('become empty entries where a forwarded one comes too early', () => {
+  it('become empty entries if a forwarded one arrives too early', () => {
     const leader = new TestReplica()
     leader.leadAndCommit(2)
     const proposal = (index: number): Entry => ({ ...changeEntry(index, 'v4'), term: 0 })
@@ -44,7 +44,7 @@ describe('raft membership changes', () => {
     assert.deepEqual(types(leader.storage.entriesStored), ['normal', 'conf-change-v2', 'normal'])
   })
 
-  it('wait for what a new leader finds unapplied in its log', () => {
+  it('wait until a new leader has applied the entries that it inherited', () => {
     const leader = new TestReplica({ entries: [...log(1), changeEntry(2, 'v4')], term: 1 })
     leader.lead(2)
     const early = { term: 0, entries: [{ ...changeEntry(0, 'v5'), term: 0 }] }
@@ -52,13 +52,13 @@ describe('raft membership changes', () => {
     assert.deepEqual(types(leader.storage.entriesStored).slice(2), ['normal', 'normal'])
   })
 
-  it('are not proposed before an entry of the own term is committed', () => {
+  it('are not proposed before an entry of the current term is committed', () => {
     const leader = new TestReplica()
     leader.lead(2)
     assert.equal(leader.node.proposeConfChange(change('v4')), 'term-not-started')
   })
 
-  it('are not proposed where they could not be applied', () => {
+  it('are not proposed if they could not be applied', () => {
     const leader = new TestReplica({ conf: conf({ voters: [1] }) })
     leader.lead()
     assert.equal(leader.node.proposeConfChange(change('r1')), 'not-applicable')
@@ -66,7 +66,7 @@ describe('raft membership changes', () => {
     assert.equal(new TestReplica().node.proposeConfChange(change('v4')), 'not-leader')
   })
 
-  it('do not count as pending when the proposal was refused', () => {
+  it('do not count as pending if the proposal was rejected', () => {
     const leader = new TestReplica({ config: { maxUncommittedBytes: 1 } })
     leader.leadAndCommit(2)
     leader.node.propose(Buffer.alloc(1))
@@ -76,7 +76,7 @@ describe('raft membership changes', () => {
     assert.deepEqual(leader.node.proposeConfChange(change('v4')), { index: 3, term: 1 })
   })
 
-  it('leave a joint membership by themselves', () => {
+  it('leave a joint membership automatically', () => {
     const leader = new TestReplica()
     leader.leadAndCommit(2)
     leader.node.proposeConfChange(change('v4 r3', 'implicit'))
@@ -89,7 +89,7 @@ describe('raft membership changes', () => {
     assert.deepEqual(leader.node.confState, conf({ voters: [1, 2, 4] }))
   })
 
-  it('leave it only when everything that may hold another change is applied', () => {
+  it('leave it only once every entry that may contain another change is applied', () => {
     const leader = new TestReplica({
       conf: conf({ voters: [1], votersOutgoing: [1], autoLeave: true }),
       entries: log(1, 1, 1),
@@ -104,7 +104,7 @@ describe('raft membership changes', () => {
     assert.equal(leavesAt[0], 3, 'a new leader assumes that its last entry is a change')
   })
 
-  it('commit in a joint membership by both halves', () => {
+  it('need both halves to commit in a joint membership', () => {
     const leader = new TestReplica({ conf: conf({ voters: [1, 4, 5], votersOutgoing: [1, 2, 3] }) })
     leader.lead(2, 4)
     leader.receive('MsgAppResp', 4, { index: 1 })
@@ -114,7 +114,7 @@ describe('raft membership changes', () => {
     assert.equal(leader.node.commit, 1)
   })
 
-  it('are left by a new leader that finds the group in a joint membership', () => {
+  it('are completed by a new leader that finds the group in a joint membership', () => {
     const joint = conf({ voters: [1, 2], votersOutgoing: [1, 2, 3], autoLeave: true })
     const leader = new TestReplica({ conf: joint, entries: log(1), commit: 1 })
     leader.leadAndCommit(2)
@@ -122,7 +122,7 @@ describe('raft membership changes', () => {
     assert.deepEqual(leader.node.confState, conf({ voters: [1, 2] }))
   })
 
-  it('are left after a transfer that was under way has failed', () => {
+  it('are completed after a concurrent leader transfer has failed', () => {
     const joint = conf({ voters: [1, 2], votersOutgoing: [1, 2, 3], autoLeave: true })
     const leader = new TestReplica({ conf: joint, entries: log(1), commit: 1 })
     leader.lead(2)
@@ -142,7 +142,7 @@ describe('raft membership changes', () => {
     assert.deepEqual([leader.node.role, leader.node.confState.voters], ['follower', [2, 3]])
   })
 
-  it('let a removed leader lead on without counting itself, where it is told not to step down', () => {
+  it('let a removed leader continue without counting itself, if stepDownOnRemoval is off', () => {
     const leader = new TestReplica({ config: { stepDownOnRemoval: false } })
     leader.leadAndCommit(2)
     leader.node.proposeConfChange(change('r1'))
@@ -152,7 +152,7 @@ describe('raft membership changes', () => {
     assert.equal(leader.node.propose(Buffer.from('x')), 'removed')
   })
 
-  it('send a new member what it lacks', () => {
+  it('send a new member the entries that it lacks', () => {
     const leader = new TestReplica()
     leader.leadAndCommit(2)
     leader.node.proposeConfChange(change('l4'))
@@ -166,14 +166,14 @@ describe('raft membership changes', () => {
     )
   })
 
-  it('cannot be applied where they do not fit: that is a bug on every replica alike', () => {
+  it('throw when an invalid one is applied, which is a bug on every replica', () => {
     const replica = new TestReplica({ entries: [changeEntry(1, 'v4 v5', 'explicit')], commit: 1 })
     replica.drain()
     assert.throws(() => replica.node.applyConfChange(change('v6')), /joint/)
     assert.deepEqual(replica.node.confState.voters, [1, 2, 3, 4, 5])
   })
 
-  it('survive the codec', () => {
+  it('round-trip through the codec', () => {
     const context = Buffer.from('address')
     for (const transition of ['auto', 'implicit', 'explicit'] as const) {
       for (const text of ['', 'v1', 'l300 r4 u5']) {
@@ -191,7 +191,7 @@ describe('raft membership changes', () => {
 describe('raft leader transfer', () => {
   const target = replicaId(2)
 
-  it('orders the election of an up-to-date follower at once, and of another when it has caught up', () => {
+  it('sends MsgTimeoutNow to an up-to-date follower immediately, and to another once it has caught up', () => {
     const leader = new TestReplica()
     leader.leadAndCommit(2)
     leader.node.transferLeader(target)
@@ -207,7 +207,7 @@ describe('raft leader transfer', () => {
     assert.equal(ofType(sent, 'MsgTimeoutNow').length, 1)
   })
 
-  it('refuses proposals until it has ended or failed', () => {
+  it('rejects proposals until it has completed or failed', () => {
     const leader = new TestReplica()
     leader.leadAndCommit(2)
     leader.node.transferLeader(target)
@@ -216,14 +216,14 @@ describe('raft leader transfer', () => {
     assert.deepEqual(leader.node.propose(Buffer.from('x')), { index: 2, term: 1 })
   })
 
-  it('is not made to a learner or to oneself', () => {
+  it('is ignored if the target is a learner or the leader itself', () => {
     const leader = new TestReplica({ conf: conf({ voters: [1, 2], learners: [3] }) })
     leader.leadAndCommit(2)
     for (const id of [1, 3]) leader.node.transferLeader(replicaId(id))
     assert.deepEqual([leader.node.leadTransferee, leader.drain()], [0, []])
   })
 
-  it('elects without a pre-vote, even while the voters obey a live leader', () => {
+  it('skips pre-vote, and succeeds even while the voters follow a live leader', () => {
     const follower = new TestReplica({ config: { preVote: true, checkQuorum: true } })
     follower.receive('MsgApp', 2, { term: 1, index: 0, entries: [entry(1, 1)] })
     const sent = follower.receive('MsgTimeoutNow', 2)
@@ -236,7 +236,7 @@ describe('raft leader transfer', () => {
     )
   })
 
-  it('is passed on by a follower', () => {
+  it('is forwarded by a follower', () => {
     const follower = new TestReplica()
     follower.receive('MsgHeartbeat', 2, { term: 1 })
     follower.node.transferLeader(replicaId(3))

@@ -1,6 +1,6 @@
 /**
- * Stable log storage in memory, with the semantics of FORMAT.md 7.2: what scripts and tests persist
- * into.
+ * An in-memory `LogStorage` with the semantics of the conformance scripts' FORMAT.md, section 7.2.
+ * Scripts and tests persist into it.
  */
 import assert from 'node:assert/strict'
 import type { ReplicaId } from '../../src/base/ids.ts'
@@ -15,7 +15,9 @@ import {
 
 export class MemoryStorage implements LogStorage {
   hardState: HardState = { term: 0, vote: 0 as ReplicaId, commit: 0 }
-  /** What `initialState` and `snapshot` answer from; replaced by an installed snapshot. */
+  /**
+   * The membership returned by `initialState` and `snapshot`; replaced by an installed snapshot.
+   */
   confState: ConfState = NO_MEMBERS
   /** Where `snapshot()` gets the newest state-machine snapshot. */
   newestSnapshot: () => Snapshot | 'fetching' = () => 'fetching'
@@ -79,7 +81,7 @@ export class MemoryStorage implements LogStorage {
     this.confState = snapshot.confState
   }
 
-  /** Drops all entries up to `index`. False if they are gone already. */
+  /** Drops all entries up to `index`. Returns false if they are already compacted. */
   compact(index: number): boolean {
     if (index <= this.baseIndex) return false
     const term = this.term(index)

@@ -10,7 +10,7 @@ const LEASE_MS = (ELECTION_TICKS - 1) * TICK_MS
 const round = (sent: readonly Message[]): number => ofType(sent, 'MsgHeartbeat').at(-1)!.context
 
 describe('raft read-index', () => {
-  it('is refused by who does not lead, and by a leader without a committed entry of its term', () => {
+  it('is rejected by a non-leader, and by a leader without a committed entry in its term', () => {
     const replica = new TestReplica()
     assert.equal(replica.node.readIndex(1, 0), false)
     replica.lead(2)
@@ -19,7 +19,7 @@ describe('raft read-index', () => {
     assert.equal(replica.node.readIndex(1, 0), true)
   })
 
-  it('is answered with the commit index of its arrival once a quorum has answered its round', () => {
+  it('returns the commit index at its arrival once a quorum has acknowledged its round', () => {
     const leader = new TestReplica({ conf: conf({ voters: [1, 2, 3, 4, 5] }) })
     leader.leadAndCommit(2, 3)
     leader.node.readIndex(7, leader.nowMs)
@@ -31,7 +31,7 @@ describe('raft read-index', () => {
     assert.deepEqual(leader.reads, [{ context: 7, index: 1 }])
   })
 
-  it('is not answered by a round that began before it', () => {
+  it('is not confirmed by a round that started before it', () => {
     const leader = new TestReplica()
     leader.leadAndCommit(2)
     const early = round(leader.tick())
@@ -43,7 +43,7 @@ describe('raft read-index', () => {
     assert.equal(leader.reads.length, 1)
   })
 
-  it('is answered by a later round where its own was lost', () => {
+  it('is confirmed by a later round if its own was lost', () => {
     const leader = new TestReplica()
     leader.leadAndCommit(2)
     leader.node.readIndex(7, leader.nowMs)
@@ -66,7 +66,7 @@ describe('raft read-index', () => {
     )
   })
 
-  it('is not answered by learners', () => {
+  it('is not confirmed by learners', () => {
     const leader = new TestReplica({ conf: conf({ voters: [1, 2, 3], learners: [4, 5] }) })
     leader.leadAndCommit(2)
     leader.node.readIndex(7, leader.nowMs)
@@ -86,7 +86,7 @@ describe('raft read-index', () => {
     assert.equal(leader.reads.length, 1)
   })
 
-  it('is answered at once in a group of one', () => {
+  it('is confirmed immediately in a single-replica group', () => {
     const leader = new TestReplica({ conf: conf({ voters: [1] }) })
     leader.lead()
     leader.node.readIndex(7, 0)
@@ -94,7 +94,7 @@ describe('raft read-index', () => {
     assert.deepEqual(leader.reads, [{ context: 7, index: 1 }])
   })
 
-  it('is forgotten by a leader that steps down, even if it leads again', () => {
+  it('is dropped by a leader that steps down, even if it is reelected', () => {
     const leader = new TestReplica()
     leader.leadAndCommit(2)
     leader.node.readIndex(7, leader.nowMs)
@@ -115,7 +115,7 @@ describe('raft read-index', () => {
 })
 
 describe('raft lease', () => {
-  it('counts from the begin of the round that a quorum answered, not from the answer', () => {
+  it('is measured from the start of the acknowledged round, not from the response', () => {
     const leader = new TestReplica({ config: LEASE })
     leader.leadAndCommit(2)
     assert.equal(leader.node.hasLease(leader.nowMs), false)
@@ -127,7 +127,7 @@ describe('raft lease', () => {
     assert.equal(leader.node.hasLease(beganMs + LEASE_MS), false)
   })
 
-  it('needs a quorum for one round, not answers to different ones', () => {
+  it('needs a quorum for one round, not responses to different rounds', () => {
     const leader = new TestReplica({
       conf: conf({ voters: [1, 2, 3, 4, 5] }),
       config: LEASE,
@@ -142,14 +142,14 @@ describe('raft lease', () => {
     assert.equal(leader.node.hasLease(firstMs + LEASE_MS), false)
   })
 
-  it('is never there in read-index mode', () => {
+  it('is never granted in read-index mode', () => {
     const leader = new TestReplica()
     leader.leadAndCommit(2)
     leader.receive('MsgHeartbeatResp', 2, { context: round(leader.tick()) })
     assert.equal(leader.node.hasLease(leader.nowMs), false)
   })
 
-  it('is not there before an entry of the own term is applied', () => {
+  it('is not granted before an entry of the current term is applied', () => {
     const leader = new TestReplica({ config: LEASE })
     leader.lead(2)
     leader.receive('MsgHeartbeatResp', 2, { context: round(leader.tick()) })
@@ -158,7 +158,7 @@ describe('raft lease', () => {
     assert.equal(leader.node.hasLease(leader.nowMs), true)
   })
 
-  it('is given up for the rest of the term when a transfer ordered an election', () => {
+  it('is forfeited for the rest of the term once a transfer has triggered an election', () => {
     const leader = new TestReplica({ config: LEASE })
     leader.leadAndCommit(2)
     leader.receive('MsgHeartbeatResp', 2, { context: round(leader.tick()) })
@@ -170,7 +170,7 @@ describe('raft lease', () => {
     assert.equal(leader.node.hasLease(leader.nowMs), false)
   })
 
-  it('is given up for the rest of the term by a leader that asks for its successor', () => {
+  it('is forfeited for the rest of the term by a forced transfer', () => {
     const leader = new TestReplica({ config: LEASE })
     leader.leadAndCommit(2)
     leader.receive('MsgHeartbeatResp', 2, { context: round(leader.tick()) })
@@ -182,7 +182,7 @@ describe('raft lease', () => {
       [2],
     )
     assert.equal(leader.node.hasLease(leader.nowMs), false)
-    // The order may be obeyed at any time: no answer of this term means anything.
+    // The transferee may campaign at any time, so no response in this term can grant a lease.
     leader.receive('MsgHeartbeatResp', 3, { context: late })
     leader.receive('MsgHeartbeatResp', 3, { context: round(leader.tick()) })
     assert.equal(leader.node.hasLease(leader.nowMs), false)
@@ -196,7 +196,7 @@ describe('raft lease', () => {
     assert.equal(leader.node.hasLease(leader.nowMs), false)
   })
 
-  it('is not supported by voters that were removed since they answered', () => {
+  it('does not count voters that were removed after they responded', () => {
     const leader = new TestReplica({
       conf: conf({ voters: [1, 2, 3] }),
       config: LEASE,
@@ -211,12 +211,12 @@ describe('raft lease', () => {
     assert.equal(leader.node.hasLease(leader.nowMs), false)
   })
 
-  it('is not broken by a follower that a higher term made forget the leader', () => {
+  it('is honored by a follower that forgot the leader because of a higher term', () => {
     const follower = new TestReplica({ config: LEASE })
     follower.receive('MsgHeartbeat', 2, { term: 1, context: 1 })
     const promisedMs = follower.nowMs + ELECTION_TICKS * TICK_MS
-    // A late answer of a candidate: the term rises and the leader is forgotten, but the promise
-    // stands.
+    // A candidate's late response raises the term and clears the leader, but the promise still
+    // applies.
     follower.receive('MsgPreVoteResp', 3, { term: 2, reject: true })
     assert.deepEqual([follower.node.term, follower.node.leader], [2, 0])
     assert.deepEqual(follower.receive('MsgVote', 3, { term: 3 }), [])
@@ -224,7 +224,7 @@ describe('raft lease', () => {
     assert.equal(follower.receive('MsgVote', 3, { term: 3 })[0]!.reject, false)
   })
 
-  it('is not broken by a follower that is told to campaign or to forget its leader', () => {
+  it('is honored by a follower that is told to campaign or to forget its leader', () => {
     const follower = new TestReplica({ config: LEASE })
     follower.receive('MsgHeartbeat', 2, { term: 1, context: 1 })
     follower.node.forgetLeader()
@@ -232,7 +232,7 @@ describe('raft lease', () => {
     assert.deepEqual([follower.node.role, follower.node.leader], ['follower', 2])
   })
 
-  it('is not broken by a restart: a replica that ran before votes and campaigns later', () => {
+  it('is honored across a restart: the restarted replica delays voting and campaigning', () => {
     const restarted = new TestReplica({
       term: 1,
       config: { ...LEASE, voteAfterStartWait: true },
@@ -247,7 +247,7 @@ describe('raft lease', () => {
     assert.equal(restarted.receive('MsgVote', 3, { term: 2 })[0]!.reject, false)
   })
 
-  it('lets a restarted replica take part in an election that a transfer ordered', () => {
+  it('lets a restarted replica vote in an election triggered by a transfer', () => {
     const config = { ...LEASE, voteAfterStartWait: true }
     const voter = new TestReplica({ term: 1, config })
     assert.equal(voter.receive('MsgVote', 3, { term: 2, transfer: true })[0]!.reject, false)

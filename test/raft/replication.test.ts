@@ -19,7 +19,7 @@ describe('raft log replication', () => {
       assert.equal(leader.node.commit, 3)
     })
 
-    it('counts its own copy only when its own disk has it', () => {
+    it('counts its own copy only once it is durable', () => {
       const leader = new TestReplica({ config: { asyncStorageWrites: true } })
       const storageAppends = (): Message[] =>
         ofType(leader.node.ready().messages, 'MsgStorageAppend')
@@ -47,7 +47,7 @@ describe('raft log replication', () => {
       )
     })
 
-    it('sends no append of its own for a commit where notices are lazy: the next heartbeat carries it', () => {
+    it('sends the commit index with the next heartbeat, not an extra append, with lazyCommitNotice', () => {
       const leader = new TestReplica({ config: { lazyCommitNotice: true, heartbeatTicks: 1 } })
       leader.lead(2)
       leader.receive('MsgAppResp', 3, { index: 1 })
@@ -64,7 +64,7 @@ describe('raft log replication', () => {
       ])
     })
 
-    it('ignores a rejection that is out of date while probing', () => {
+    it('ignores a stale rejection while probing', () => {
       const leader = new TestReplica({ entries: log(1, 1, 1), term: 1 })
       leader.lead(2)
       const reject = { reject: true, index: 3, rejectHint: 1, logTerm: 1 }
@@ -73,7 +73,7 @@ describe('raft log replication', () => {
       assert.equal(leader.node.progress.get(two)!.next, 2)
     })
 
-    it('ignores a rejection of what was acknowledged since, while replicating', () => {
+    it('ignores a rejection of entries that were acknowledged since, while replicating', () => {
       const leader = new TestReplica()
       leader.leadAndCommit(2)
       const late = { reject: true, index: 0, rejectHint: 0 }
@@ -93,7 +93,7 @@ describe('raft log replication', () => {
       assert.deepEqual(spans(sent), [[2, 1, 5]])
     })
 
-    it('pipelines within the window of messages', () => {
+    it('pipelines up to the in-flight message limit', () => {
       const leader = new TestReplica({
         conf: conf({ voters: [1, 2] }),
         config: { maxInflightMessages: 2 },
@@ -110,7 +110,7 @@ describe('raft log replication', () => {
       assert.deepEqual(spans(leader.receive('MsgAppResp', 2, { index: 2 })).at(-1), [2, 3, 1])
     })
 
-    it('pipelines within the window of bytes, which the last append may cross', () => {
+    it('pipelines up to the in-flight byte limit, which the last append may exceed', () => {
       const leader = new TestReplica({
         conf: conf({ voters: [1, 2] }),
         config: { maxInflightBytes: 10 },
@@ -124,7 +124,7 @@ describe('raft log replication', () => {
       assert.equal(leader.node.progress.get(two)!.inflights.full, true)
     })
 
-    it('cuts appends at the message size, but always sends one entry', () => {
+    it('limits appends to the message size, but always sends one entry', () => {
       const leader = new TestReplica({
         conf: conf({ voters: [1, 2] }),
         entries: [1, 2, 3, 4].map((index) => ({ ...entry(1, index), data: Buffer.alloc(100) })),
@@ -149,7 +149,7 @@ describe('raft log replication', () => {
       assert.equal(leader.node.progress.get(two)!.state, 'probe')
     })
 
-    it('refuses proposals beyond the uncommitted bytes, but never the first', () => {
+    it('rejects proposals beyond the uncommitted byte limit, but never the first', () => {
       const leader = new TestReplica({ config: { maxUncommittedBytes: 10 } })
       leader.leadAndCommit(2)
       assert.deepEqual(leader.node.propose(Buffer.alloc(100)), { index: 2, term: 1 })
@@ -161,7 +161,7 @@ describe('raft log replication', () => {
       assert.deepEqual(leader.node.propose(Buffer.alloc(1)), { index: 3, term: 1 })
     })
 
-    it('sends nothing while entries are being fetched, and all of it when they have come', () => {
+    it('sends nothing while entries are being fetched, and everything once they are loaded', () => {
       const leader = new TestReplica({ entries: log(1, 1, 1), term: 1 })
       leader.storage.fetchingBelow = 4
       leader.lead(2)
@@ -172,7 +172,7 @@ describe('raft log replication', () => {
       assert.deepEqual(spans(leader.drain()), [[2, 0, 4]])
     })
 
-    it('tries fetched entries again at a heartbeat answer, too', () => {
+    it('also retries fetched entries on a heartbeat response', () => {
       const leader = new TestReplica({ entries: log(1, 1, 1), term: 1 })
       leader.storage.fetchingBelow = 4
       leader.lead(2)
@@ -181,7 +181,7 @@ describe('raft log replication', () => {
       assert.deepEqual(spans(leader.receive('MsgHeartbeatResp', 2)), [[2, 0, 4]])
     })
 
-    it('steps down when no quorum of voters answers, learners or not', () => {
+    it('steps down when no quorum of voters responds, regardless of learners', () => {
       const leader = new TestReplica({
         conf: conf({ voters: [1, 2, 3], learners: [4, 5] }),
         config: { checkQuorum: true },
@@ -202,26 +202,26 @@ describe('raft log replication', () => {
   describe('on a follower', () => {
     it('commits at most up to the last entry of the message it accepted', () => {
       const follower = new TestReplica({ entries: log(1, 1, 1), term: 2 })
-      // Entries 2 and 3 may be another leader's: this message says nothing about them.
+      // Entries 2 and 3 may be another leader's: this message does not cover them.
       follower.receive('MsgApp', 2, { index: 1, logTerm: 1, commit: 3 })
       assert.equal(follower.node.commit, 1)
     })
 
-    it('is not truncated by an old or repeated append', () => {
+    it('is not truncated by a stale or duplicate append', () => {
       const follower = new TestReplica({ entries: log(1, 1, 1), term: 1 })
       const old = { index: 0, logTerm: 0, entries: log(1) }
       const [answer] = follower.receive('MsgApp', 2, old)
       assert.deepEqual([answer!.index, follower.node.lastIndex], [1, 3])
     })
 
-    it('replaces entries that differ, and all behind them', () => {
+    it('replaces conflicting entries and all later ones', () => {
       const follower = new TestReplica({ entries: log(1, 1, 1, 1), term: 1 })
       const fresh = { term: 2, index: 1, logTerm: 1, entries: [entry(2, 2)] }
       follower.receive('MsgApp', 2, fresh)
       assert.deepEqual(terms(follower.storage.entriesStored), [1, 2])
     })
 
-    it('refuses an append behind a gap and says where its log may agree', () => {
+    it('rejects an append after a gap, with a hint of where its log may match', () => {
       const follower = new TestReplica({ entries: log(1, 1, 3, 3), term: 4 })
       const [gap] = follower.receive('MsgApp', 2, { index: 9, logTerm: 4 })
       assert.deepEqual([gap!.reject, gap!.rejectHint, gap!.logTerm], [true, 4, 3])
@@ -258,7 +258,7 @@ describe('raft log replication', () => {
       assert.deepEqual(follower.node.ready().committedEntries.length, 2)
     })
 
-    it('takes no acknowledgement of entries that another leader has replaced (ABA)', () => {
+    it('ignores a storage acknowledgment of entries that another leader has replaced (ABA)', () => {
       const follower = new TestReplica({ config: { asyncStorageWrites: true } })
       follower.give('MsgApp', 2, { term: 1, index: 0, entries: log(1, 1) })
       const [old] = follower.node.ready().messages
@@ -270,7 +270,7 @@ describe('raft log replication', () => {
       assert.deepEqual(terms(follower.node.ready().committedEntries), [2, 2])
     })
 
-    it('waits for committed entries that are being fetched, without asking again and again', () => {
+    it('waits for committed entries that are being fetched, without polling', () => {
       const follower = new TestReplica({ entries: log(1, 1), term: 1, commit: 2 })
       follower.storage.fetchingBelow = 3
       assert.equal(follower.node.hasReady(), true)
@@ -288,7 +288,7 @@ describe('raft log replication', () => {
       assert.equal(follower.node.term, 0)
     })
 
-    it('lets nobody outside step local messages or answers of strangers', () => {
+    it('rejects local messages from the network, and responses from unknown peers', () => {
       const { node, id } = new TestReplica()
       const error = (type: Message['type'], from: number): unknown =>
         node.step({ ...hollow, type, from: replicaId(from), to: id }, 0)
@@ -300,7 +300,7 @@ describe('raft log replication', () => {
   })
 
   describe('after a restart', () => {
-    it('goes on from hard state, log and applied index', () => {
+    it('resumes from the hard state, log and applied index', () => {
       const entries = log(1, 1, 2)
       const replica = new TestReplica({ entries, vote: 3, commit: 2, config: { applied: 1 } })
       const { term, vote, commit, applied, lastIndex } = replica.node
@@ -308,7 +308,7 @@ describe('raft log replication', () => {
       assert.deepEqual(replica.node.ready().committedEntries, [entries[1]])
     })
 
-    it('knows that what was applied was committed, even if the commit index was lost', () => {
+    it('treats applied entries as committed, even if the commit index was lost', () => {
       const replica = new TestReplica({
         entries: log(1, 1, 1),
         commit: 0,
@@ -317,7 +317,7 @@ describe('raft log replication', () => {
       assert.deepEqual([replica.node.commit, replica.node.applied], [2, 2])
     })
 
-    it('refuses settings under which leases would be unsafe', () => {
+    it('rejects settings under which leases would be unsafe', () => {
       assert.throws(
         () => new TestReplica({ config: { readMode: 'lease', checkQuorum: false } }),
         /checkQuorum/,

@@ -12,7 +12,7 @@ const COALESCED: Partial<RaftConfig> = {
 }
 const LEADER = replicaId(1)
 
-/** Leads 2 and 3, which have everything. */
+/** Returns a leader whose followers 2 and 3 are caught up. */
 function settledLeader(options: { readonly preVote?: boolean } = {}): TestReplica {
   const leader = new TestReplica({ config: { ...COALESCED, preVote: options.preVote ?? false } })
   leader.leadAndCommit(2, 3)
@@ -34,13 +34,13 @@ function follower(): TestReplica {
   return replica
 }
 
-describe('a raft leader may rest', () => {
-  it('when everybody has applied everything', () => {
+describe('a raft leader may hibernate', () => {
+  it('when all replicas are caught up and everything is applied', () => {
     const leader = settledLeader()
     assert.equal(leader.node.leaderMayRest(), true)
   })
 
-  it('not before its term has begun, nor while an entry is on its way, nor while one is unapplied', () => {
+  it('not before it has committed in its term, nor while an entry is in flight or unapplied', () => {
     const leader = new TestReplica({ config: { ...COALESCED, preVote: false } })
     assert.equal(leader.node.leaderMayRest(), false, 'a follower')
     leader.lead(2)
@@ -54,14 +54,22 @@ describe('a raft leader may rest', () => {
     leader.drain()
     leader.receive('MsgAppResp', 2, { index: 2 })
     assert.equal(leader.node.leaderMayRest(), false, 'replica 3 lacks the second')
-    assert.equal(leader.node.leaderMayRest([replicaId(3)]), true, 'but is away')
-    assert.equal(leader.node.leaderMayRest([2, 3].map(replicaId)), false, 'so is a majority')
+    assert.equal(
+      leader.node.leaderMayRest([replicaId(3)]),
+      true,
+      'replica 3 is behind but unreachable',
+    )
+    assert.equal(
+      leader.node.leaderMayRest([2, 3].map(replicaId)),
+      false,
+      'a majority is unreachable',
+    )
     leader.give('MsgAppResp', 3, { index: 2 })
     leader.drain()
     assert.equal(leader.node.leaderMayRest(), true)
   })
 
-  it('not while its own disk has not everything', () => {
+  it('not while its own log is not fully durable', () => {
     const leader = new TestReplica({
       conf: conf({ voters: [1] }),
       config: { ...COALESCED, asyncStorageWrites: true },
@@ -80,7 +88,7 @@ describe('a raft leader may rest', () => {
     assert.equal(leader.node.leaderMayRest(), true)
   })
 
-  it('not where a learner lacks something', () => {
+  it('not while a learner is behind', () => {
     const leader = new TestReplica({
       conf: conf({ voters: [1, 2], learners: [3] }),
       config: { ...COALESCED, preVote: false },
@@ -128,8 +136,8 @@ describe('a raft leader may rest', () => {
   })
 })
 
-describe('a raft leader that rested', () => {
-  it('has no lease until a quorum has answered a round that began after it', () => {
+describe('a raft leader that wakes from hibernation', () => {
+  it('has no lease until a quorum has acknowledged a round that started afterwards', () => {
     const leader = settledLeader()
     answerRound(leader, 2, 3)
     assert.equal(leader.node.hasLease(leader.nowMs), true)
@@ -154,10 +162,10 @@ describe('a raft leader that rested', () => {
     leader.tick(ELECTION_TICKS - 1)
     assert.equal(leader.node.isLeader, true)
     leader.tick(1)
-    assert.equal(leader.node.isLeader, false, 'what was heard before it slept counts nothing')
+    assert.equal(leader.node.isLeader, false, 'responses from before hibernation do not count')
   })
 
-  it('reads by rounds, as any leader without a lease', () => {
+  it('serves reads with ReadIndex, like any leader without a lease', () => {
     const leader = settledLeader()
     leader.node.fallAsleep()
     leader.node.wakeUp()
@@ -168,7 +176,7 @@ describe('a raft leader that rested', () => {
 })
 
 describe('a raft follower', () => {
-  it('may rest at the word of its leader alone, and only with everything committed', () => {
+  it('may hibernate only at the request of its leader, and only with everything committed', () => {
     const replica = follower()
     assert.equal(replica.node.followerMayRest(LEADER, 1), true)
     assert.equal(replica.node.followerMayRest(LEADER, 2), false, 'it lacks an entry')
@@ -183,7 +191,7 @@ describe('a raft follower', () => {
     assert.equal(replica.node.followerMayRest(LEADER, 1), false, 'a candidate')
   })
 
-  it('may rest with entries of another leader behind its leader’s: they will be replaced', () => {
+  it('may hibernate with stale entries beyond the end of its leader’s log: they will be replaced', () => {
     const replica = new TestReplica({
       id: 2,
       entries: [entry(1, 1), entry(1, 2)],
@@ -194,7 +202,7 @@ describe('a raft follower', () => {
     assert.equal(replica.node.followerMayRest(LEADER, 1), true)
   })
 
-  it('does not count the time asleep as silence of its leader', () => {
+  it('does not count hibernation toward its election timeout', () => {
     const replica = follower()
     replica.nowMs += 3_600_000
     replica.node.wakeUp()
@@ -205,7 +213,7 @@ describe('a raft follower', () => {
     assert.equal(replica.node.role, 'pre-candidate')
   })
 
-  it('owes a dead leader nothing, and follows it at once if it is the heir', () => {
+  it('campaigns immediately after a leader failure if it is the designated successor', () => {
     const replica = follower()
     replica.nowMs += 3_600_000
     replica.node.wakeUp()
@@ -216,7 +224,7 @@ describe('a raft follower', () => {
     assert.equal(replica.node.role, 'pre-candidate')
   })
 
-  it('lets the heir of a dead leader go first', () => {
+  it('lets the designated successor of a failed leader campaign first', () => {
     const replica = follower()
     replica.node.wakeUp()
     replica.node.succeed(false)
@@ -225,11 +233,11 @@ describe('a raft follower', () => {
     replica.tick(ELECTION_TICKS - 1)
     assert.equal(replica.node.role, 'follower')
     replica.tick(ELECTION_TICKS)
-    assert.equal(replica.node.role, 'pre-candidate', 'the heir may be dead as well')
+    assert.equal(replica.node.role, 'pre-candidate', 'the successor may have failed as well')
   })
 })
 
-describe('coalesced heartbeats of raft', () => {
+describe('coalesced raft heartbeats', () => {
   const heartbeats = (leader: TestReplica) => {
     const taken: { to: number; commit: number }[] = []
     leader.node.takeHeartbeats({ heartbeat: (to, commit) => taken.push({ to, commit }) })
@@ -247,7 +255,7 @@ describe('coalesced heartbeats of raft', () => {
     assert.equal(leader.node.roundToTake, 0)
   })
 
-  it('name to each peer what it is known to hold, at most', () => {
+  it('carry a commit index no higher than the match index of each peer', () => {
     const leader = new TestReplica({ config: { ...COALESCED, preVote: false } })
     leader.leadAndCommit(2)
     leader.node.beginRound(leader.nowMs)
@@ -257,7 +265,7 @@ describe('coalesced heartbeats of raft', () => {
     ])
   })
 
-  it('share a round with the reads that come before they are taken, and not with later ones', () => {
+  it('share a round with reads that arrive before they are taken, but not with later ones', () => {
     const leader = settledLeader()
     leader.node.beginRound(leader.nowMs)
     leader.node.readIndex(5, leader.nowMs)
@@ -267,7 +275,7 @@ describe('coalesced heartbeats of raft', () => {
     assert.equal(leader.node.roundToTake, 2)
   })
 
-  it('are obeyed at once by a follower of that leader, and left to `step` by everybody else', () => {
+  it('are handled directly by a follower of that leader, and left to `step` otherwise', () => {
     const replica = follower()
     replica.receive('MsgApp', 1, { term: 1, index: 1, logTerm: 1, entries: [entry(1, 2)] })
     replica.tick(3)
@@ -278,20 +286,20 @@ describe('coalesced heartbeats of raft', () => {
     assert.equal(replica.node.commit, 1, 'and nothing has happened')
     assert.equal(receive(1, 1), true)
     assert.equal(replica.node.commit, 2)
-    assert.deepEqual(replica.drain(), [], 'the caller answers')
-    // The promise not to elect anybody is made as by a message.
+    assert.deepEqual(replica.drain(), [], 'the caller sends the response')
+    // The replica makes the same lease promise as for a heartbeat message.
     replica.node.forgetLeader()
     assert.deepEqual(replica.receive('MsgVote', 3, { term: 9 }), [])
   })
 
-  it('count for lease and reads when they are answered in the same term by a member', () => {
+  it('count for leases and reads if a member responds in the same term', () => {
     const leader = settledLeader()
     leader.node.beginRound(leader.nowMs)
     const round = leader.node.roundToTake
     const answer = (from: number, term: number) =>
       leader.node.receiveHeartbeatAnswer(replicaId(from), term, round, leader.nowMs)
     assert.equal(answer(2, leader.node.term + 1), false)
-    assert.equal(answer(9, leader.node.term), false, 'a stranger')
+    assert.equal(answer(9, leader.node.term), false, 'a non-member')
     assert.equal(leader.node.hasLease(leader.nowMs), false)
     assert.equal(answer(2, leader.node.term), true)
     assert.equal(leader.node.hasLease(leader.nowMs), true)
@@ -302,7 +310,7 @@ describe('coalesced heartbeats of raft', () => {
     )
   })
 
-  it('bring what a peer lacks, when it answers', () => {
+  it('trigger an append to a lagging peer when it responds', () => {
     const leader = settledLeader()
     leader.node.propose(Buffer.from('lost'))
     leader.drain()
@@ -317,7 +325,7 @@ describe('coalesced heartbeats of raft', () => {
 })
 
 describe('a membership change', () => {
-  it('is no reason for a resting leader to keep a lease', () => {
+  it('does not restore the lease of a hibernating leader', () => {
     const leader = settledLeader()
     answerRound(leader, 2, 3)
     leader.node.fallAsleep()

@@ -1,6 +1,6 @@
 /**
- * One seed of the Raft core's own simulation: a faulty time, then a quiet one in which everything
- * has to be applied everywhere.
+ * Runs one seed of the Raft core simulation: a phase with faults, then a fault-free phase in which
+ * every replica must apply everything.
  */
 import assert from 'node:assert/strict'
 import { SimGroup } from './sim-group.ts'
@@ -8,7 +8,7 @@ import { SimGroup } from './sim-group.ts'
 const FAULTY_STEPS = 3000
 const QUIET_STEPS = 3000
 
-/** What happened in some runs. */
+/** Statistics accumulated over several runs. */
 export interface Totals {
   elections: number
   reads: number
@@ -20,7 +20,7 @@ export function noTotals(): Totals {
   return { elections: 0, reads: 0, leases: 0, confChanges: 0 }
 }
 
-/** Throws what does not hold. */
+/** Throws on a violation. */
 export function runGroup(seed: number, totals: Totals): void {
   const group = new SimGroup(seed)
   for (let i = 0; i < FAULTY_STEPS; i++) group.step()

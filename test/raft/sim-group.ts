@@ -1,7 +1,7 @@
 /**
- * A group of replicas, a network that loses, repeats and reorders, crashes, partitions and
- * membership changes, all drawn from one seed; and the invariants of Raft (figure 3), checked at
- * every step.
+ * A deterministic simulation of one Raft group. One seed determines message loss, duplication and
+ * reordering, crashes, partitions and membership changes. Raft's invariants (figure 3) are checked
+ * at every step.
  */
 import assert from 'node:assert/strict'
 import { replicaId, type ReplicaId } from '../../src/base/ids.ts'
@@ -36,16 +36,19 @@ export class SimGroup implements SimObserver {
   confChanges = 0
   private readonly random: SeededRandom
   private readonly overrides: Partial<RaftConfig>
-  /** How often a state machine is flushed. Until then only the log knows a new membership. */
+  /** Probability of a state machine flush. Until a flush, only the log records a new membership. */
   private readonly flushChance: number
   private network: Message[] = []
   private readonly blocked = new Set<string>()
   private readonly nextTickMs = new Map<ReplicaId, number>()
-  /** Until then these replicas are not ticked. */
+  /** Per replica, the time until which it hibernates and receives no ticks. */
   private readonly asleepUntilMs = new Map<ReplicaId, number>()
-  /** Until then these replicas' disks take nothing. */
+  /** Per replica, the time until which its disk is stalled. */
   private readonly stalledUntilMs = new Map<ReplicaId, number>()
-  /** By term. Elected once more after a restart, a replica would be another leader. */
+  /**
+   * The leader of each term. A replica that is reelected after a restart counts as a different
+   * leader.
+   */
   private readonly leaders = new Map<number, RawNode>()
   private readonly entries = new Map<string, { data: string; previousTerm: number | undefined }>()
   private readonly committed = new Map<number, Entry>()
@@ -73,7 +76,7 @@ export class SimGroup implements SimObserver {
     }
     this.flushChance = FLUSH_CHANCES[this.pick(FLUSH_CHANCES.length)]!
     const confState = conf({ voters: [1, 2, 3] })
-    // The first membership is in no log entry, so that a new member must begin with a snapshot.
+    // The initial membership is in no log entry, so a new member must start from a snapshot.
     const origin = { index: 1, term: 1, confState, data: NO_BYTES }
     const nothing = { index: 0, term: 0, confState: NO_MEMBERS, data: NO_BYTES }
     this.replicas = Array.from({ length: REPLICAS }, (_, i) => {
@@ -83,7 +86,7 @@ export class SimGroup implements SimObserver {
     for (const replica of this.replicas) this.start(replica, false)
   }
 
-  /** One millisecond, and what happens in it. */
+  /** Simulates one millisecond. */
   step(): void {
     this.nowMs++
     this.tickDue()
@@ -104,8 +107,8 @@ export class SimGroup implements SimObserver {
   }
 
   /**
-   * No more faults: the network delivers, and all replicas run, but for removed ones, which may be
-   * gone for good.
+   * Stops the faults: the network delivers, and all replicas run, except removed ones, which may be
+   * permanently gone.
    */
   heal(): void {
     this.faulty = false
@@ -119,9 +122,10 @@ export class SimGroup implements SimObserver {
   }
 
   /**
-   * Replicas that are in no membership any more stop. They stop only once a voter that stays knows
-   * of their removal, since what only they know is lost with them, and not while a change is under
-   * way that might add them again: real replicas come back under new ids.
+   * Stops replicas that are no longer in any membership. They stop only once a remaining voter
+   * knows of their removal, because anything that only they know is lost with them. They keep
+   * running while a change that might add them again is in progress: real replicas return under new
+   * ids.
    */
   private dismissRemoved(): void {
     const newest = this.replicas
@@ -153,7 +157,7 @@ export class SimGroup implements SimObserver {
       .sort((a, b) => b.node!.term - a.node!.term)[0]
   }
 
-  /** Proposes to the leader. Returns the index, or why there is none. */
+  /** Proposes to the leader. Returns the index, or the reason for the rejection. */
   propose(): number | string {
     const proposed = this.leader?.node!.propose(Buffer.from(`p${++this.proposals}`))
     return typeof proposed === 'object' ? proposed.index : (proposed ?? 'no leader')
@@ -199,8 +203,8 @@ export class SimGroup implements SimObserver {
   }
 
   /**
-   * Behind a stalled disk, where there is much to lose; so quickly that the others still wait for
-   * it.
+   * Prefer a replica with a stalled disk, which has the most to lose, and restart it while the
+   * others are still waiting for it.
    */
   private restart(replica: SimReplica): void {
     if (replica.node === undefined) return
@@ -223,8 +227,8 @@ export class SimGroup implements SimObserver {
   }
 
   /**
-   * The caller's part of coalesced heartbeats, with a message for each, so that they share the
-   * others' fate.
+   * The caller's side of coalesced heartbeats. Each becomes a message, so that it is subject to the
+   * same network faults.
    */
   private takeRound(node: RawNode): void {
     const { id: from, term, roundToTake: context } = node
@@ -235,7 +239,7 @@ export class SimGroup implements SimObserver {
     })
   }
 
-  /** Returns whether the message was a coalesced heartbeat, or an answer, of the usual kind. */
+  /** Returns whether the message was handled as a coalesced heartbeat or heartbeat response. */
   private receiveCoalesced(node: RawNode, incoming: Message): boolean {
     const { type, from, term, commit, context } = incoming
     if (!this.overrides.coalescedHeartbeats) return false
@@ -250,7 +254,7 @@ export class SimGroup implements SimObserver {
     return true
   }
 
-  /** Whatever a replica is told about the death of its leader must do no harm. */
+  /** A report that the leader has failed must be harmless even if it is wrong. */
   private wake(id: ReplicaId): void {
     if (!this.asleepUntilMs.delete(id)) return
     const node = this.replicas[id - 1]!.node
@@ -261,7 +265,7 @@ export class SimGroup implements SimObserver {
   private deliverSome(): void {
     const capacity = this.faulty ? this.random.integer(0, 8) : 40
     for (let count = 0; count < capacity && this.network.length > 0; count++) {
-      // Mostly in order; sometimes anything overtakes anything.
+      // Usually in order, but sometimes arbitrarily reordered.
       const at = this.faulty && this.chance(0.3) ? this.pick(this.network.length) : 0
       const [next] = this.network.splice(at, 1)
       const isLost =
@@ -269,7 +273,7 @@ export class SimGroup implements SimObserver {
       if (this.faulty && this.chance(0.05)) this.network.push(next!)
       this.deliver(next!, isLost)
     }
-    // What is not taken is lost, as in a bounded queue.
+    // Excess messages are dropped, as in a bounded queue.
     if (this.network.length <= 300) return
     for (const lost of this.network.splice(0, 200)) this.deliver(lost, true)
   }

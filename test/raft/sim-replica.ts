@@ -1,6 +1,6 @@
 /**
- * A replica with asynchronous storage that can crash at any time: what was handed out and not yet
- * written is lost, what was written stays, and the state machine comes back as of its last flush.
+ * A replica with asynchronous storage that can crash at any time. Pending writes are lost,
+ * completed writes survive, and the state machine reverts to its last flush.
  */
 import assert from 'node:assert/strict'
 import type { ReplicaId } from '../../src/base/ids.ts'
@@ -19,7 +19,7 @@ import {
 } from '../../src/raft/index.ts'
 import { MemoryStorage } from './memory-storage.ts'
 
-/** What the state machine stands for: everything up to `applied`. */
+/** The state machine, which represents all entries up to `applied`. */
 interface Machine {
   readonly applied: number
   readonly term: number
@@ -27,7 +27,7 @@ interface Machine {
 }
 
 export interface SimObserver {
-  /** An entry is durable on some replica; `previousTerm` is undefined where that is not known. */
+  /** Reports that an entry is durable on a replica. `previousTerm` is undefined if unknown. */
   stored(entry: Entry, previousTerm: number | undefined): void
   applied(entry: Entry): void
   read(replica: SimReplica, read: ReadState): void
@@ -44,7 +44,7 @@ export class SimReplica {
   private flushed: Machine
   private logWrites: LogWrites | undefined
 
-  /** Begins with `origin` installed; index 0 stands for a replica that knows nothing yet. */
+  /** Starts with `origin` installed. Index 0 means an uninitialized replica. */
   constructor(id: ReplicaId, origin: Snapshot, observer: SimObserver) {
     this.id = id
     this.observer = observer
@@ -73,7 +73,7 @@ export class SimReplica {
     this.applies = []
   }
 
-  /** Takes all Readys. Returns the messages that may leave at once. */
+  /** Takes all Readys. Returns the messages that may be sent immediately. */
   drain(): readonly Message[] {
     const { node } = this
     const sent: Message[] = []
@@ -89,7 +89,7 @@ export class SimReplica {
     return sent
   }
 
-  /** Writes what was handed out first. Returns the messages that waited for it. */
+  /** Performs the oldest pending write. Returns the messages that were waiting for it. */
   processAppend(nowMs: number): readonly Message[] {
     const work = this.appends.shift()
     if (work === undefined) return []
@@ -109,7 +109,7 @@ export class SimReplica {
     const { hardState } = this.storage
     assert.ok(
       hardState.commit <= this.storage.lastIndex(),
-      'the log holds all that it calls committed',
+      'the log contains every entry up to its commit index',
     )
     for (const entry of work.entries) {
       const previous = this.storage.term(entry.index - 1)
@@ -118,12 +118,12 @@ export class SimReplica {
     return this.answer(work, nowMs)
   }
 
-  /** Applies what was handed out first. */
+  /** Applies the oldest pending batch of committed entries. */
   processApply(nowMs: number): void {
     const work = this.applies.shift()
     if (work === undefined) return
     for (const entry of work.entries) {
-      // A snapshot may have gone past what was handed out before it.
+      // A snapshot may have superseded entries that were queued before it.
       if (entry.index <= this.machine.applied) continue
       assert.equal(entry.index, this.machine.applied + 1, 'entries are applied in order')
       this.observer.applied(entry)
@@ -136,7 +136,7 @@ export class SimReplica {
     this.answer(work, nowMs)
   }
 
-  /** Something was handed out that is not written or not applied. */
+  /** Whether any write or apply is pending. */
   get isBusy(): boolean {
     return this.appends.length > 0 || this.applies.length > 0
   }
@@ -145,17 +145,17 @@ export class SimReplica {
     return this.machine.applied
   }
 
-  /** What it would know to be committed after a restart now. */
+  /** The commit index that the replica would have after a restart now. */
   get durableCommit(): number {
     return Math.max(this.storage.hardState.commit, this.flushed.applied)
   }
 
-  /** As the state machine knows it. */
+  /** The membership according to the state machine. */
   get confState(): ConfState {
     return this.machine.confState
   }
 
-  /** On disk or on the way there. */
+  /** Whether a membership change after `index` is on disk or being written. */
   hasConfChangeAfter(index: number): boolean {
     const written = this.appends.flatMap(({ entries }) => entries)
     return [...this.storage.entriesStored, ...written].some(
@@ -168,7 +168,7 @@ export class SimReplica {
   }
 
   /**
-   * Drops the part of the log that the flushed state machine stands for, but for `keep` entries.
+   * Compacts the part of the log that the flushed state machine covers, except for `keep` entries.
    */
   compact(keep: number): void {
     const index = this.flushed.applied - keep

@@ -1,10 +1,10 @@
 /**
- * `npm run sim:raft -- --seeds N [--first N]`: many seeds of the Raft core alone, with joint
- * membership changes, learners, transfers, snapshots and restarts under a network that loses,
- * repeats and reorders. Exit code 1 when one fails.
+ * `npm run sim:raft -- --seeds N [--first N]` runs many seeds of the Raft core alone, with joint
+ * membership changes, learners, transfers, snapshots and restarts on a network that loses,
+ * duplicates and reorders messages. It exits with 1 if a seed fails.
  *
- * With `--replace` the replicas of a group are replaced by the rules of design page 13, and with
- * `--deviations N` systematically instead of by seeds. `--without RULE` breaks one of those rules
+ * `--replace` simulates replica replacement as placement performs it, and `--deviations N` explores
+ * it systematically instead of by seeds. `--without RULE` disables one of its safety rules
  * (replacement/rules.ts).
  */
 import { parseArgs } from 'node:util'

@@ -4,23 +4,23 @@ import { noTotals, runGroup } from './run-group.ts'
 /** `npm run sim:raft -- --seeds N` runs more of them. */
 const SEEDS = 40
 /**
- * They failed when a commit index that came alone never reached the log: a restarted replica
- * elected by an old membership (two leaders of one term, a leader without a committed entry, no
- * leader at all).
+ * These seeds fail if a commit index that arrives without entries never reaches the log. A
+ * restarted replica then elects under an old membership, which yields two leaders in one term, a
+ * leader without a committed entry, or no leader at all.
  */
 const WITHOUT_STORED_COMMIT = [222, 341, 423]
 
-describe('raft under loss, repetition, reordering, crashes, partitions and membership changes', () => {
+describe('raft under loss, duplication, reordering, crashes, partitions and membership changes', () => {
   const totals = noTotals()
 
   for (let seed = 1; seed <= SEEDS; seed++) {
-    it(`keeps its invariants, and goes on when faults end (seed ${seed})`, () => {
+    it(`keeps its invariants, and makes progress once faults stop (seed ${seed})`, () => {
       runGroup(seed, totals)
     })
   }
 
   for (const seed of WITHOUT_STORED_COMMIT) {
-    it(`elects by the membership that is committed, whoever restarts (seed ${seed})`, () => {
+    it(`elects under the committed membership, whichever replica restarts (seed ${seed})`, () => {
       runGroup(seed, noTotals())
     })
   }

@@ -33,7 +33,8 @@ const leaveThree: Entry = {
 describe('raft snapshots', () => {
   describe('on a leader', () => {
     /**
-     * A leader whose log begins behind what follower 2 needs; it has just sent it a snapshot at 3.
+     * Returns a leader that has compacted the entries that follower 2 needs, and has just sent it a
+     * snapshot at index 3.
      */
     const leaderThatSent = (): { leader: TestReplica; sent: Message[] } => {
       const leader = new TestReplica({ entries: log(1, 1, 1), term: 1, commit: 3 })
@@ -46,7 +47,7 @@ describe('raft snapshots', () => {
     }
     const progress = ({ node }: TestReplica): ProgressView => node.progress.get(two)!
 
-    it('goes to who needs entries that are gone, and nothing else does meanwhile', () => {
+    it('is sent to a follower that needs compacted entries, and pauses appends', () => {
       const { leader, sent } = leaderThatSent()
       assert.deepEqual(
         sent.map(({ type, snapshot }) => [type, snapshot?.index]),
@@ -60,7 +61,7 @@ describe('raft snapshots', () => {
       assert.deepEqual(leader.receive('MsgHeartbeatResp', 2), [])
     })
 
-    it('is followed by probing behind it when it was delivered', () => {
+    it('is followed by a probe after its index once it is delivered', () => {
       const { leader } = leaderThatSent()
       leader.node.reportSnapshot(two, true)
       assert.deepEqual([progress(leader).state, progress(leader).next], ['probe', 4])
@@ -86,13 +87,13 @@ describe('raft snapshots', () => {
       )
     })
 
-    it('does not help a follower that is still behind the log after it', () => {
+    it('does not resume replication for a follower that still needs compacted entries', () => {
       const { leader } = leaderThatSent()
       leader.receive('MsgAppResp', 2, { index: 1 })
       assert.equal(progress(leader).state, 'snapshot')
     })
 
-    it('waits until there is one to send', () => {
+    it('is delayed until storage has one', () => {
       const leader = new TestReplica({ entries: log(1, 1, 1), term: 1, commit: 3 })
       leader.drain()
       leader.storage.compact(3)
@@ -107,7 +108,7 @@ describe('raft snapshots', () => {
       )
     })
 
-    it('is not sent to who has not been heard from', () => {
+    it('is not sent to an inactive follower', () => {
       const leader = new TestReplica({ entries: log(1, 1, 1), term: 1, commit: 3 })
       leader.storage.newestSnapshot = () => snapshotAt(3, 1)
       leader.drain()
@@ -131,7 +132,7 @@ describe('raft snapshots', () => {
       assert.deepEqual([commit, applied, lastIndex], [9, 9, 9])
     })
 
-    it('brings a later term with it if it was made after the message that announces it', () => {
+    it('advances the term if it was generated in a later term than its message', () => {
       const follower = new TestReplica({ entries: log(1), term: 1, commit: 1 })
       follower.drain()
       const [answer] = follower.receive('MsgSnap', 2, { term: 1, snapshot: snapshotAt(9, 3) })
@@ -139,7 +140,7 @@ describe('raft snapshots', () => {
       assert.equal(follower.storage.initialState().hardState.term, 3)
     })
 
-    it('is ignored at or below the commit index, also where the log begins behind it', () => {
+    it('is ignored at or below the commit index, even if the log starts after it', () => {
       const follower = new TestReplica({ entries: log(1, 1, 1, 1), term: 1, commit: 3 })
       follower.drain()
       follower.storage.compact(2)
@@ -150,7 +151,7 @@ describe('raft snapshots', () => {
       assert.deepEqual([follower.storage.firstIndex(), follower.node.lastIndex], [3, 4])
     })
 
-    it('waits until the membership changes handed out before it are applied', () => {
+    it('is deferred until pending membership changes are applied', () => {
       const follower = new TestReplica({
         entries: [leaveThree],
         term: 1,
@@ -167,7 +168,7 @@ describe('raft snapshots', () => {
       assert.equal(follower.node.ready().snapshot?.index, 9)
     })
 
-    it('only commits where the log holds what it stands for', () => {
+    it('only advances the commit index if the log already contains its entries', () => {
       const follower = new TestReplica({ entries: log(1, 1, 1), term: 1 })
       const [answer] = follower.receive('MsgSnap', 2, { snapshot: snapshotAt(2, 1) })
       assert.deepEqual([answer!.index, follower.node.commit, follower.node.lastIndex], [2, 2, 3])
@@ -180,13 +181,13 @@ describe('raft snapshots', () => {
       assert.equal(follower.storage.term(3), 2)
     })
 
-    it('is ignored by who is not part of its membership', () => {
+    it('is ignored by a replica outside its membership', () => {
       const follower = new TestReplica({ id: 4, conf: conf({}) })
       follower.receive('MsgSnap', 1, { term: 1, snapshot: snapshotAt(9, 1) })
       assert.equal(follower.node.lastIndex, 0)
     })
 
-    it('keeps it from campaigning and applying until it is installed', () => {
+    it('blocks campaigning and applying until it is installed', () => {
       const follower = new TestReplica({ config: { asyncStorageWrites: true } })
       follower.give('MsgSnap', 2, { term: 1, snapshot: snapshotAt(3, 1) })
       const entries = [entry(1, 4)]
@@ -200,7 +201,7 @@ describe('raft snapshots', () => {
       assert.deepEqual(follower.node.ready().committedEntries, entries)
     })
 
-    it('counts as installed even if the term has risen meanwhile', () => {
+    it('counts as installed even if the term has increased in the meantime', () => {
       const follower = new TestReplica({ config: { asyncStorageWrites: true } })
       follower.give('MsgSnap', 2, { term: 1, snapshot: snapshotAt(3, 1) })
       const [append] = follower.node.ready().messages

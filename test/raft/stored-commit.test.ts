@@ -1,4 +1,4 @@
-/** The commit index that goes into the log, and what a restarted replica would do without it. */
+/** Tests when the commit index is persisted, and why a restarted replica needs it. */
 import assert from 'node:assert/strict'
 import { replicaId } from '../../src/base/ids.ts'
 import { LogWrites, message, APPEND_THREAD, type Message } from '../../src/raft/index.ts'
@@ -8,7 +8,7 @@ import { conf, entry, testConfig, TICK_MS } from './test-replica.ts'
 const NO_BYTES = Buffer.alloc(0)
 const NOBODY = replicaId(0)
 
-/** Storage work that names a hard state, or none. */
+/** Creates a storage append message, with or without a hard state. */
 function work(fields: Partial<Message>): Message {
   return message('MsgStorageAppend', { from: replicaId(1), to: APPEND_THREAD, ...fields })
 }
@@ -16,14 +16,14 @@ function work(fields: Partial<Message>): Message {
 describe('raft log writes', () => {
   const stored = { term: 2, vote: NOBODY, commit: 5 }
 
-  it('do not happen for a commit index alone, which goes along with the next entries', () => {
+  it('are skipped for a commit index alone, which is written with the next entries', () => {
     const writes = new LogWrites(stored, 5)
     assert.equal(writes.take(work({ term: 2, commit: 6 })), 'none')
     const entries = [entry(2, 7)]
     assert.deepEqual(writes.take(work({ entries })), { term: 2, vote: NOBODY, commit: 6 })
   })
 
-  it('repeat no hard state that the log has', () => {
+  it('do not repeat a hard state that is already stored', () => {
     const writes = new LogWrites(stored, 5)
     assert.equal(writes.take(work({ entries: [entry(2, 7)] })), 'entries-alone')
     assert.equal(writes.take(work({})), 'none')
@@ -37,20 +37,21 @@ describe('raft log writes', () => {
     assert.equal(writes.take(work({ term: 2, vote, commit: 7 })), 'none')
   })
 
-  it('have the hard state beside a snapshot in any case', () => {
+  it('always include the hard state with a snapshot', () => {
     const writes = new LogWrites(stored, 5)
     const snapshot = { index: 5, term: 2, confState: conf({ voters: [1] }), data: NO_BYTES }
     assert.deepEqual(writes.take(work({ snapshot })), stored)
   })
 
-  it('store what was known to be committed at the start, because it was applied', () => {
+  it('store the initial commit index that was derived from the applied index', () => {
     const writes = new LogWrites(stored, 8)
     assert.deepEqual(writes.take(work({ entries: [entry(2, 9)] })), { ...stored, commit: 8 })
   })
 })
 
 /**
- * Replicas 1, 2, 3 vote and 4 learns; state machines are never flushed, as between two checkpoints.
+ * Replicas 1, 2 and 3 are voters and 4 is a learner. State machines are never flushed, as between
+ * two checkpoints.
  */
 class UnflushedGroup {
   nowMs = 0
@@ -88,7 +89,7 @@ class UnflushedGroup {
     }
   }
 
-  /** Until nobody has anything to do. */
+  /** Runs until all replicas are idle. */
   run(): void {
     for (let hasWork = true; hasWork;) {
       hasWork = false
@@ -110,7 +111,7 @@ class UnflushedGroup {
 }
 
 describe('a raft replica that restarts before its state machine was flushed', () => {
-  it('does not elect by a membership from before what its log has: 3 is replaced by 4', () => {
+  it('does not elect under a membership older than its log when 3 is replaced by 4', () => {
     const group = new UnflushedGroup()
     group.node(1).campaign(group.nowMs)
     group.run()
@@ -120,8 +121,8 @@ describe('a raft replica that restarts before its state machine was flushed', ()
       (b.includes(sent.from) && a.includes(sent.to))
     const fromChanges = (id: number) => (sent: Message) =>
       sent.to === id && sent.entries.some(({ type }) => type !== 'normal')
-    // 3 hears nothing, 4 nothing of the change. 2 hears by heartbeat only that its joint part is
-    // committed.
+    // Replica 3 receives nothing, and 4 nothing about the change. Replica 2 learns only from a
+    // heartbeat that the joint entry is committed.
     const aside = (sent: Message): boolean =>
       (sent.from === 1 && sent.to === 3) || fromChanges(4)(sent)
     let leaveIsLost = true
@@ -150,7 +151,7 @@ describe('a raft replica that restarts before its state machine was flushed', ()
 
     group.start(2, true)
     group.tick(80, 2, 3)
-    // 2 and 3 are no majority any more: they put nothing in its place.
+    // Replicas 2 and 3 are no longer a majority, so they cannot overwrite that entry.
     assert.equal(group.replica(2).storage.term(written.index), 'unavailable')
     assert.equal(group.node(2).term, written.term)
   })

@@ -1,6 +1,6 @@
 /**
- * One replica under test with synchronous storage: messages in, messages out, everything in between
- * done at once.
+ * A single replica under test with synchronous storage. Messages go in and come out, and all work
+ * in between is done immediately.
  */
 import { replicaId, type ReplicaId } from '../../src/base/ids.ts'
 import { SeededRandom } from '../../src/base/random.ts'
@@ -99,7 +99,7 @@ export class TestReplica {
     this.node = new RawNode(testConfig(this.id, options.config), this.storage)
   }
 
-  /** Does all work there is. Returns the messages for others, in order. */
+  /** Processes all pending work. Returns the messages for other replicas, in order. */
   drain(): Message[] {
     const sent: Message[] = []
     while (this.node.hasReady()) sent.push(...this.drainOnce())
@@ -107,15 +107,15 @@ export class TestReplica {
   }
 
   /**
-   * Steps a message from `from` (at its term or, by default, the own one) and does the work that
-   * follows.
+   * Steps a message from `from` (by default at this replica's term) and processes the resulting
+   * work.
    */
   receive(type: MessageType, from: number, fields: Partial<Message> = {}): Message[] {
     this.give(type, from, fields)
     return this.drain()
   }
 
-  /** As `receive`, without doing the work. */
+  /** Like `receive`, but does not process the work. */
   give(type: MessageType, from: number, fields: Partial<Message> = {}): void {
     this.node.step(
       message(type, { from: replicaId(from), to: this.id, term: this.node.term, ...fields }),
@@ -124,8 +124,8 @@ export class TestReplica {
   }
 
   /**
-   * Asynchronous storage: does the work of one storage message and steps the answers to this
-   * replica.
+   * With asynchronous storage, performs one storage message and steps the responses addressed to
+   * this replica.
    */
   finish(work: Message): void {
     const { term, vote, commit } = work
@@ -146,8 +146,8 @@ export class TestReplica {
   }
 
   /**
-   * Campaigns and gets the votes of `voters`. The entry that begins the term is sent but
-   * acknowledged by nobody.
+   * Campaigns and receives the votes of `voters`. The term's first entry is sent but not
+   * acknowledged.
    */
   lead(...voters: number[]): Message[] {
     this.node.campaign(this.nowMs)
@@ -156,7 +156,7 @@ export class TestReplica {
     return sent
   }
 
-  /** Leads, with the first entry of the term committed by `voters`. */
+  /** Becomes leader and has `voters` commit the term's first entry. */
   leadAndCommit(...voters: number[]): Message[] {
     const sent = this.lead(...voters)
     const index = this.node.lastIndex
@@ -164,7 +164,7 @@ export class TestReplica {
     return sent
   }
 
-  /** Does the work of one Ready. Returns its messages for others. */
+  /** Processes one Ready. Returns its messages for other replicas. */
   drainOnce(): readonly Message[] {
     const ready = this.node.ready()
     if (ready.hardState !== undefined) this.storage.hardState = ready.hardState

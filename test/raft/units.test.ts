@@ -31,7 +31,7 @@ describe('raft quorums', () => {
     )
   })
 
-  it('have reached an index exactly if a vote of those who hold it is won', () => {
+  it('reach an index exactly if the replicas that have it would win a vote', () => {
     const held = fc.array(fc.integer({ min: 0, max: 5 }), { minLength: 10, maxLength: 10 })
     fc.assert(
       fc.property(voterSets, held, fc.integer({ min: 1, max: 6 }), (voters, indexes, index) => {
@@ -60,7 +60,7 @@ describe('raft memberships', () => {
     },
   )
 
-  it('keep their invariants under any changes, and are left alone by refused ones', () => {
+  it('keep their invariants under any changes, and are not modified by rejected ones', () => {
     const start = membershipOf(conf({ voters: [1, 2, 3] }), newProgress)
     fc.assert(
       fc.property(fc.array(change, { maxLength: 12 }), (changes) => {
@@ -75,7 +75,7 @@ describe('raft memberships', () => {
             [...result.membership.progress.keys()],
             [...result.membership.progress.keys()].sort((a, b) => a - b),
           )
-          // What was known of a member that stays is still known.
+          // The progress of a remaining member is preserved.
           for (const [id, progress] of result.membership.progress) {
             if (next.changes.length === 0) assert.equal(progress, membership.progress.get(id))
           }
@@ -137,7 +137,7 @@ describe('raft in-flight window', () => {
 })
 
 describe('raft progress', () => {
-  it('after a snapshot begins to probe behind it, or where it was if that failed', () => {
+  it('probes after the snapshot index, or from its previous position if the snapshot failed', () => {
     const progress = newProgress(2)
     progress.becomeSnapshot(7)
     assert.equal(progress.paused, true)
@@ -145,20 +145,20 @@ describe('raft progress', () => {
     assert.deepEqual([progress.next, progress.paused, progress.pendingSnapshot], [8, false, 0])
   })
 
-  it('sends the commit index only where that can move the peer', () => {
+  it('sends the commit index only if that can advance the peer', () => {
     const progress = newProgress(2)
     progress.acknowledge(5)
     progress.becomeReplicate()
     progress.sentCommit = 3
-    assert.equal(progress.mayBumpCommit(3), false, 'it knows that')
+    assert.equal(progress.mayBumpCommit(3), false, 'the commit index was already sent')
     assert.equal(progress.mayBumpCommit(4), true)
     progress.sentCommit = 5
-    assert.equal(progress.mayBumpCommit(9), false, 'it holds nothing beyond')
+    assert.equal(progress.mayBumpCommit(9), false, 'the peer has no later entries')
   })
 })
 
 describe('raft unstable log', () => {
-  it('hands out anew what was replaced while it was being written', () => {
+  it('writes entries again that were replaced during a write', () => {
     const unstable = new Unstable(1, silentTrace)
     unstable.append([entry(1, 1), entry(1, 2), entry(1, 3)])
     unstable.markHandedOut()
@@ -170,7 +170,7 @@ describe('raft unstable log', () => {
     unstable.stableTo(3, 1)
     assert.equal(unstable.offset, 1, 'the old entry 3 is gone')
     unstable.stableTo(2, 1)
-    assert.equal(unstable.offset, 1, 'the old entry 2 is another one')
+    assert.equal(unstable.offset, 1, 'entry 2 has been replaced')
     unstable.stableTo(1, 1)
     assert.equal(unstable.offset, 2)
   })

@@ -13,7 +13,10 @@ const some = (count: number, mib: number, dead: number): File[] =>
 const sum = (files: readonly File[], of: keyof File): number =>
   files.reduce((all, file) => all + file[of], 0)
 
-/** The compactions of a database whose tables lie evenly over all keys. Sizes are in MiB. */
+/**
+ * Returns the compactions run on a database whose SSTables are spread evenly over the key space.
+ * Sizes are in MiB.
+ */
 async function movesIn(
   given: readonly File[],
   { tables = 1, free = 1e6, isStuck = false } = {},
@@ -46,43 +49,43 @@ async function movesIn(
   return moves
 }
 
-describe('the space of dead values in blob files', () => {
+describe('blob garbage collection', () => {
   const HALF_DEAD = some(32, 16, 8)
 
-  it('is left alone while it is little, or little beside the rest', async () => {
+  it('does not run while the garbage is small, in absolute or relative terms', async () => {
     assert.deepEqual(await movesIn(some(1, 3, 3)), [])
     assert.deepEqual(await movesIn(some(32, 16, 5)), [])
     assert.deepEqual(await movesIn(HALF_DEAD, { tables: 5000 }), [])
   })
 
-  it('is freed a few files at a time, until it is little', async () => {
+  it('frees a few files at a time until little garbage remains', async () => {
     assert.deepEqual(await movesIn(HALF_DEAD), ['0 to 1: 8 files', '0 to 1: 8 files'])
   })
 
-  it('is freed by bytes, also where the oldest files are the largest', async () => {
+  it('limits a pass by bytes, even if the oldest files are the largest', async () => {
     assert.equal(
       (await movesIn([...some(20, 64, 40), ...some(900, 0.01, 0)]))[0],
       '0 to 1: 2 files',
     )
   })
 
-  it('takes no more than the disk has room for', async () => {
+  it('uses no more than the free disk space allows', async () => {
     assert.equal((await movesIn(HALF_DEAD, { free: 88 }))[0], '0 to 1: 1 files')
     assert.deepEqual(await movesIn(HALF_DEAD, { free: 40 }), [])
   })
 
-  it('is given up when a pass frees nothing', async () => {
+  it('stops when a pass frees nothing', async () => {
     assert.equal((await movesIn(HALF_DEAD, { isStuck: true })).length, 1)
   })
 
-  it('is freed in slices that leave no key out', async () => {
+  it('compacts in slices that cover every key', async () => {
     assert.deepEqual(await movesIn(some(32, 16, 12), { tables: 512 }), [
       '0 to 0.5: 32 files',
       '0.5 to 1: 32 files',
     ])
   })
 
-  it('is not the only reason: many small files are merged', async () => {
+  it('merges many small files even without garbage', async () => {
     assert.deepEqual(await movesIn(some(1100, 0.01, 0)), ['0 to 1: 1100 files'])
   })
 })

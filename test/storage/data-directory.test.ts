@@ -63,7 +63,7 @@ async function made(): Promise<string> {
 }
 
 describe('data directory', () => {
-  it('is made at the first start, and counts the starts', async () => {
+  it('is created at the first start, and counts boots', async () => {
     const path = join(directories.make(), 'not', 'there', 'yet')
     for (const bootCounter of [1, 2, 3]) {
       const directory = await open(path)
@@ -79,13 +79,13 @@ describe('data directory', () => {
     })
   })
 
-  it('keeps log and rows from one start to the next', async () => {
+  it('keeps the log and rows across restarts', async () => {
     const directory = await open(await made())
     assert.equal(directory.raftLog.shard(S1).lastIndex(), 2)
     await directory.close()
   })
 
-  it('is refused to a second process, which is told who has it', async () => {
+  it('rejects a second process and names the lock holder', async () => {
     const path = await made()
     const directory = await open(path)
     await assert.rejects(
@@ -96,7 +96,7 @@ describe('data directory', () => {
     await (await open(path)).close()
   })
 
-  it('is refused to another node and to another cluster', async () => {
+  it('rejects a different node or cluster', async () => {
     const path = await made()
     const asks = [
       { ...IDENTITY, nodeId: nodeId(4) },
@@ -110,7 +110,7 @@ describe('data directory', () => {
     }
   })
 
-  it('of an unknown format is refused before anything is touched', async () => {
+  it('is rejected unmodified if its format is unknown', async () => {
     const path = await made()
     const file = join(path, 'node.json')
     writeFileSync(file, JSON.stringify({ formatVersion: 4, ...IDENTITY, bootCounter: 1 }))
@@ -120,7 +120,7 @@ describe('data directory', () => {
     )
   })
 
-  it('of a cluster whose version this software does not speak is refused untouched', async () => {
+  it('is rejected unmodified if its cluster version is unsupported', async () => {
     const path = await made()
     const directory = await open(path)
     await directory.keepVersion({ number: 7, software: '9.1.0' })
@@ -137,7 +137,7 @@ describe('data directory', () => {
     await (await open(path, { release: releaseOf(steps) })).close()
   })
 
-  it('can be read by the software of before as long as the cluster has the first version', async () => {
+  it('stays readable by older software while the cluster is at version 1', async () => {
     const path = await made()
     const directory = await open(path)
     await directory.keepVersion(FIRST_VERSION)
@@ -148,7 +148,7 @@ describe('data directory', () => {
     assert.equal(formatVersion, 2)
   })
 
-  it('with an identity that makes no sense is refused', async () => {
+  it('is rejected if its identity is invalid', async () => {
     const path = await made()
     for (const text of [
       '',
@@ -162,7 +162,7 @@ describe('data directory', () => {
     }
   })
 
-  it('that has lost a part is refused', async () => {
+  it('is rejected if a part is missing', async () => {
     for (const part of ['raft', 'kv', 'node.json']) {
       const path = await made()
       rmSync(join(path, part), { recursive: true })
@@ -174,14 +174,14 @@ describe('data directory', () => {
     await assert.rejects(open(path), fatal('data-directory-unusable', 'raft', 'votes'))
   })
 
-  it('that is no directory is refused', async () => {
+  it('is rejected if the path is not a directory', async () => {
     const file = join(directories.make(), 'file')
     writeFileSync(file, '')
     await assert.rejects(open(file), fatal('data-directory-unusable', file, 'check the path'))
   })
 
-  it('that cannot be written is refused', async function () {
-    // Root may write anywhere; the file system then says so itself.
+  it('is rejected if it is not writable', async function () {
+    // Root can write anywhere, so permissions cannot provoke the error.
     if (process.getuid?.() === 0) this.skip()
     const path = directories.make()
     chmodSync(path, 0o500)

@@ -1,6 +1,4 @@
-/**
- * The rules that every engine obeys, run on RocksDB and on its memory twin.
- */
+/** The contract tests for every engine, run on RocksDB and on the in-memory engine. */
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { RingKvError } from '../../src/base/errors.ts'
@@ -21,7 +19,7 @@ function textRows(rows: readonly Expected[]): string[] {
   return rows.map(({ key, value }) => `${key.toString('latin1')}=${value.toString('latin1')}`)
 }
 
-/** A map that does what a batch means, the slow and obvious way. */
+/** A simple reference model of batch operations on a map. */
 type Operation =
   | { kind: 'put'; key: string; value: string }
   | { kind: 'delete'; key: string }
@@ -82,13 +80,13 @@ export function describeEngine(name: string, open: () => Promise<Engine>): void 
       return engine.write(batch)
     }
 
-    it('tells an absent row from an empty value', async () => {
+    it('distinguishes an absent row from an empty value', async () => {
       await engine.write(new WriteBatch().put(bytes('a'), Buffer.alloc(0)))
       assert.deepEqual(await engine.get(bytes('a')), Buffer.alloc(0))
       assert.equal(await engine.get(bytes('b')), undefined)
     })
 
-    it('answers a batched get in the order of the keys, repeats included', async () => {
+    it('returns a multi-get in the order of the keys, including duplicates', async () => {
       await write('a=1', 'b=2')
       const values = await engine.multiGet([bytes('b'), bytes('x'), bytes('a'), bytes('b')])
       assert.deepEqual(
@@ -98,14 +96,14 @@ export function describeEngine(name: string, open: () => Promise<Engine>): void 
       assert.deepEqual(await engine.multiGet([]), [])
     })
 
-    it('gives each of many gets of one moment its own row', async () => {
+    it('returns the correct row to each of many concurrent gets', async () => {
       const numbers = Array.from({ length: 200 }, (_, i) => String(i))
       await write(...numbers.map((number) => `k${number}=${number}`))
       const values = await Promise.all(numbers.map((number) => engine.get(bytes(`k${number}`))))
       assert.deepEqual(values.map(String), numbers)
     })
 
-    it('finishes a get of a snapshot that is closed in the same moment', async () => {
+    it('completes a get on a snapshot that is closed in the same turn', async () => {
       await write('a=1')
       const snapshot = engine.snapshot()
       await write('a=2')
@@ -125,7 +123,7 @@ export function describeEngine(name: string, open: () => Promise<Engine>): void 
       assert.deepEqual(textRows(await engine.iterate(ALL)), ['b=2'])
     })
 
-    it('hands out values that the caller owns', async () => {
+    it('returns values that the caller owns', async () => {
       const value = Buffer.alloc(5000, 7)
       await engine.write(new WriteBatch().put(bytes('k'), value))
       const first = await engine.get(bytes('k'))
@@ -154,7 +152,7 @@ export function describeEngine(name: string, open: () => Promise<Engine>): void 
       assert.deepEqual(textRows(await engine.iterate({ gte: bytes('d'), lt: bytes('b') })), [])
     })
 
-    it('ends a page behind the row that reaches the byte bound, and never before the first', async () => {
+    it('ends a page after the row that reaches the byte limit, and returns at least one row', async () => {
       await write('a=12345', 'b=12345', 'c=12345')
       const keys = async (maxBytes: number): Promise<string> =>
         (await engine.iterate({ ...ALL, maxBytes })).map(({ key }) => key.toString()).join('')
@@ -164,7 +162,7 @@ export function describeEngine(name: string, open: () => Promise<Engine>): void 
       assert.equal(await keys(1000), 'abc')
     })
 
-    it('reaches every row page by page, also values in blob files', async () => {
+    it('pages through every row, including values in blob files', async () => {
       const batch = new WriteBatch()
       for (let i = 0; i < 300; i++) {
         batch.put(
@@ -196,7 +194,7 @@ export function describeEngine(name: string, open: () => Promise<Engine>): void 
       }
     })
 
-    it('reads a snapshot as of its moment, whatever is written later', async () => {
+    it('isolates a snapshot from later writes', async () => {
       await write('a=1', 'b=2')
       const snapshot = engine.snapshot()
       await engine.write(
@@ -211,7 +209,7 @@ export function describeEngine(name: string, open: () => Promise<Engine>): void 
       await snapshot.close()
     })
 
-    it('finishes calls in flight before it closes, then refuses', async () => {
+    it('completes calls in flight before it closes, and rejects later ones', async () => {
       const batch = new WriteBatch()
       for (let i = 0; i < 1000; i++) batch.put(bytes(`k${i}`), Buffer.alloc(100))
       const results = Promise.all([
@@ -235,7 +233,7 @@ export function describeEngine(name: string, open: () => Promise<Engine>): void 
       await engine.close()
     })
 
-    it('estimates sizes that grow with the data, and names its statistics', async () => {
+    it('estimates sizes that grow with the data, and exposes its statistics', async () => {
       assert.equal(await engine.approximateSize(bytes('z'), bytes('a')), 0)
       const batch = new WriteBatch()
       for (let i = 0; i < 2000; i++)

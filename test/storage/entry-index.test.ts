@@ -1,4 +1,4 @@
-/** What stays in memory of the entries, against plain arrays. */
+/** Model-based tests of the log's in-memory structures against plain arrays. */
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import type { Entry } from '../../src/raft/messages.ts'
@@ -17,7 +17,7 @@ const step = fc.oneof(
 )
 
 describe('entry index', () => {
-  it('holds of each entry what was put in, under any pushes, truncations and compactions', () => {
+  it('returns what was stored for each entry, under any pushes, truncations and compactions', () => {
     fc.assert(
       fc.property(fc.nat(100), fc.array(step, { maxLength: 60 }), (before, steps) => {
         const index = new EntryIndex(before)
@@ -66,7 +66,7 @@ describe('entry index', () => {
 })
 
 describe('tail cache', () => {
-  it('keeps an unbroken newest run of each shard within its bound', () => {
+  it('keeps a contiguous run of the newest entries of each shard within its limit', () => {
     const tailStep = fc.record({
       shard: fc.nat(2),
       kind: fc.constantFrom('push', 'push', 'push', 'truncate', 'compact'),
@@ -122,7 +122,7 @@ describe('tail cache', () => {
     )
   })
 
-  it('keeps nothing of the frames that brought its entries', () => {
+  it('does not retain the network frames that carried its entries', () => {
     const cache = new TailCache(1e6)
     const tail = new CachedTail(cache)
     for (let index = 1; index <= 1000; index++) {
@@ -155,7 +155,7 @@ describe('tail cache', () => {
     read.forEach((data, at) => assert.deepEqual([...data], [at + 1, at + 1, at + 1]))
   })
 
-  it('lets go of compacted entries though an older one of another shard stays', () => {
+  it('releases compacted entries even if an older one of another shard remains', () => {
     const cache = new TailCache(1e9)
     new CachedTail(cache).push(entry(1))
     const busy = new CachedTail(cache)
@@ -173,7 +173,7 @@ function contentOf({ term, index, type, data }: Entry): unknown {
 }
 
 describe('fetch windows', () => {
-  it('lets the oldest windows go beyond the bound, never the newest', () => {
+  it('evicts the oldest windows over the limit, but never the newest', () => {
     const windows = new FetchWindows(1500)
     const log: string[] = []
     const owner = (name: string): { forgetWindow(): void } => {

@@ -1,5 +1,5 @@
 /**
- * A scheduler whose time is its own: events run in order of their due time, promises settle between
+ * A scheduler with virtual time: events run in order of their due time, and promises settle between
  * them.
  */
 import type { Scheduler, Timer } from '../../src/base/clock.ts'
@@ -39,7 +39,7 @@ export class EventQueue implements Scheduler {
     throw new Error('not used')
   }
 
-  /** Runs events until none is left, or until `enough`. */
+  /** Runs events until none is left or `enough` returns true. */
   async runUntil(enough: () => boolean = () => false): Promise<void> {
     for (;;) {
       await new Promise((resolve) => setImmediate(resolve))

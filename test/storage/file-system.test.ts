@@ -1,6 +1,6 @@
 /**
- * The file operations' contract on Node's files and on the simulated disk, and how the latter
- * forgets.
+ * Tests the `FileSystem` contract on the real and the simulated disk, and the simulated disk's
+ * crash behavior.
  */
 import assert from 'node:assert/strict'
 import { SeededRandom } from '../../src/base/random.ts'
@@ -49,7 +49,7 @@ function describeFileSystem(name: string, make: () => Promise<[FileSystem, strin
       }
     })
 
-    it('adds zeros behind what is there', async () => {
+    it('appends zeros after the existing content', async () => {
       const file = await files.open(joinPath(root, 'f'), { create: true })
       await file.write(Buffer.alloc(5000, 7), 0)
       await file.addZeros(3 * 1024 * 1024 + 5)
@@ -60,7 +60,7 @@ function describeFileSystem(name: string, make: () => Promise<[FileSystem, strin
       await file.close()
     })
 
-    it('lists, renames over, removes and says what is missing', async () => {
+    it('lists, renames, removes, and reports missing files', async () => {
       const path = (file: string): string => joinPath(root, file)
       for (const file of ['b', 'a', 'c'])
         await replaceSmallFile(files, path(file), Buffer.from(file))
@@ -102,7 +102,9 @@ describe('paths', () => {
 describe('simulated disk', () => {
   const seeds = Array.from({ length: 60 }, (_, i) => i + 1)
 
-  /** What a file can hold after a crash, over many seeds; `missing` where it is not there. */
+  /**
+   * The possible contents of a file after a crash, over many seeds; `missing` if it does not exist.
+   */
   async function outcomes(
     prepare: (files: FileSystem) => Promise<unknown>,
     path: string,
@@ -133,7 +135,7 @@ describe('simulated disk', () => {
     assert.deepEqual(await outcomes(synced, '/d/f'), ['x'])
   })
 
-  it('may keep or lose data that were not synced, and loses no others', async () => {
+  it('may keep or lose unsynced data, and never loses synced data', async () => {
     const prepare =
       (sync: boolean) =>
       async (files: FileSystem): Promise<void> => {
@@ -146,7 +148,7 @@ describe('simulated disk', () => {
     assert.deepEqual(await outcomes(prepare(true), '/d/f'), ['new'])
   })
 
-  it('replaces a small file wholly or not at all, whenever the power fails', async () => {
+  it('replaces a small file atomically, whenever the power fails', async () => {
     for (let crashAt = 1; crashAt < 30; crashAt++) {
       let operations = 0
       let armed = false

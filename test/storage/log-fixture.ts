@@ -1,4 +1,4 @@
-/** A Raft log on a simulated disk, and short ways to feed it. */
+/** A Raft log on a simulated disk, with helpers to populate it. */
 import { type Scheduler, systemScheduler } from '../../src/base/clock.ts'
 import { replicaId, segment, type ShardId, shardId } from '../../src/base/ids.ts'
 import { SeededRandom } from '../../src/base/random.ts'
@@ -55,7 +55,7 @@ export async function openLogIn(
   return log
 }
 
-/** Entry `index` of `term`, whose data tell which entry it is. */
+/** Entry `index` of `term`, with data that identifies it. */
 export function entry(index: number, term = 1, dataBytes = 20): Entry {
   const data = Buffer.alloc(dataBytes, `${term}/${index}.`)
   return { index, term, type: 'normal', data }
@@ -82,7 +82,7 @@ export function mark(index: number, term: number, segmentNumber = 7): LogItem['s
   return { segment: segment(segmentNumber), index, term }
 }
 
-/** `term:first-last` of a shard's log and its hard state, in short. */
+/** Summarizes a shard's log as `term:first-last`, with its hard state. */
 export function summary(log: RaftLog, shard: ShardId): string {
   const found = log.findShard(shard)
   if (found === undefined) return 'none'

@@ -1,7 +1,7 @@
 /**
- * Random workloads on a simulated disk that loses power at every operation. After each crash the
- * log must be what it was after some prefix of the appends, at least the acknowledged ones: for all
- * shards together, since one frame holds what one call brought.
+ * Runs random workloads on a simulated disk that loses power at every operation. After each crash
+ * the log must equal the result of a prefix of the appends that includes all acknowledged ones.
+ * This holds for all shards together, because one call is written as one frame.
  */
 import assert from 'node:assert/strict'
 import { type ReplicaId, replicaId, segment, type ShardId, shardId } from '../../src/base/ids.ts'
@@ -16,11 +16,11 @@ import { openLog, PAGE } from './log-fixture.ts'
 const SHARDS = [1, 2, 3, 4, 5].map(shardId)
 const EMPTY: HardState = { term: 0, vote: replicaId(0), commit: 0 }
 
-/** What a shard's log should hold: never changed, replaced by each append. */
+/** The expected contents of a shard's log. Immutable: each append creates a new model. */
 interface Model {
   readonly replica: ReplicaId
   readonly smallestAcceptable: ReplicaId
-  /** Index and term that the log was begun or last replaced behind. */
+  /** The index and term after which the log was started or last replaced. */
   readonly start: { readonly index: number; readonly term: number }
   readonly entries: readonly Entry[]
   readonly hardState: HardState
@@ -38,17 +38,17 @@ const NOTHING: Model = {
 
 type World = ReadonlyMap<ShardId, Model>
 
-/** Compaction is a matter of one replica, not of its shard. */
+/** Compaction is tracked per replica, not per shard. */
 const compactionKey = (shard: ShardId, replica: ReplicaId): string => `${shard}/${replica}`
 
 const lastOf = (model: Model): number => model.start.index + model.entries.length
 
 class Workload {
   readonly random: SeededRandom
-  /** The world after each append, beginning with what was there at the start. */
+  /** The expected state after each append, starting with the initial state. */
   readonly worlds: World[]
   acknowledged = 0
-  /** Compaction may take entries up to here away at any time. */
+  /** Per replica, the index up to which compaction may have removed entries. */
   readonly compacted = new Map<string, number>()
   private readonly log: RaftLog
   private readonly failed: (error: unknown) => void
@@ -203,7 +203,7 @@ class Workload {
   }
 }
 
-/** Why a log is not what a world says, or `undefined` if it is. */
+/** Describes how a log differs from the expected state; undefined if it matches. */
 async function difference(
   log: RaftLog,
   world: World,
@@ -271,7 +271,7 @@ interface Plan {
 
 const SETTINGS = { fileBytes: 8 * PAGE, maxBytes: 20 * PAGE, cacheBytes: 4000 }
 
-/** Runs to its end, or until `stop`; a rejection is the test's. */
+/** Runs the work to completion or until `stop`. A rejection fails the test. */
 async function drive(
   queue: EventQueue,
   run: () => Promise<void>,
@@ -287,7 +287,10 @@ async function drive(
   return ending.finished
 }
 
-/** One process: opens the log, works, and dies when `armed` says so at a disk operation. */
+/**
+ * One process run: opens the log, runs the workload, and crashes at the disk operation that `armed`
+ * selects.
+ */
 async function live(plan: Plan, armed: Armed): Promise<Life> {
   const { disk, queue } = plan
   const random = new SeededRandom(plan.seed)
@@ -323,7 +326,7 @@ async function live(plan: Plan, armed: Armed): Promise<Life> {
   return { world, crashed, counter: workload?.entryCounter ?? plan.counter }
 }
 
-/** Which of the worlds the disk holds: none before `acknowledged` will do. */
+/** Finds the expected state that the disk matches. It must not be earlier than `acknowledged`. */
 async function findWorld(
   plan: Plan,
   worlds: readonly World[],
@@ -399,7 +402,7 @@ describe('Raft log under power failures', function () {
   }
 
   for (let seed = 100; seed < 112; seed++) {
-    it(`keeps them over many lives on one disk (seed ${seed})`, async () => {
+    it(`keeps them across many restarts on one disk (seed ${seed})`, async () => {
       const queue = new EventQueue()
       const random = new SeededRandom(seed)
       const armed: Armed = { crash: undefined, operations: 0, crashAt: 0 }

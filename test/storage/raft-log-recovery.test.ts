@@ -1,4 +1,4 @@
-/** What a log does about bytes that are not the ones it wrote. */
+/** Tests of the Raft log's handling of corruption, and of space reclamation. */
 import assert from 'node:assert/strict'
 import { crc32c } from '@node-rs/crc32'
 import { systemScheduler, type Scheduler } from '../../src/base/clock.ts'
@@ -36,7 +36,9 @@ function corrupt(path: string, offset: number): (error: unknown) => boolean {
 
 const settle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
 
-/** A log of six one-page frames in its first file: a start and entries 1 … 5. Closed. */
+/**
+ * Writes and closes a log with six one-page frames in its first file: a start and entries 1 … 5.
+ */
 async function sixFrames(disk: MemoryDisk): Promise<void> {
   const log = await openLog(disk)
   await log.append([start(S1)])
@@ -66,12 +68,13 @@ async function fill(log: RaftLog, from: number, count: number): Promise<void> {
 }
 
 describe('Raft log recovery', () => {
-  it('accepts a torn last write, cut at any sector, and writes over it', async () => {
+  it('accepts a last write that is torn at any sector, and overwrites it', async () => {
     for (let cut = 0; cut <= PAGE; cut += 256) {
       const disk = new MemoryDisk()
       await sixFrames(disk)
       disk.overwrite(file(1), Buffer.alloc(PAGE - cut), frameOffset(6) + cut)
-      // The frame is 16 bytes of header and some 40 of records: from 256 bytes on it is whole.
+      // The frame has a 16-byte header and about 40 bytes of records, so it is complete within 256
+      // bytes.
       assert.equal(await lastIndexOf(disk), cut === 0 ? 4 : 5, `cut at ${cut}`)
       const log = await openLog(disk)
       await fill(log, log.shard(S1).lastIndex() + 1, 3)
@@ -80,7 +83,7 @@ describe('Raft log recovery', () => {
     }
   })
 
-  it('accepts any damage to the last frame as torn, and to an earlier one never', async () => {
+  it('treats corruption in the last frame as a torn write, but never in an earlier one', async () => {
     for (let frame = 1; frame <= 6; frame++) {
       for (const bit of [0, 9, 37, 64, 90, 127, 128, 150]) {
         const disk = new MemoryDisk()
@@ -92,14 +95,14 @@ describe('Raft log recovery', () => {
     }
   })
 
-  it('refuses a hole of several frames, though only one is left behind it', async () => {
+  it('rejects a gap of several frames, even if only one frame follows it', async () => {
     const disk = new MemoryDisk()
     await sixFrames(disk)
     disk.overwrite(file(1), Buffer.alloc(4 * PAGE), frameOffset(2))
     await assert.rejects(openLog(disk), corrupt(file(1), frameOffset(2)))
   })
 
-  it('refuses damage at the end of a file when a later file has frames', async () => {
+  it('rejects corruption at the end of a file if a later file has frames', async () => {
     const disk = new MemoryDisk()
     const log = await openLog(disk, { fileBytes: 4 * PAGE })
     await log.append([start(S1)])
@@ -109,7 +112,7 @@ describe('Raft log recovery', () => {
     await assert.rejects(openLog(disk, { fileBytes: 4 * PAGE }), corrupt(file(1), frameOffset(3)))
   })
 
-  it('refuses a file that is missing in the middle, or at the beginning', async () => {
+  it('rejects a log with a file missing in the middle or at the beginning', async () => {
     for (const missing of [1, 2]) {
       const disk = new MemoryDisk()
       const log = await openLog(disk, { fileBytes: 4 * PAGE })
@@ -121,7 +124,7 @@ describe('Raft log recovery', () => {
     }
   })
 
-  it('refuses a damaged file header, and a newer format by its own name', async () => {
+  it('rejects a corrupt file header, and reports a newer format as unsupported', async () => {
     const disk = new MemoryDisk()
     await sixFrames(disk)
     disk.flipBits(file(1), 20, 4)
@@ -138,7 +141,7 @@ describe('Raft log recovery', () => {
     )
   })
 
-  it('never takes frames of a recycled file for new ones', async () => {
+  it('never mistakes stale frames in a recycled file for new ones', async () => {
     const disk = new MemoryDisk()
     const settings = { fileBytes: 6 * PAGE, maxBytes: 40 * PAGE }
     let log = await openLog(disk, settings)
@@ -154,14 +157,14 @@ describe('Raft log recovery', () => {
     const names = await filesOf(disk)
     assert.ok(names.length <= 4, names.join(' '))
     assert.ok(!names.includes('0000000001.wal'))
-    // The current file still holds old frames behind the new ones.
+    // The current file still contains stale frames after the new ones.
     log = await openLog(disk, settings)
     assert.equal(log.shard(S1).lastIndex(), index - 1)
     assert.equal(summary(log, S2), 'replica 1, term 0 vote 0 commit 0, 0@0')
     await log.close()
   })
 
-  it('reads nothing back that has rotted since it was written', async () => {
+  it('never returns an entry that was corrupted after it was written', async () => {
     const disk = new MemoryDisk()
     await sixFrames(disk)
     const fatal: unknown[] = []
@@ -176,7 +179,7 @@ describe('Raft log recovery', () => {
     await log.close()
   })
 
-  it('says so when a file cannot be read', async () => {
+  it('reports a file that cannot be read', async () => {
     let broken = false
     const disk = new MemoryDisk({
       fault: (operation) => (broken && operation === 'read' ? 'EIO' : undefined),
@@ -189,7 +192,7 @@ describe('Raft log recovery', () => {
     )
   })
 
-  it('tidies up half-made and surplus files', async () => {
+  it('deletes incomplete and surplus files', async () => {
     const disk = new MemoryDisk()
     await sixFrames(disk)
     const files = disk.mount()
@@ -204,7 +207,7 @@ describe('Raft log recovery', () => {
     await log.close()
   })
 
-  it('survives a power failure while it is made, at any operation', async () => {
+  it('survives a power failure at any operation of its creation', async () => {
     for (let crashAt = 1; crashAt < 40; crashAt++) {
       const random = new SeededRandom(crashAt)
       let operations = 0
@@ -249,7 +252,7 @@ describe('Raft log space', () => {
     }
   }
 
-  it('frees the oldest files and keeps what was in them of idle shards', async () => {
+  it('frees the oldest files and preserves the records of idle shards', async () => {
     const disk = new MemoryDisk()
     let log = await openLog(disk, settings)
     const s3 = 9 as typeof S1
@@ -302,7 +305,7 @@ describe('Raft log space', () => {
     await log.close()
   })
 
-  it('does not write small logs again and again where they nearly fill the budget', async () => {
+  it('does not rewrite small logs repeatedly if they nearly fill the budget', async () => {
     let writes = 0
     const disk = new MemoryDisk({
       scheduler: systemScheduler,
@@ -323,7 +326,7 @@ describe('Raft log space', () => {
       return writes > before
     }
     for (let looks = 0; await busy(); looks++) assert.ok(looks < 20, `${writes} writes`)
-    // As soon as they hold less, files are freed again.
+    // Once the logs shrink, files are freed again.
     for (const shard of shards.slice(2)) log.compact(shard, 2)
     for (let looks = 0; await busy(); looks++) assert.ok(looks < 20, `${writes} writes`)
     assert.ok(log.totalBytes <= 16 * PAGE, `${log.totalBytes} bytes`)
@@ -331,7 +334,7 @@ describe('Raft log space', () => {
     await log.close()
   })
 
-  it('keeps every file behind a large log, and names it as the one to compact', async () => {
+  it('keeps all files that a large log pins, and reports it as the one to compact', async () => {
     const disk = new MemoryDisk()
     const log = await openLog(disk, settings)
     await log.append([start(S1), start(S2)])
@@ -348,7 +351,7 @@ describe('Raft log space', () => {
     await log.close()
   })
 
-  it('moves a log soundly whenever it is compacted meanwhile', async () => {
+  it('relocates a log correctly if it is compacted concurrently', async () => {
     let moves = 0
     for (let compactAt = 1; compactAt <= 60; compactAt++) {
       const hooks: { scheduler?: Scheduler } = {}
@@ -383,7 +386,7 @@ describe('Raft log space', () => {
     assert.ok(moves > 50, `${moves} moves`)
   })
 
-  it('has a freed name durably gone before it frees the next file or uses that one again', async () => {
+  it('durably renames a freed file before recycling it or freeing the next', async () => {
     const trace: string[] = []
     const disk = new MemoryDisk({
       fault: (operation, path) => {
@@ -433,7 +436,7 @@ describe('Raft log space', () => {
     await churn(log, 6)
     assert.equal(await oldestFile(disk), 1)
     for (const run of held) run()
-    // What was asked for has been compacted meanwhile; the read itself was sound.
+    // The requested entries were compacted in the meantime, but the read itself succeeded.
     assert.equal(await reading, 'compacted')
     for (let i = 0; i < 50; i++) await settle()
     assert.ok((await oldestFile(disk)) > 1)

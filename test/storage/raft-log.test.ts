@@ -27,7 +27,7 @@ async function reopened(disk: MemoryDisk, log: RaftLog): Promise<RaftLog> {
 }
 
 describe('Raft log', () => {
-  it('shows a new log, its entries and hard state once they are durable, and after a restart', async () => {
+  it('exposes a new log, its entries and hard state once they are durable, and after a restart', async () => {
     const disk = new MemoryDisk()
     let log = await openLog(disk)
     const append = log.append([
@@ -105,7 +105,7 @@ describe('Raft log', () => {
     await log.close()
   })
 
-  it('answers like a LogStorage at its edges', async () => {
+  it('follows the LogStorage contract at its boundaries', async () => {
     const log = await openLog(new MemoryDisk())
     await log.append([start(S1, 4, 2), { shard: S1, entries: entries(5, 8, 3, 100) }])
     const shard = log.shard(S1)
@@ -134,7 +134,7 @@ describe('Raft log', () => {
     await log.close()
   })
 
-  it('fetches what the cache lacks and says when it has come', async () => {
+  it('fetches uncached entries and notifies the owner', async () => {
     const disk = new MemoryDisk()
     const fetched: ShardId[] = []
     let log = await openLog(disk)
@@ -159,7 +159,7 @@ describe('Raft log', () => {
     let log = await openLog(disk)
     await log.append([start(S1), { shard: S1, entries: entries(1, 6, 1) }])
     await log.close()
-    // Nothing stays cached, so that only what was fetched could answer.
+    // Nothing stays cached, so entries can only come from a fetch.
     log = await openLog(disk, { cacheBytes: 1 })
     const held: (() => void)[] = []
     hooks.scheduler = {
@@ -180,7 +180,7 @@ describe('Raft log', () => {
     await log.close()
   })
 
-  it('keeps the cache within its bound, oldest arrivals of any shard first', async () => {
+  it('keeps the cache within its limit, evicting the oldest entries of any shard first', async () => {
     const log = await openLog(new MemoryDisk(), { cacheBytes: 5200 })
     await log.append([start(S1), start(S2)])
     await log.append([{ shard: S1, entries: entries(1, 4, 1, 1000) }])
@@ -192,7 +192,7 @@ describe('Raft log', () => {
     await log.close()
   })
 
-  it('replaces the log by a snapshot mark, which stays until it is forgotten', async () => {
+  it('replaces the log with a snapshot mark, which stays until it is cleared', async () => {
     const disk = new MemoryDisk()
     let log = await openLog(disk)
     await log.append([
@@ -214,7 +214,7 @@ describe('Raft log', () => {
     await log.close()
   })
 
-  it('never takes a removed replica back, with or without a log', async () => {
+  it('never accepts a removed replica again, with or without a log', async () => {
     const disk = new MemoryDisk()
     let log = await openLog(disk)
     await log.append([start(S1), { shard: S1, entries: entries(1, 3), hardState: hard(1, 1, 1) }])
@@ -233,7 +233,7 @@ describe('Raft log', () => {
     await log.close()
   })
 
-  it('takes an append that is larger than a file', async () => {
+  it('accepts an append that is larger than a file', async () => {
     const disk = new MemoryDisk()
     let log = await openLog(disk, { fileBytes: 4 * PAGE })
     await log.append([start(S1)])
@@ -265,7 +265,7 @@ describe('Raft log', () => {
     ],
   ]
   for (const [what, items] of misuses) {
-    it(`refuses ${what} as a bug`, async () => {
+    it(`asserts on ${what}`, async () => {
       const log = await openLog(new MemoryDisk())
       await log.append([start(S1), { shard: S1, entries: entries(1, 3), hardState: hard(1, 1, 2) }])
       await assert.rejects(log.append(items), bug)
@@ -299,14 +299,14 @@ describe('Raft log', () => {
     }
   })
 
-  it('does not make a log where there must be one', async () => {
+  it('does not create a log that is expected to exist', async () => {
     await assert.rejects(
       openLog(new MemoryDisk(), { createIfMissing: false }),
       (error: unknown) => error instanceof FatalError && error.kind === 'data-directory-unusable',
     )
   })
 
-  it('waits for room on a full disk and goes on when there is some', async () => {
+  it('waits on a full disk and resumes when there is space', async () => {
     let capacity = 40 * PAGE
     const waits: (() => void)[] = []
     const scheduler = {

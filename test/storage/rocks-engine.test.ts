@@ -16,7 +16,7 @@ describeEngine('rocksdb', () =>
   openRocksEngine({ path: directories.make(), createIfMissing: true }),
 )
 
-/** Of rows and of large values. */
+/** Total bytes of the SSTable and blob files. */
 function tableBytes(path: string): number {
   const files = readdirSync(path).filter((name) => /\.(sst|blob)$/.test(name))
   return files.reduce((sum, name) => {
@@ -29,7 +29,7 @@ function fatal(kind: string): (error: unknown) => boolean {
 }
 
 describe('rocks engine', () => {
-  it('has in its table files, without the unsynced write-ahead log, all that was flushed', async () => {
+  it('has all flushed data in its table files, without the unsynced write-ahead log', async () => {
     const path = directories.make()
     const engine = await openRocksEngine({ path, createIfMissing: true })
     await engine.write(
@@ -55,7 +55,7 @@ describe('rocks engine', () => {
     { size: 'small', valueBytes: 1_000 },
     { size: 'large', valueBytes: 8_000 },
   ]) {
-    it(`gives back what deleted rows with ${size} values took, when it is asked to compact them`, async () => {
+    it(`reclaims the space of deleted rows with ${size} values on a manual compaction`, async () => {
       const path = directories.make()
       const engine = await openRocksEngine({ path, createIfMissing: true })
       const rows = 8_000_000 / valueBytes
@@ -80,7 +80,7 @@ describe('rocks engine', () => {
     })
   }
 
-  it('compacts nothing behind the end of the range', async () => {
+  it('does not compact beyond the end of the range', async () => {
     const path = directories.make()
     const engine = await openRocksEngine({ path, createIfMissing: true })
     await engine.write(new WriteBatch().put(bytes('z'), bytes('1')))
@@ -90,7 +90,7 @@ describe('rocks engine', () => {
     await engine.close()
   })
 
-  it('does not write large values again while none is dead', async () => {
+  it('does not rewrite large values while none is dead', async () => {
     const path = directories.make()
     const engine = await openRocksEngine({ path, createIfMissing: true })
     const blobFiles = (): string[] => readdirSync(path).filter((name) => name.endsWith('.blob'))
@@ -114,7 +114,7 @@ describe('rocks engine', () => {
     assert.deepEqual(value, Buffer.alloc(10_000, 3))
   })
 
-  it('says that the directory is in use while another engine holds it', async () => {
+  it('reports that the directory is in use while another engine holds its lock', async () => {
     const path = directories.make()
     const engine = await openRocksEngine({ path, createIfMissing: true })
     await assert.rejects(
@@ -125,7 +125,7 @@ describe('rocks engine', () => {
     await (await openRocksEngine({ path, createIfMissing: false })).close()
   })
 
-  it('does not invent a database that is missing or broken', async () => {
+  it('does not create a database in place of a missing or corrupt one', async () => {
     await assert.rejects(
       openRocksEngine({ path: join(directories.make(), 'kv'), createIfMissing: false }),
       fatal('engine-failed'),
@@ -136,7 +136,7 @@ describe('rocks engine', () => {
     await assert.rejects(openRocksEngine({ path, createIfMissing: true }), fatal('engine-failed'))
   })
 
-  it('fails for good when a table file is damaged', async () => {
+  it('fails permanently when a table file is corrupt', async () => {
     const path = directories.make()
     const engine = await openRocksEngine({ path, createIfMissing: true })
     const batch = new WriteBatch()

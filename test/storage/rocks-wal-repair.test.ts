@@ -1,4 +1,7 @@
-/** What RocksDB holds after a power failure has taken parts of its unsynced write-ahead files. */
+/**
+ * Tests RocksDB's contents after a power failure has lost parts of its unsynced write-ahead log
+ * files.
+ */
 import assert from 'node:assert/strict'
 import { cpSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -88,7 +91,7 @@ describe('write-ahead files of RocksDB', () => {
     })
   }
 
-  it('lose nothing over restarts, flushes and compactions, whatever the size of a batch', async () => {
+  it('lose nothing across restarts, flushes and compactions, for any batch size', async () => {
     const random = new SeededRandom(1)
     const path = directories.make()
     let written = ''
@@ -107,7 +110,7 @@ describe('write-ahead files of RocksDB', () => {
     assert.equal(await keysIn(path), written)
   })
 
-  it('lose nothing where a block ends in padding or in an empty fragment', async () => {
+  it('lose nothing if a block ends in padding or in an empty fragment', async () => {
     const path = directories.make()
     for (let rest = 1; rest <= 8; rest++) {
       const engine = await open(path)

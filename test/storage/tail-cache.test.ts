@@ -6,7 +6,7 @@ import { CachedTail, TailCache } from '../../src/storage/tail-cache.ts'
 
 const CACHE_BYTES = 2 ** 20
 
-/** Bytes of those buffers that something still holds. */
+/** Total bytes of the buffers that are still referenced. */
 async function heldBytes(buffers: readonly WeakRef<ArrayBufferLike>[]): Promise<number> {
   // A weak reference holds its target until the turn is over.
   await nextTurn()
@@ -16,9 +16,9 @@ async function heldBytes(buffers: readonly WeakRef<ArrayBufferLike>[]): Promise<
   return [...held].reduce((sum, buffer) => sum + (buffer?.byteLength ?? 0), 0)
 }
 
-describe('the cache of the newest entries', () => {
+describe('tail cache memory', () => {
   for (const bytes of [4_000, 100_000]) {
-    it(`holds no more than it counts of entries of ${bytes} bytes, however they leave`, async () => {
+    it(`retains no more than it accounts for with entries of ${bytes} bytes, however they are removed`, async () => {
       const cache = new TailCache(CACHE_BYTES)
       const tail = new CachedTail(cache)
       const buffers = Array.from({ length: 500 }, (_, index) => {

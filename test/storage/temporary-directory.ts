@@ -1,4 +1,4 @@
-/** A directory of its own for every test that needs real files. */
+/** Provides a temporary directory for every test that needs real files. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -7,7 +7,7 @@ import { FakeTime } from '../client/fake-time.ts'
 const MIB = 1024 * 1024
 const FILE_BYTES = 3 * MIB
 
-describe('files of the log', () => {
+describe('write-ahead log files', () => {
   let time: FakeTime
   let capacityBytes: number
   let fault: (operation: DiskOperation) => string | undefined
@@ -32,7 +32,7 @@ describe('files of the log', () => {
 
   const names = () => disk.mount().list('/log')
 
-  it('are filled in parts, with pauses, until somebody waits for one', async () => {
+  it('are filled in chunks with pauses, until a writer waits for one', async () => {
     files.prepare(1)
     await time.pass(0)
     assert.deepEqual(await names(), ['0000000001.tmp'])
@@ -42,11 +42,11 @@ describe('files of the log', () => {
     assert.deepEqual([bytes, await file.size()], [FILE_BYTES, FILE_BYTES])
   })
 
-  it('leave nothing behind on a full disk, and begin anew when there is room', async () => {
+  it('leave no partial file on a full disk, and are created again when there is space', async () => {
     capacityBytes = 2 * MIB
     const next = files.takeNext(1)
     await time.pass(500)
-    assert.deepEqual(await names(), [], 'what was filled is given back')
+    assert.deepEqual(await names(), [], 'the space of the partial file is freed')
     capacityBytes = 10 * FILE_BYTES
     await time.pass(1_000)
     assert.equal(await (await next).file.size(), FILE_BYTES)
@@ -74,7 +74,7 @@ describe('files of the log', () => {
     })
   }
 
-  it('that are being filled do not keep the log from closing', async () => {
+  it('do not block closing the log while they are being filled', async () => {
     files.prepare(1)
     await time.pass(0)
     const closed = files.close()

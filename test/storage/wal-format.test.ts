@@ -27,7 +27,7 @@ const u32 = fc.integer({ min: 0, max: 0xffff_ffff })
 const sequence = fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER })
 
 describe('log frame', () => {
-  it('comes back as it was written, in whole pages', () => {
+  it('round-trips, padded to whole pages', () => {
     fc.assert(
       fc.property(content, sequence, u32, (bytes, number, seed) => {
         const frame = makeFrame(bytes, number, seed)
@@ -39,7 +39,7 @@ describe('log frame', () => {
     )
   })
 
-  it('never passes with a bit flipped', () => {
+  it('fails validation if a bit is flipped', () => {
     fc.assert(
       fc.property(content, sequence, u32, fc.nat(), (bytes, number, seed, where) => {
         const frame = makeFrame(bytes, number, seed)
@@ -50,7 +50,7 @@ describe('log frame', () => {
     )
   })
 
-  it('never passes cut short, whether the rest is missing or zero', () => {
+  it('fails validation if it is truncated, whether the remainder is missing or zero', () => {
     fc.assert(
       fc.property(content, sequence, u32, fc.nat(), (bytes, number, seed, where) => {
         const frame = makeFrame(Buffer.concat([bytes, Buffer.from([1])]), number, seed)
@@ -62,7 +62,7 @@ describe('log frame', () => {
     )
   })
 
-  it('never passes under another generation', () => {
+  it('fails validation under another generation', () => {
     fc.assert(
       fc.property(content, sequence, u32, u32, u32, (bytes, number, salt, one, other) => {
         fc.pre(one !== other)
@@ -72,7 +72,7 @@ describe('log frame', () => {
     )
   })
 
-  it('is found behind garbage, if its sequence is not an old one', () => {
+  it('is found after garbage, unless its sequence is stale', () => {
     const file = Buffer.concat([
       Buffer.alloc(PAGE_BYTES, 0xa5),
       makeFrame(Buffer.alloc(5000), 7, 1),
@@ -84,13 +84,13 @@ describe('log frame', () => {
     assert.equal(findFrame(file, 0, 2, 1), undefined)
   })
 
-  it('is not made of an empty file', () => {
+  it('is not found in an empty file', () => {
     assert.equal(frameAt(Buffer.alloc(2 * PAGE_BYTES), 0, 0), undefined)
   })
 })
 
 describe('log file header', () => {
-  it('comes back as it was written', () => {
+  it('round-trips', () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 0xffff_ffff }), u32, (generation, salt) => {
         const found = decodeFileHeader(encodeFileHeader(generation, salt))
@@ -99,7 +99,7 @@ describe('log file header', () => {
     )
   })
 
-  it('is damaged by any flipped bit, and says when it is only newer', () => {
+  it('is reported as damaged if any bit is flipped, and as unsupported if it is newer', () => {
     const page = encodeFileHeader(77, 0x1234_5678)
     for (let bit = 0; bit < 28 * 8; bit++) {
       const copy = Buffer.from(page)
@@ -119,7 +119,7 @@ const entryParts = fc.record({ term: number, type, data: fc.uint8Array({ maxLeng
 
 type Call = readonly unknown[]
 
-/** Writes each call's record, and what a visitor is called with for it. */
+/** Generates a record writer together with the visitor calls expected for it. */
 const record = fc.oneof(
   fc
     .tuple(shard, replica, number, fc.array(entryParts, { minLength: 1, maxLength: 5 }))
@@ -180,7 +180,7 @@ function visitorInto(calls: Call[]): records.RecordVisitor {
 }
 
 describe('log records', () => {
-  it('come back in the order in which they were written', () => {
+  it('are read back in the order in which they were written', () => {
     fc.assert(
       fc.property(fc.array(record, { maxLength: 20 }), (list) => {
         const writer = new ByteWriter()
@@ -195,7 +195,7 @@ describe('log records', () => {
     )
   })
 
-  it('are refused when cut in the middle of a record', () => {
+  it('are rejected if truncated in the middle of a record', () => {
     fc.assert(
       fc.property(record, fc.nat(), ({ write }, where) => {
         const writer = new ByteWriter()
@@ -211,14 +211,14 @@ describe('log records', () => {
     )
   })
 
-  it('of an unknown kind are refused', () => {
+  it('are rejected if their kind is unknown', () => {
     assert.throws(
       () => records.readRecords(new ByteReader(Buffer.from([99, 1, 1])), visitorInto([])),
       MalformedBytes,
     )
   })
 
-  it('let an entry be read alone, from where it was put, and only as itself', () => {
+  it('let an entry be read individually from its offset, and only under its own identity', () => {
     fc.assert(
       fc.property(
         shard,

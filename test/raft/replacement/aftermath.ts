@@ -1,14 +1,17 @@
-/** What has to hold when the faults are over, whatever happened before: tried, not deduced. */
+/**
+ * Liveness checks that must pass once the faults have stopped, whatever happened before. They run
+ * the group instead of reasoning about its state.
+ */
 import assert from 'node:assert/strict'
 import type { SeededRandom } from '../../../src/base/random.ts'
 import { ELECTION_TICKS } from '../test-replica.ts'
 import type { Operator } from './operator.ts'
 import type { ReplicaGroup } from './replica-group.ts'
 
-/** In election timeouts. Most groups need two or three. */
+/** Time limit in election timeouts. Most groups need two or three. */
 const PATIENCE = 100
 
-/** The replicas that are left elect a leader and commit something. */
+/** Asserts that the remaining replicas elect a leader and commit an entry. */
 export function goesOn(group: ReplicaGroup): void {
   for (let timeouts = 0; timeouts < PATIENCE; timeouts++) {
     group.quiet(ELECTION_TICKS)
@@ -27,7 +30,7 @@ export function goesOn(group: ReplicaGroup): void {
   assert.fail(`no leader commits anything any more\n${left.join('\n')}`)
 }
 
-/** The operator ends, unless it waits for a replica that is lost. */
+/** Asserts that the operator finishes, unless it is waiting for a lost replica. */
 export function finishes(group: ReplicaGroup, operator: Operator): boolean {
   for (let timeouts = 0; timeouts < PATIENCE && !operator.isDone; timeouts++) {
     if (operator.adding.some((id) => group.replicas[id - 1]!.node === undefined)) return false
@@ -35,13 +38,13 @@ export function finishes(group: ReplicaGroup, operator: Operator): boolean {
     if (leader !== undefined) operator.ask(leader)
     group.quiet(ELECTION_TICKS)
   }
-  assert.ok(operator.isDone, 'the operator does not end')
+  assert.ok(operator.isDone, 'the operator does not finish')
   return true
 }
 
 /**
- * Loses a replica for good, or none: a group is to survive one at any time. One that was lost
- * before counts until a membership without it is settled.
+ * Permanently loses at most one replica: a group must survive one loss at any time. An earlier loss
+ * counts until a membership without that replica is finalized.
  */
 export function loseOne(group: ReplicaGroup, random: SeededRandom): void {
   const victim = group.running[random.integer(0, group.running.length)]

@@ -1,6 +1,6 @@
 /**
- * What the replicas of a group have committed together, and the memberships that follow from it.
- * Every entry that one of them stores or applies is compared with what the others have there.
+ * The committed history of a group, and the memberships derived from it. Every entry that a replica
+ * stores or applies is compared with the other replicas' entries at that index.
  */
 import assert from 'node:assert/strict'
 import type { ReplicaId } from '../../../src/base/ids.ts'
@@ -10,20 +10,20 @@ import { Progress } from '../../../src/raft/progress.ts'
 import type { SimObserver } from '../sim-replica.ts'
 import { conf } from '../test-replica.ts'
 
-/** A membership, and the index of the change that made it: its epoch. */
+/** A membership and its epoch, which is the index of the change that created it. */
 interface Configuration {
   readonly epoch: number
   readonly confState: ConfState
 }
 
-const SETTLE = 'settle '
+const SETTLE = 'finalize '
 const NOTHING_KNOWN: Configuration = { epoch: 0, confState: conf({}) }
 const LIMITS = { messages: 1, bytes: 1 }
 
-/** Names whatever membership is the newest one in the log. */
+/** A wildcard for the newest membership in the log. */
 export const ANY_EPOCH = 0
 
-/** An entry that says: whoever has it has left every membership before `epoch`. */
+/** A finalization entry: any replica that has it has left every membership before `epoch`. */
 export function settleEntry(epoch: number): Uint8Array {
   return Buffer.from(`${SETTLE}${epoch}`)
 }
@@ -37,7 +37,7 @@ export class GroupHistory implements SimObserver {
   private readonly configurations: Configuration[]
   private readonly entries = new Map<string, { data: string; previousTerm: number | undefined }>()
   private readonly committed = new Map<number, Entry>()
-  /** Applied entries that settle: where they are, and the epoch that they name. */
+  /** The applied finalization entries, each with its index and the epoch that it finalizes. */
   private readonly settled: { readonly index: number; readonly named: number }[] = []
   private highest: number
 
@@ -46,24 +46,24 @@ export class GroupHistory implements SimObserver {
     this.configurations = [{ epoch: index, confState }]
   }
 
-  /** The newest membership that somebody has applied. */
+  /** The newest membership that any replica has applied. */
   get newest(): ConfState {
     return this.configurations.at(-1)!.confState
   }
 
-  /** The membership by which a replica acts that has applied everything up to `index`. */
+  /** The membership of a replica that has applied everything up to `index`. */
   configurationAt(index: number): Configuration {
     return this.configurations.findLast(({ epoch }) => epoch <= index) ?? NOTHING_KNOWN
   }
 
-  /** Whether a membership up to the one at `index` had this replica. */
+  /** Whether any membership up to the one at `index` included this replica. */
   wasMemberBefore(index: number, id: ReplicaId): boolean {
     return this.configurations.some(
       ({ epoch, confState }) => epoch <= index && membersOf(confState).includes(id),
     )
   }
 
-  /** Whether the state at `index` shows its own membership as settled. */
+  /** Whether the state at `index` shows its own membership as finalized. */
   isSettledAt(index: number): boolean {
     const { epoch } = this.configurationAt(index)
     return this.settled.some(
@@ -72,7 +72,7 @@ export class GroupHistory implements SimObserver {
     )
   }
 
-  /** All members of the newest settled membership, and of those after it. */
+  /** All members of the newest finalized membership and of later ones. */
   membersSinceSettled(): ReadonlySet<ReplicaId> {
     const settled = this.configurations.findLastIndex(({ epoch }) =>
       this.settled.some(({ named }) => named === epoch),
@@ -98,7 +98,7 @@ export class GroupHistory implements SimObserver {
       assert.deepEqual(entry, known, `a committed entry was changed: ${entry.index}`)
       return
     }
-    assert.equal(entry.index, this.highest + 1, 'somebody has applied what is before')
+    assert.equal(entry.index, this.highest + 1, 'a replica has applied the preceding entries')
     this.highest = entry.index
     this.committed.set(entry.index, entry)
     if (entry.type !== 'normal') {
@@ -111,10 +111,13 @@ export class GroupHistory implements SimObserver {
   }
 
   read(): void {
-    // Reads are the matter of the core's other simulation.
+    // Reads are covered by the other Raft simulation (sim-group.ts).
   }
 
-  /** A new leader has to hold all that was committed. `termOf` is undefined for compacted ones. */
+  /**
+   * Checks Leader Completeness: a new leader must have every committed entry. `termOf` returns
+   * undefined for compacted entries.
+   */
   checkLeader(name: string, termOf: (index: number) => number | undefined): void {
     for (const [index, { term }] of this.committed) {
       const own = termOf(index)

@@ -1,34 +1,36 @@
 /**
- * Looks ahead: could two replicas be elected by majorities that have no replica in common? Then
- * what one majority commits can be lost to the other. It need not happen in the run that is looked
- * at, so that few runs find much.
+ * Checks whether two replicas could be elected by disjoint majorities, in which case one majority
+ * could lose what the other commits. The check finds the possibility even if it does not occur in
+ * the run, so a few runs cover many cases.
  */
 import { allVoters } from '../../../src/raft/membership.ts'
 import type { ConfState } from '../../../src/raft/index.ts'
 
 export interface Contender {
   readonly id: number
-  /** The membership by which it would campaign. */
+  /** The membership under which it would campaign. */
   readonly confState: ConfState
-  /** Of its log. */
+  /** The term of the last entry in its log. */
   readonly lastTerm: number
   readonly lastIndex: number
 }
 
-/** The end of a log that decides about the vote of replica `id`. */
+/** The last log position of replica `id`, which decides its vote. */
 export interface LogEnd {
   readonly id: number
   readonly lastTerm: number
   readonly lastIndex: number
 }
 
-/** Who could win with which sets of voters; a set is a number with a bit for each replica id. */
+/**
+ * The sets of voters with which a contender could win. A set is a bitmask indexed by replica id.
+ */
 interface Winner {
   readonly contender: Contender
   readonly bySet: readonly boolean[]
 }
 
-/** Two contenders that could be elected by disjoint majorities of `voters`, in words. */
+/** Describes two contenders that disjoint majorities of `voters` could elect, if there are any. */
 export function disjointMajorities(
   contenders: readonly Contender[],
   voters: readonly LogEnd[],
@@ -51,7 +53,7 @@ export function disjointMajorities(
   return undefined
 }
 
-/** Whether the contender would win if all `voters` answered. */
+/** Whether the contender would win if all `voters` responded. */
 export function isElectable(contender: Contender, voters: readonly LogEnd[]): boolean {
   return (
     allVoters(contender.confState).some((voter) => voter === contender.id) &&
@@ -73,7 +75,10 @@ function winningSets(contender: Contender, voters: readonly LogEnd[], all: numbe
   })
 }
 
-/** Whose logs allow them to vote for the contender, whatever they think of themselves. */
+/**
+ * The replicas whose logs allow them to vote for the contender, whether or not they consider
+ * themselves voters.
+ */
 function electorateOf({ lastTerm, lastIndex }: Contender, voters: readonly LogEnd[]): number {
   const granting = voters.filter(
     (voter) =>

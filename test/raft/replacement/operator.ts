@@ -1,7 +1,7 @@
 /**
- * Placement's part: it asks whoever leads for the next step of a replacement, and destroys what was
- * removed when a leader shows the new membership as settled. It knows only what leaders have
- * applied.
+ * Models the placement operator. It asks the current leader for the next step of a replacement, and
+ * destroys removed replicas once a leader shows the new membership as finalized. It knows only what
+ * leaders have applied.
  */
 import type { ReplicaId } from '../../../src/base/ids.ts'
 import {
@@ -16,20 +16,20 @@ import type { SimReplica } from '../sim-replica.ts'
 import { ANY_EPOCH, settleEntry } from './group-history.ts'
 import type { ReplicaGroup } from './replica-group.ts'
 
-/** One operator: replicas come, go, or both in one change. */
+/** One operator: adds replicas, removes replicas, or does both in one change. */
 export interface Replacement {
   readonly add: readonly ReplicaId[]
   readonly remove: readonly ReplicaId[]
 }
 
 const NO_BYTES = new Uint8Array(0)
-/** A learner that lacks no more entries than this may vote. */
+/** A learner that is at most this many entries behind may be promoted. */
 const CAUGHT_UP = 3
 
 export class Operator {
   private readonly group: ReplicaGroup
   private readonly plan: Replacement[]
-  /** Of the newest membership that was seen settled. Whoever knows less is not asked. */
+  /** The epoch of the newest membership seen finalized. Leaders with an older one are ignored. */
   private epoch = 0
 
   constructor(group: ReplicaGroup, plan: readonly Replacement[]) {
@@ -41,12 +41,12 @@ export class Operator {
     return this.plan.length === 0
   }
 
-  /** Whom the running replacement adds. */
+  /** The replicas that the current replacement adds. */
   get adding(): readonly ReplicaId[] {
     return this.plan[0]?.add ?? []
   }
 
-  /** `leader` leads, or thinks so. */
+  /** Takes the next step on `leader`, which considers itself the leader. */
   ask(leader: SimReplica): void {
     const next = this.plan[0]
     const node = leader.node!
@@ -56,7 +56,7 @@ export class Operator {
     if (!node.committedInTerm && broken !== 'change-before-own-entry') return
     const { confState } = leader
     if (isJoint(confState)) {
-      // Its leave is in the log already.
+      // The entry that leaves the joint membership is already in the log.
       if (broken === 'settled-early') node.propose(settleEntry(ANY_EPOCH))
     } else if (!this.propose(leader, next)) {
       if (!this.isSettled(leader)) node.propose(settleEntry(epoch))
@@ -65,7 +65,7 @@ export class Operator {
     this.group.observe(leader)
   }
 
-  /** Returns false if the membership is as it should be. */
+  /** Returns false if the membership already matches the target. */
   private propose(leader: SimReplica, { add, remove }: Replacement): boolean {
     const node = leader.node!
     const { confState } = leader
@@ -77,7 +77,7 @@ export class Operator {
     if (unknown !== undefined) {
       this.change(leader, [{ kind: 'add-learner', id: unknown }])
     } else if (coming.some((id) => !hasCaughtUp(node, id))) {
-      // Catching up.
+      // The learners are still catching up.
     } else if (leaving.includes(leader.id)) {
       const heirs = voters.filter((id) => !remove.includes(id))
       const matchOf = (id: ReplicaId) => node.progress.get(id)!.match
@@ -96,7 +96,7 @@ export class Operator {
     if (this.group.broken === 'change-upon-change') {
       for (const each of changes) node!.proposeConfChange({ ...whole, changes: [each] })
     } else if (this.group.broken === 'change-before-own-entry') {
-      // The core takes no such change by `proposeConfChange`.
+      // `proposeConfChange` would reject such a change.
       const data = encodeConfChange(whole)
       const entries = [{ type: 'conf-change-v2', data, term: 0, index: 0 }] as const
       node!.step(message('MsgProp', { from: id, to: id, entries }), this.group.nowMs)
@@ -118,7 +118,7 @@ export class Operator {
   }
 }
 
-/** Has answered, and lacks little. */
+/** Whether the learner has responded and is nearly up to date. */
 function hasCaughtUp({ progress, lastIndex }: RawNode, learner: ReplicaId): boolean {
   const { match } = progress.get(learner)!
   return match > 0 && match >= lastIndex - CAUGHT_UP

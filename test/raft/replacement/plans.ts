@@ -4,9 +4,9 @@ import type { Replacement } from './operator.ts'
 
 export interface Plan {
   readonly name: string
-  /** Number of voters at the start; they have the ids from 1 on. */
+  /** Number of initial voters. Their ids start at 1. */
   readonly voters: number
-  /** Number of replicas that there will ever be. */
+  /** Total number of replicas over the whole run. */
   readonly replicas: number
   readonly replacements: readonly Replacement[]
 }
@@ -15,7 +15,7 @@ function replace(add: readonly number[], remove: readonly number[]): Replacement
   return { add: add.map(replicaId), remove: remove.map(replicaId) }
 }
 
-/** Replica 1 mostly leads first, so that its replacement is one of a leader. */
+/** Replica 1 is usually the first leader, so replacing it exercises the replacement of a leader. */
 export const PLANS: readonly Plan[] = [
   { name: 'one of 3 is replaced', voters: 3, replicas: 4, replacements: [replace([4], [3])] },
   { name: 'the leader is replaced', voters: 3, replicas: 4, replacements: [replace([4], [1])] },

@@ -1,7 +1,8 @@
 /**
- * Explores a plan systematically: all paths with at most so many deviations. After every event of
- * each path all power fails, and one replica is lost for good, each in turn. The others have to
- * elect a leader by what is on their disks. Where that is not plain to see it is tried.
+ * Explores a plan systematically: all paths with a bounded number of deviations. After every event
+ * of each path, all replicas lose power and each one in turn is permanently lost. The others must
+ * be able to elect a leader from what is on their disks. If that is not evident from their logs,
+ * the election is simulated.
  */
 import type { ReplicaId } from '../../../src/base/ids.ts'
 import { goesOn } from './aftermath.ts'
@@ -13,9 +14,9 @@ import { MISHAPS, ScriptedPath, type Deviation } from './scripted-path.ts'
 
 export interface Explored {
   paths: number
-  /** Different contents of the disks, each with a replica that is lost. */
+  /** Number of distinct combinations of disk contents and lost replica. */
   states: number
-  /** Those in which it was tried whether somebody is elected. */
+  /** Number of those for which an election was simulated. */
   tried: number
 }
 
@@ -30,7 +31,7 @@ export class PowerCuts {
     this.broken = broken
   }
 
-  /** Throws what does not hold, with the deviations that lead there. */
+  /** Throws on a violation, naming the deviations that lead to it. */
   explore(most: number, deviations: readonly Deviation[] = []): void {
     const arrivals = this.follow(deviations)
     if (deviations.length === most) return
@@ -52,7 +53,7 @@ export class PowerCuts {
       while (!path.isOver) {
         if (path.next()) arrivals.push(path.events)
         event = path.events
-        // What comes before the last deviation is the end of a shorter list.
+        // Events before the last deviation are already covered by a shorter deviation list.
         if (event >= from) this.cutPower(path.group, deviations, event)
       }
     } catch (error) {
@@ -69,7 +70,7 @@ export class PowerCuts {
     for (const victim of [undefined, ...disks]) {
       this.explored.states++
       const left = disks.filter((disk) => disk !== victim)
-      // Without a rule, what is plain to see need not be true.
+      // With a broken rule, the shortcut based on the logs is not reliable.
       if (this.broken === undefined && left.some((disk) => isElectable(disk, left))) continue
       this.tryElection(deviations, event, victim?.id)
     }

@@ -1,6 +1,6 @@
 /**
- * One seed: a replacement in a bad time. Then the faults end, a minority is lost for good, and the
- * rest has to go on without it, and without all that was destroyed.
+ * Runs one seed: a replacement under random faults. Then the faults stop, a minority is permanently
+ * lost, and the others must make progress without it and without any destroyed replica.
  */
 import assert from 'node:assert/strict'
 import { SeededRandom } from '../../../src/base/random.ts'
@@ -13,14 +13,14 @@ import { ReplicaGroup } from './replica-group.ts'
 import type { BrokenRule } from './rules.ts'
 
 const MOST_EVENTS = 6000
-/** State machines are written to disk never, seldom or often. Until then only the log knows. */
+/** State machines are flushed never, rarely or often. Until a flush, only the log is durable. */
 const CHECKPOINTS = [0, 0, 0.002, 0.05] as const
 
-/** What happened in some runs. */
+/** Statistics accumulated over several runs. */
 export interface RunCounts {
-  /** Runs in which all that was planned was done. */
+  /** Number of runs that completed their plan. */
   replaced: number
-  /** Replicas that were lost for good, by faults. */
+  /** Number of replicas permanently lost to faults. */
   lost: number
   restarts: number
 }
@@ -29,7 +29,7 @@ export function noRuns(): RunCounts {
   return { replaced: 0, lost: 0, restarts: 0 }
 }
 
-/** Throws what does not hold. */
+/** Throws on a violation. */
 export function runReplacement(seed: number, counts: RunCounts, broken?: BrokenRule): void {
   new RandomRun(seed, counts, broken).run()
 }
@@ -40,7 +40,7 @@ class RandomRun {
   private readonly group: ReplicaGroup
   private readonly operator: Operator
   private readonly checkpoints: number
-  /** How bad the time is: the chance of a fault at each event. */
+  /** The probability of a fault at each event. */
   private readonly misfortune: number
   private readonly lossRate: number
   private readonly counts: RunCounts
@@ -95,7 +95,7 @@ class RandomRun {
     if (this.chance(this.misfortune)) this.fault(replica)
   }
 
-  /** Of a client, or of placement, to somebody who leads or thinks so. */
+  /** Sends a client or placement request to a replica that considers itself the leader. */
   private request(): void {
     const leaders = this.group.running.filter(({ node }) => node!.isLeader)
     if (leaders.length === 0) return
@@ -107,7 +107,7 @@ class RandomRun {
     }
   }
 
-  /** Mostly in order; sometimes anything overtakes anything, arrives twice, or never. */
+  /** Delivers a message: usually in order, but sometimes reordered, duplicated or lost. */
   private arrival(): void {
     const { network } = this.group
     const at = this.chance(0.2) ? this.random.integer(0, network.length - 1) : 0

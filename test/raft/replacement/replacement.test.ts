@@ -6,11 +6,13 @@ import type { BrokenRule } from './rules.ts'
 
 /** `npm run sim:raft -- --replace --seeds N` runs more of them. */
 const SEEDS = 60
-/** In these the group needs the vote of a replica that has not heard yet that it is a voter. */
+/**
+ * With these seeds the group needs the vote of a replica that does not yet know that it is a voter.
+ */
 const NEEDS_UNKNOWING_VOTER = [146, 177, 242]
 
 describe('a group whose replicas are replaced', () => {
-  it(`elects and commits whatever restarts, is cut off or lost for good (${SEEDS} seeds)`, () => {
+  it(`elects and commits despite restarts, partitions and permanent losses (${SEEDS} seeds)`, () => {
     const counts = noRuns()
     for (let seed = 1; seed <= SEEDS; seed++) {
       try {
@@ -26,7 +28,7 @@ describe('a group whose replicas are replaced', () => {
   })
 
   for (const seed of NEEDS_UNKNOWING_VOTER) {
-    it(`gets the vote of a member that does not know of it (seed ${seed})`, () => {
+    it(`gets the vote of a replica that does not know that it is a voter (seed ${seed})`, () => {
       runReplacement(seed, noRuns())
     })
   }
@@ -39,42 +41,42 @@ describe('a group whose replicas are replaced', () => {
     })
   }
 
-  it('survives that after one lost or late message, one restart or one cut, too', () => {
+  it('also survives that after one lost or late message, one restart or one partition', () => {
     new PowerCuts(PLANS.find(({ name }) => name === '4 become 3')!).explore(1)
   })
 })
 
-describe('a group whose replicas are replaced without one of the rules', () => {
+describe('a group whose replicas are replaced with one safety rule disabled', () => {
   const [swap] = PLANS
 
-  it('is stuck where the old replica is destroyed before the new membership is settled', () => {
+  it('gets stuck if the old replica is destroyed before the new membership is finalized', () => {
     const cuts = new PowerCuts(swap!, 'destroyed-unsettled')
     assert.throws(() => cuts.explore(0), /no leader commits anything any more/)
   })
 
-  it('has disjoint majorities where changes do not wait for each other', () => {
+  it('has disjoint majorities if changes are not serialized', () => {
     const cuts = new PowerCuts(swap!, 'change-upon-change')
     assert.throws(() => cuts.explore(0), /disjoint majorities/)
   })
 
-  it('is stuck where the membership was settled before the leave was applied', () => {
+  it('gets stuck if the membership is finalized before leaving the joint state is applied', () => {
     assert.match(firstFailure('settled-early', 21), /no leader commits anything any more/)
   })
 
-  it('is stuck where a replica that does not know yet that it votes gives no vote', () => {
+  it('gets stuck if a replica that does not know that it is a voter withholds its vote', () => {
     assert.match(firstFailure('learner-refuses-vote', 66), /no leader commits anything any more/)
   })
 
-  it('is stuck where the routes to a removed replica go before it does', () => {
+  it('gets stuck if the routes to a removed replica are dropped before it is destroyed', () => {
     assert.match(firstFailure('route-forgotten', 179), /no leader commits anything any more/)
   })
 
-  it('is stuck where a replica that is behind has no route to who asks for its vote', () => {
+  it('gets stuck if a lagging replica has no route to a candidate', () => {
     assert.match(firstFailure('route-not-learned', 3186), /no leader commits anything any more/)
   })
 })
 
-/** What goes wrong in the first seed from `first` on in which something does. */
+/** Returns the failure of the first failing seed from `first` on. */
 function firstFailure(broken: BrokenRule, first: number): string {
   for (let seed = first; seed < first + 200; seed++) {
     try {

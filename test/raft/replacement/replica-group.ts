@@ -1,7 +1,7 @@
 /**
- * A group of replicas whose every event is chosen by somebody else: which message arrives or is
- * lost, whose disk writes, who applies, ticks, restarts, or is gone for good. After each event the
- * invariants are checked.
+ * A group of replicas whose driver chooses every event: which message is delivered or lost, and
+ * which replica writes, applies, ticks, restarts or is permanently lost. The invariants are checked
+ * after each event.
  */
 import assert from 'node:assert/strict'
 import { replicaId, type ReplicaId } from '../../../src/base/ids.ts'
@@ -15,23 +15,23 @@ import { disjointMajorities, type Contender } from './majorities.ts'
 import type { BrokenRule } from './rules.ts'
 
 const NO_BYTES = Buffer.alloc(0)
-/** Rounds without an end are a bug of their own. */
+/** Limit for message rounds. Exceeding it indicates a livelock. */
 const MOST_ROUNDS = 1000
 
 /** What a replica has on its disk. */
 export interface Disk extends Contender {
   readonly id: ReplicaId
-  /** All of it that matters, to tell states apart. */
+  /** A fingerprint of the relevant contents, to distinguish states. */
   readonly text: string
 }
 
 export interface GroupOptions {
-  /** The first so many replicas are the voters. */
+  /** Number of initial voters, which are the first replicas. */
   readonly voters: number
-  /** All that will ever be. */
+  /** Total number of replicas over the whole run. */
   readonly replicas: number
   readonly random: SeededRandom
-  /** Who has applied a removal has no route to the removed replica any more. */
+  /** If true, a replica drops its route to another once it has applied that one's removal. */
   readonly forgetsRoutes: boolean
   readonly broken?: BrokenRule | undefined
 }
@@ -42,15 +42,15 @@ export class ReplicaGroup {
   readonly replicas: readonly SimReplica[]
   /** Sent and not yet arrived, oldest first. */
   readonly network: Message[] = []
-  /** Whose messages to whom are lost, as `from>to`. */
+  /** The links on which messages are lost, as `from>to`. */
   readonly cut = new Set<string>()
-  /** By faults, not by the operator. */
+  /** Replicas lost to faults, not those destroyed by the operator. */
   readonly lost = new Set<ReplicaId>()
   readonly broken: BrokenRule | undefined
   private readonly forgetsRoutes: boolean
   private readonly random: SeededRandom
   private readonly leaders = new Map<number, RawNode>()
-  /** What was judged last of each replica. */
+  /** The most recently checked state of each replica. */
   private readonly judged = new Map<ReplicaId, string>()
 
   constructor({ voters, replicas, random, forgetsRoutes, broken }: GroupOptions) {
@@ -60,7 +60,7 @@ export class ReplicaGroup {
     const ids = Array.from({ length: replicas }, (_, i) => replicaId(i + 1))
     const confState = conf({ voters: ids.slice(0, voters) })
     this.history = new GroupHistory(1, confState)
-    // The first membership is in no log entry, so that a new member must begin with a snapshot.
+    // The initial membership is in no log entry, so a new member must start from a snapshot.
     const origin = { index: 1, term: 1, confState, data: NO_BYTES }
     const nothing = { index: 0, term: 0, confState: NO_MEMBERS, data: NO_BYTES }
     this.replicas = ids.map(
@@ -80,12 +80,12 @@ export class ReplicaGroup {
       .sort((a, b) => b.node!.term - a.node!.term)[0]
   }
 
-  /** The operator needs it no more. */
+  /** Destroys a replica that the operator no longer needs. */
   destroy(id: ReplicaId): void {
     this.replicas[id - 1]!.crash()
   }
 
-  /** It never comes back. */
+  /** Loses a replica permanently. */
   lose(id: ReplicaId): void {
     this.lost.add(id)
     this.replicas[id - 1]!.crash()
@@ -102,19 +102,19 @@ export class ReplicaGroup {
     this.observe(replica)
   }
 
-  /** One piece of storage work. */
+  /** Performs one pending storage write. */
   write(replica: SimReplica): void {
     this.network.push(...replica.processAppend(this.nowMs))
     this.observe(replica)
   }
 
-  /** What was handed out first for application. */
+  /** Applies the oldest pending batch of committed entries. */
   apply(replica: SimReplica): void {
     replica.processApply(this.nowMs)
     this.observe(replica)
   }
 
-  /** The message at this place of the network arrives, or is lost. */
+  /** Delivers or drops the message at this position in the network. */
   deliver(at: number, isLost: boolean): void {
     const [next] = this.network.splice(at, 1)
     const { from, to, type } = next!
@@ -129,7 +129,7 @@ export class ReplicaGroup {
     if (arrives) this.observe(receiver)
   }
 
-  /** Something was done with the replica: what it sends leaves, and all must still hold. */
+  /** Call after any action on the replica: sends its messages and checks the invariants. */
   observe(replica: SimReplica): void {
     this.network.push(...replica.drain())
     const node = replica.node!
@@ -137,7 +137,7 @@ export class ReplicaGroup {
     this.judgeMajorities(replica)
   }
 
-  /** `count` ticks without faults: everything is done at once, in order. */
+  /** Runs `count` ticks without faults; all work is done immediately and in order. */
   quiet(count: number): void {
     for (let i = 0; i < count; i++) {
       this.nowMs += TICK_MS
@@ -146,7 +146,7 @@ export class ReplicaGroup {
     }
   }
 
-  /** Until nobody has anything to do. */
+  /** Runs until all replicas are idle. */
   run(): void {
     for (let round = 0; round < MOST_ROUNDS; round++) {
       for (let count = this.network.length; count > 0; count--) this.deliver(0, false)
@@ -158,7 +158,7 @@ export class ReplicaGroup {
       }
       if (this.network.length === 0) return
     }
-    assert.fail('the replicas never come to rest')
+    assert.fail('the replicas never become idle')
   }
 
   private start(replica: SimReplica, ranBefore: boolean): void {
@@ -206,7 +206,7 @@ export class ReplicaGroup {
     })
   }
 
-  /** What the running replicas would know if they all restarted now. */
+  /** The state that the running replicas would have if they all restarted now. */
   disks(): readonly Disk[] {
     return this.running.map(({ id, storage, durableCommit }) => {
       const { term, vote } = storage.hardState
@@ -229,7 +229,7 @@ export class ReplicaGroup {
     this.judged.set(id, known)
     const { running, history } = this
     const disks = this.disks()
-    // As it is, and as it would be after a restart.
+    // Consider both the current state and the state after a restart.
     const present = disks.map((disk, at) => ({
       ...disk,
       confState: history.configurationAt(running[at]!.node!.commit).confState,

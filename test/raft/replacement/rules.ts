@@ -1,21 +1,24 @@
 /**
- * The rules of replacing a replica, each under the name of what is done without it. A run breaks
- * none of them, or one.
+ * The safety rules of replica replacement, each named after its violation. A run breaks at most one
+ * of them.
  */
 export const BREAKABLE = [
   /** A removed replica is destroyed as soon as a leader has applied its removal. */
   'destroyed-unsettled',
-  /** The entry that settles is proposed while the leave is in the log, and not applied yet. */
+  /**
+   * The finalization entry is proposed while the entry that leaves the joint membership is logged
+   * but not applied.
+   */
   'settled-early',
-  /** A replica that does not know itself as a voter gives no vote. */
+  /** A replica that does not know that it is a voter withholds its vote. */
   'learner-refuses-vote',
-  /** Changes are proposed one after the other, without waiting until the one before is applied. */
+  /** A change is proposed without waiting for the previous one to be applied. */
   'change-upon-change',
   /** A new leader proposes a change before an entry of its own term is committed. */
   'change-before-own-entry',
-  /** Nobody has a route to a removed replica as soon as somebody has applied its removal. */
+  /** All routes to a removed replica are dropped as soon as any replica has applied its removal. */
   'route-forgotten',
-  /** A replica has routes only to the members that it knows, and none to those who came later. */
+  /** A replica has routes only to the members that it knows, and none to those added later. */
   'route-not-learned',
 ] as const
 

@@ -1,6 +1,6 @@
 /**
- * A replacement in the best of times, event by event and always the same, but for a few deviations
- * from it at given events.
+ * A deterministic, fault-free replacement, run event by event, with a few deviations injected at
+ * given events.
  */
 import { SeededRandom } from '../../../src/base/random.ts'
 import type { Message } from '../../../src/raft/index.ts'
@@ -11,7 +11,7 @@ import type { Plan } from './plans.ts'
 import { ReplicaGroup } from './replica-group.ts'
 import type { BrokenRule } from './rules.ts'
 
-/** What may befall the arrival of a message. */
+/** The faults that can be injected when a message is delivered. */
 export const MISHAPS = [
   'it is lost',
   'it comes late',
@@ -25,9 +25,14 @@ export interface Deviation {
   readonly what: (typeof MISHAPS)[number]
 }
 
-/** Later than what the leader does next, and than its next heartbeats. */
+/**
+ * Events by which a late message is delayed: past the leader's next action and its next heartbeats.
+ */
 const LATE_BY = 30
-/** A leader that is cut off is replaced within so many events, and its successor asked. */
+/**
+ * Maximum number of events: enough to replace a partitioned leader and send a request to its
+ * successor.
+ */
 const MOST_EVENTS = 700
 
 export class ScriptedPath {
@@ -53,7 +58,10 @@ export class ScriptedPath {
     return this.operator.isDone || this.events >= MOST_EVENTS
   }
 
-  /** Returns whether a message arrived, so that this event could go another way. */
+  /**
+   * Runs one event. Returns whether it delivered a message, in which case a deviation could be
+   * injected.
+   */
   next(): boolean {
     const { group } = this
     this.events++

@@ -19,7 +19,7 @@ async function keys(engine: Engine): Promise<string> {
 }
 
 describe('memory engine', () => {
-  it('keeps after a crash a prefix of the batches, at least what was flushed', async () => {
+  it('keeps a prefix of the batches after a crash, including all flushed ones', async () => {
     const seen = new Set<string>()
     for (let seed = 1; seed <= 100; seed++) {
       const store = new MemoryStore()
@@ -33,7 +33,7 @@ describe('memory engine', () => {
     assert.deepEqual([...seen].sort(), ['ab', 'abc', 'abcd', 'abcde'])
   })
 
-  it('flushes what was written before the call, not what comes during it', async () => {
+  it('flushes writes made before the call, not those made during it', async () => {
     const due: (() => void)[] = []
     const scheduler = {
       after: (_: number, run: () => void): Timer => {
@@ -51,7 +51,7 @@ describe('memory engine', () => {
     void put(engine, 'b')
     for (const run of due) run()
     await flush
-    // A generator that lets as little survive as it can.
+    // A generator that makes the crash lose as much as possible.
     store.crash({ float: () => 0, integer: (low) => low })
     assert.equal(await keys(store.open()), 'a')
   })
@@ -76,7 +76,7 @@ describe('memory engine', () => {
     assert.equal(winner, 'nobody')
   })
 
-  it('refuses a second engine on an open store', () => {
+  it('rejects a second engine on an open store', () => {
     const store = new MemoryStore()
     store.open()
     assert.throws(

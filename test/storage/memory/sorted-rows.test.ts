@@ -12,7 +12,7 @@ const step = fc.oneof(
 )
 
 describe('sorted rows', () => {
-  it('count the bytes of a range as a scan of it finds them, also in frozen copies', () => {
+  it('count the same bytes in a range as a scan does, also in frozen copies', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const rows = new SortedRows()
