@@ -1,4 +1,4 @@
-/** Promises that the test settles by hand. */
+/** Promises that a test resolves or rejects explicitly. */
 export interface Deferred {
   readonly promise: Promise<void>
   resolve(): void
@@ -15,7 +15,7 @@ export function deferred(): Deferred {
   return { promise, resolve, reject }
 }
 
-/** Everything that promises that have settled lead to has happened. */
+/** Resolves after all pending promise callbacks have run. */
 export function promisesSettle(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve))
 }

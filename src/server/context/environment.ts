@@ -1,6 +1,7 @@
 /**
- * What a node gets from outside. A process gives it real time, disks and sockets; the simulator
- * gives it its own, and runs the same node.
+ * Everything that a node needs from outside: time, randomness, disk, network and logging. The real
+ * process supplies the operating system's; the simulator supplies deterministic ones, and runs the
+ * same node code.
  */
 import type { Clock, Scheduler } from '../../base/clock.ts'
 import type { Contacts } from '../../base/contacts.ts'
@@ -20,16 +21,16 @@ export type NodeLog = (
   fields?: Record<string, unknown>,
 ) => void
 
-/** What the process has and how it does, as last measured. */
+/** The latest measurement of the process's disk, memory and processors. */
 export interface Resources {
   readonly diskFreeBytes: number
   readonly diskTotalBytes: number
   readonly memoryBytes: number
-  /** Of the machine, which other nodes may use as well; 0 = not known. */
+  /** Processors of the machine, which other nodes may share; 0 = unknown. */
   readonly processors: number
 }
 
-/** Something that administrators must look after; `kvctl doctor` names it. */
+/** A problem that needs an administrator's attention. `kvctl doctor` reports it. */
 export interface ProcessAlarm {
   readonly kind: AlarmKind
   /** A phrase about the node: "its certificate expires in 5 days". */
@@ -43,23 +44,26 @@ export interface NodeEnvironment {
   readonly engine: Engine
   readonly raftLog: RaftLog
   /**
-   * Makes the transport to the other nodes. It may call `handlers` and `clockReading` only after
-   * the node was made. Every frame carries a `clockReading`.
+   * Creates the transport to the other nodes. It must not call `handlers` or `clockReading` before
+   * the node is constructed. Every outgoing frame carries a `clockReading`.
    */
   readonly connect: (handlers: NodeHandlers, clockReading: () => Timestamp) => Transport
-  /** Random, new at every start. */
+  /** Random id of this process run. */
   readonly bootId: string
-  /** Names the data directory. */
+  /** Random id of the data directory. */
   readonly identity: string
-  /** Rises with every start; kept in the data directory. */
+  /** Increases with every start; persisted in the data directory. */
   readonly bootCounter: number
-  /** Where the other nodes were when this node last kept it. */
+  /** The address book that this node last persisted. */
   readonly contacts: Contacts
-  /** Keeps them durably. One call at a time. */
+  /** Persists the address book. Calls must not overlap. */
   readonly keepContacts: (contacts: Contacts) => Promise<void>
-  /** What this software speaks. */
+  /** This software's release, with the cluster versions that it supports. */
   readonly release: Release
-  /** Keeps the cluster's version durably: software that does not speak it then does not start. */
+  /**
+   * Persists the cluster version, so that software that does not support it refuses to start on
+   * this data directory.
+   */
   readonly keepVersion: (version: ClusterVersion) => Promise<void>
   /** 32 random hexadecimal digits, new at every start. */
   readonly gatewayId: string
@@ -69,8 +73,8 @@ export interface NodeEnvironment {
   readonly certificates?: Certificates | undefined
   readonly log: NodeLog
   readonly resources: () => Resources
-  /** What is wrong with the process itself. Default: nothing. */
+  /** Problems of the process itself. Default: none. */
   readonly alarms?: () => readonly ProcessAlarm[]
-  /** The environment failed: the process must end. */
+  /** Reports an unrecoverable failure: the process must exit. */
   readonly fatal: (error: unknown) => void
 }

@@ -1,11 +1,12 @@
 /**
- * The engine as readers of versions see it: where a row points to a large one, they get the two
- * joined (shard/rows/large-rows.ts). Rows without pointers cost no further trip, and neither do
- * those whose values a scan does not need.
+ * A wrapper of the storage engine that resolves large values on read. A large value is stored in a
+ * row of its own, and its version's row holds a pointer to it (shard/rows/large-rows.ts). Readers
+ * of this wrapper get the two joined. Rows without a pointer need no second read, and neither do
+ * rows whose values a scan does not need.
  *
- * A large row never changes, but it may be deleted between the two reads. Then both are made again,
- * in a snapshot. If it is missing there too, the engine is damaged. The reader gets the pointer,
- * which does not decode, and treats it like any other damaged row.
+ * A large row is immutable, but it may be deleted between the two reads. Both reads are then
+ * repeated in an engine snapshot. If the row is missing there too, the engine is corrupt: the
+ * reader gets the bare pointer, fails to decode it, and handles it like any other corrupt row.
  */
 import { joined, targetOf, type Target } from '../../shard/rows/large-rows.ts'
 import {
@@ -16,10 +17,10 @@ import {
   type ScanRange,
 } from '../../storage/engine.ts'
 
-/** Makes a read again in a snapshot. */
+/** Repeats a read in an engine snapshot. */
 type Again = <Result>(read: (reader: EngineReader) => Promise<Result>) => Promise<Result>
 
-/** Keeps the contract of `Engine`. Limits of pages count joined rows. */
+/** The result fulfills the contract of `Engine`. Page limits apply to the joined rows. */
 export function joinedEngine(engine: Engine): Engine {
   const snapshot: Engine['snapshot'] = () => {
     const frozen = engine.snapshot()
@@ -41,7 +42,7 @@ export function joinedEngine(engine: Engine): Engine {
   }
 }
 
-/** @param again undefined if the reader is a snapshot */
+/** @param retryInSnapshot undefined if the reader already is a snapshot */
 function joinedReader(reader: EngineReader, again: Again | undefined): EngineReader {
   async function multiGet(keys: readonly Buffer[]): Promise<(Buffer | undefined)[]> {
     const values = await reader.multiGet(keys)
@@ -71,7 +72,9 @@ function neededTarget({ key, value }: Row, { needsValue }: ScanRange): Target | 
   return target !== undefined && (needsValue?.(key) ?? true) ? target : undefined
 }
 
-/** Joins `values` in place. Returns whether every target was there. */
+/**
+ * Replaces the pointers in `values` with the joined values. Returns whether every target exists.
+ */
 async function join(
   reader: EngineReader,
   targets: readonly (Target | undefined)[],
@@ -86,7 +89,10 @@ async function join(
   return !found.includes(undefined)
 }
 
-/** The rows up to the one that reaches `maxBytes`. A needed pointer counts as its target. */
+/**
+ * The rows up to and including the one that reaches `maxBytes`. A pointer that will be resolved
+ * counts with the size of its target.
+ */
 function pageOf(rows: Row[], range: ScanRange): Row[] {
   const { maxBytes = Infinity } = range
   let bytes = 0

@@ -1,12 +1,12 @@
 /**
- * How late this process does things: the node's own ticks come later than they are due while
- * something else keeps the event loop. A monitor of its own would wake idle nodes for nothing.
+ * Event loop lag, measured as the delay of the node's own ticks. A separate monitoring timer would
+ * wake idle nodes needlessly.
  */
 export class Lateness {
   private mostMs = 0
   private readonly listeners: ((lateMs: number) => void)[] = []
 
-  /** A tick was late by so many milliseconds. */
+  /** Records that a tick ran `lateMs` milliseconds late. */
   note(lateMs: number): void {
     this.mostMs = Math.max(this.mostMs, lateMs)
     for (const listener of this.listeners) listener(lateMs)
@@ -17,7 +17,7 @@ export class Lateness {
     this.listeners.push(listener)
   }
 
-  /** By how much a tick was late since the last call, milliseconds, at most. */
+  /** Returns the largest lag since the last call, in milliseconds. */
   take(): number {
     const { mostMs } = this
     this.mostMs = 0

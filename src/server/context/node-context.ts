@@ -21,6 +21,6 @@ export interface NodeContext {
   readonly engine: Engine
   readonly transport: Transport
   readonly ticker: Ticker
-  /** Event loop lag, measured by the ticker. */
+  /** Measured by the ticker. */
   readonly lateness: Lateness
 }

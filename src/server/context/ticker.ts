@@ -1,10 +1,11 @@
 /**
- * The ticks of a node: elections, heartbeats and silence are counted in them. To wake an idle
- * process costs many times what its ticks do, so while all is calm one wake counts several.
+ * The node's logical clock: election timeouts, heartbeat intervals and peer silence are all counted
+ * in its ticks. Waking an idle process costs far more than a tick does, so an idle node coalesces
+ * several ticks into one timer wakeup.
  *
- * Nobody can tell the difference: whatever comes from outside first lets the ticks be counted that
- * were due before it (`catchUp`), and what must be watched closely ends the long wait (`hurry`). As
- * with a timer that runs at every tick, time in which the process stood still counts little.
+ * Coalescing is not observable. Any external event first delivers the ticks that were due before it
+ * (`catchUp`), and anything that needs exact timing cancels the long wait (`expedite`). As with a
+ * plain interval timer, a pause of the process counts as only a few ticks.
  */
 import type { Clock, Scheduler, Timer } from '../../base/clock.ts'
 
@@ -12,17 +13,17 @@ export interface TickerOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly scheduler: Pick<Scheduler, 'after'>
   readonly tickMs: number
-  /** So many ticks may be counted at once from now on: more than 1 while all is calm. */
+  /** How many ticks the next wakeup may cover; more than 1 only while the node is idle. */
   readonly atOnce: () => number
-  /** By how much the event loop was late, milliseconds. */
+  /** Called at each wakeup with the event loop lag, in milliseconds. */
   readonly late: (lateMs: number) => void
 }
 
 export class Ticker {
   private readonly options: TickerOptions
-  /** All ticks up to here are counted. */
+  /** Monotonic time up to which all ticks have been delivered. */
   private countedMs = 0
-  /** Ticks that the timer stands for; 0 while they are being counted, and when it is stopped. */
+  /** Number of ticks that the timer covers; 0 during their delivery, and after `stop`. */
   private awaited = 0
   private timer: Timer | undefined
   private isStopped = false
@@ -32,7 +33,7 @@ export class Ticker {
     this.options = options
   }
 
-  /** @param tick hears how many ticks have passed */
+  /** @param tick called with the number of ticks that have passed */
   start(tick: (count: number) => void): void {
     this.isStopped = false
     this.tick = tick
@@ -47,7 +48,7 @@ export class Ticker {
     this.timer = undefined
   }
 
-  /** Something has come from outside: what was due before it is counted first. */
+  /** Delivers the ticks that are already due. Call before handling an external event. */
   catchUp(): void {
     const { awaited } = this
     if (awaited <= 1) return
@@ -56,21 +57,21 @@ export class Ticker {
     else if (due > 0) this.count(due, this.countedMs + due * this.options.tickMs)
   }
 
-  /** It is calm no more: the next tick comes at its time. */
+  /** Stops coalescing, because the node is no longer idle: the next tick is delivered on time. */
   hurry(): void {
     if (this.awaited <= 1) return
     this.timer?.cancel()
     this.wait(Math.min(this.due() + 1, this.awaited))
   }
 
-  /** More ticks may be counted at once than when the wait began. */
+  /** Restarts the timer, because more ticks may be coalesced now than when it was set. */
   relax(): void {
     if (this.awaited === 0) return
     this.timer?.cancel()
     this.wait(this.options.atOnce())
   }
 
-  /** Ticks that have passed and are not counted. */
+  /** Number of ticks that have passed but have not been delivered. */
   private due(): number {
     const { clock, tickMs } = this.options
     return Math.floor((clock.monotonicMs() - this.countedMs) / tickMs)

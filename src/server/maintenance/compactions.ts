@@ -1,13 +1,14 @@
 /**
- * Gives back the disk space of rows that garbage collection deleted (docs/decisions/0032).
+ * Triggers manual compactions to reclaim the disk space of rows that MVCC garbage collection has
+ * deleted.
  *
- * The engine keeps a deleted row until a compaction meets both the row and its deletion. Writes
- * cause compactions. Where writes have stopped, rows that retention has passed would stay on disk
- * for ever. So this looks now and then for shards of which a good part was collected and that
- * collect no more. It compacts their rows, one shard after the other.
+ * An LSM tree keeps a deleted row until a compaction merges it with its tombstone, and only writes
+ * cause compactions. On a shard that is no longer written, collected rows would stay on disk
+ * forever. This class periodically finds shards where collection has deleted a large share of the
+ * data and has finished, and compacts them one at a time.
  *
- * A restart forgets what was collected and not yet compacted. That is less than what makes a
- * compaction worth its cost, and the next compaction gives it back.
+ * The count of collected bytes is not persisted. What a restart forgets is below the threshold for
+ * a compaction, and the next compaction reclaims it.
  */
 import type { Clock } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
@@ -16,12 +17,15 @@ import type { ShardMachine } from '../../shard/machine.ts'
 import type { Engine } from '../../storage/engine.ts'
 
 const LOOK_MS = 20_000
-/** A shard is compacted when so many bytes were collected for each byte that is left. */
+/** A shard is compacted once its collected bytes reach this fraction of its remaining bytes. */
 const LEFT_SHARE = 1 / 4
-/** The least that a round of compactions must give back, from all shards together. */
+/** Minimum number of bytes that a round of compactions must reclaim, over all shards. */
 const BYTES_MIN = 8 << 20
 
-/** Bytes that were collected in a shard since its machine was made. */
+/**
+ * Bytes collected in a shard since its state machine was created: as of the last check, and as of
+ * the last compaction.
+ */
 interface Collected {
   readonly seen: number
   readonly compacted: number
@@ -72,8 +76,8 @@ export class Compactions {
   }
 
   /**
-   * The bytes that a compaction would give back. It is 0 while more rows are collected, or while
-   * their deletion is not written yet.
+   * The bytes that a compaction would reclaim. Returns 0 while collection is still in progress, or
+   * while its deletions have not been written.
    */
   private look(machine: Machine): number {
     const { seen, compacted } = this.collected.get(machine) ?? NOTHING
@@ -94,7 +98,7 @@ export class Compactions {
         this.collected.set(machine, { seen, compacted: seen })
       }
     } catch (error) {
-      // The engine refuses calls while the node stops.
+      // The engine rejects calls during shutdown.
       const stops = error instanceof RingKvError && error.code === 'SHUTTING_DOWN'
       if (!stops) this.options.fatal(error)
     } finally {

@@ -1,13 +1,14 @@
 /**
- * Removes what the replicas of a node no longer need (docs/design/05-transactions.md "Garbage";
- * docs/decisions/0012).
+ * The MVCC garbage collection worker of a node.
  *
- * Once a second it looks at the replicas that may have garbage, and at no others. A leader moves
- * its GC point on (gc-points.ts). Where the point has reached garbage, on leaders and followers
- * alike, its rows are removed: a bounded number for one replica after the other, at a bounded rate.
+ * Once a second it visits the replicas that may have garbage. A leader advances its shard's GC
+ * point (replica/gc-points.ts). Leaders and followers alike then delete the rows that the GC point
+ * has passed, one replica at a time, in sweeps of bounded size and at a limited rate. Garbage lists
+ * in the engine name those rows, so no table is scanned.
  *
- * At every await a replica may close, or get another machine by a snapshot. The sweep of the old
- * machine then has no effect, and the lists in the engine still say what is left to remove.
+ * At any await, a replica may close or have its state machine replaced by a snapshot. The sweep of
+ * the old state machine then has no effect, and the garbage lists still record what is left to
+ * delete.
  */
 import type { Scheduler } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
@@ -22,11 +23,13 @@ import { KEYS_AT_ONCE } from '../replica/engine-rows.ts'
 import { GcPoints, type GcPointsOptions } from '../replica/gc-points.ts'
 import type { KvReplica } from '../replica/kv-replica.ts'
 
-/** The most lists of one sweep: with 16 KiB each, they name some ten thousand rows. */
+/**
+ * Maximum number of garbage lists per sweep. At 16 KiB each, they name tens of thousands of rows.
+ */
 const LISTS_MAX = 32
 /**
- * The bytes that the whole node may spend on removing rows in a second. A row costs the bytes of
- * its key and `ROW_BYTES`.
+ * Node-wide rate limit for deletions, in bytes per second. A row costs the size of its key plus
+ * `ROW_BYTES`.
  */
 const BYTES_PER_SECOND = 8 << 20
 const ROW_BYTES = 64
@@ -35,7 +38,7 @@ export interface GarbageKeeperOptions extends GcPointsOptions {
   readonly engine: Pick<Engine, 'iterate' | 'multiGet' | 'write'>
   readonly scheduler: Scheduler
   readonly replicaOf: (shard: ShardId) => KvReplica | undefined
-  /** The shard's machine has rows for the next engine batch. */
+  /** Called when the shard's state machine has rows for the next engine batch. */
   readonly unsealed: (shard: ShardId) => void
   readonly fatal: (error: unknown) => void
 }
@@ -55,12 +58,14 @@ export class GarbageKeeper {
     this.rate = new ByteRate(options.monotonic, options.scheduler, BYTES_PER_SECOND)
   }
 
-  /** The replica wrote a batch, or is new here. */
+  /** Call when the replica has staged a batch, or is new on this node. */
   note(replica: KvReplica): void {
     if (replica.machine.hasLeftovers) this.replicas.add(replica)
   }
 
-  /** See `GcPoints`. */
+  /**
+   * Records that this node's list of protected timestamps was current `ageMs` ago; see `GcPoints`.
+   */
   holdsKnown(ageMs: number, wallMicros: number): void {
     this.points.holdsKnown(ageMs, wallMicros)
   }
@@ -94,7 +99,7 @@ export class GarbageKeeper {
         if (this.closed) return
       }
     } catch (error) {
-      // The engine refuses reads while the node stops.
+      // The engine rejects reads during shutdown.
       const stops = error instanceof RingKvError && error.code === 'SHUTTING_DOWN'
       if (!stops) this.options.fatal(error)
     } finally {
@@ -121,9 +126,9 @@ export class GarbageKeeper {
   }
 
   /**
-   * Copies the garbage of a shard that was split off from the lists of its parents. Doing it twice
-   * is harmless: a copy has the same place as its original. The parents keep their lists until it
-   * is done.
+   * Copies the entries that belong to the right-hand shard of a split from its parents' garbage
+   * lists. This is idempotent, because the key of a copy is derived from that of its original. The
+   * parents retain their lists until the copy is complete.
    */
   private async inherit({ shard, machine }: KvReplica): Promise<void> {
     const { engine, replicaOf, unsealed } = this.options
@@ -152,7 +157,7 @@ export class GarbageKeeper {
     unsealed(shard)
   }
 
-  /** Between two lists, requests get their turn. */
+  /** Yields to the event loop, so that requests are served between two lists. */
   private nextTurn(): Promise<void> {
     return new Promise((resolve) => this.options.scheduler.endOfTurn(resolve))
   }

@@ -1,11 +1,11 @@
 /**
- * Deletes the rows of dropped keyspaces (docs/design/06-placement.md; docs/decisions/0011). Once a
- * second the leaders on this node check whether their shards still have rows of a keyspace that
- * placement dropped. If so, they log a command that drops it, and apply deletes the rows. Each such
- * command makes every replica delete ranges of rows, so a node logs only a few at a time.
+ * Deletes the rows of dropped keyspaces. Once a second, each local leader checks whether its shard
+ * still has rows of a keyspace that placement has dropped. If so, it proposes a `drop-keyspaces`
+ * command, which deletes the rows when it is applied. Each such command causes range deletions on
+ * every replica, so a node proposes only a few per second.
  *
- * While a transaction is prepared in such a keyspace the command has no effect. It is repeated a
- * second later.
+ * The command has no effect while a transaction is prepared in the keyspace. It is retried a second
+ * later.
  */
 import { keyspaceId, type KeyspaceId } from '../../base/ids.ts'
 import type { ClusterView } from '../../placement/view.ts'
@@ -14,13 +14,13 @@ import type { KeyspaceRange } from '../../shard/state/dropped-keyspaces.ts'
 import { ownCall } from '../calls/calls.ts'
 import type { KvReplica } from '../replica/kv-replica.ts'
 
-/** The most commands that are logged in one second. */
+/** Maximum number of commands proposed per second. */
 const SHARDS_PER_TICK = 8
 
 export class KeyspacePurge {
   private readonly view: ClusterView
   private readonly replicas: () => Iterable<KvReplica>
-  /** Replicas whose command is not answered yet. */
+  /** Replicas with a command in flight. */
   private readonly open = new Set<KvReplica>()
 
   constructor(view: ClusterView, replicas: () => Iterable<KvReplica>) {
@@ -48,7 +48,7 @@ export class KeyspacePurge {
     return undefined
   }
 
-  /** The range covers all neighbours that were dropped too, so that shards remember few ranges. */
+  /** Extends the range over adjacent dropped keyspaces, so that shards have few ranges to store. */
   private rangeAround(keyspace: KeyspaceId): KeyspaceRange {
     let from: number = keyspace
     let to = keyspace + 1

@@ -1,11 +1,12 @@
 /**
- * How many bytes each shard that is led here has in the engine, about. Lists, balancing and splits
- * use it (docs/design/06-placement.md). The engine's answer costs a little, so only shards that had
- * something to do are measured, a few with each heartbeat. Small changes are not reported.
+ * Estimates the size on disk of each shard that this node leads, and a token that would split it in
+ * half. Shard listings, balancing and size-based splits use the results. An estimate costs engine
+ * time, so only shards with recent activity are measured, a few per status report, and small
+ * changes are not reported.
  *
- * RocksDB leaves the values in its blob files out of its answer. So a shard has at least the bytes
- * that apply has counted in its heads. The history of such values does not count: it may all be of
- * one key, and no split would help.
+ * RocksDB's estimate excludes the values in blob files, so the size is at least the bytes that the
+ * state machine has counted for the latest versions. The history of large values is not counted: it
+ * may all belong to one key, and then no split would help.
  */
 import type { ShardId } from '../../base/ids.ts'
 import type { TokenRange } from '../../shard/descriptor.ts'
@@ -15,22 +16,25 @@ import { usesNothing } from '../../shard/state/usage.ts'
 import type { KvReplica } from '../replica/kv-replica.ts'
 import { hasLargeValues, partAbove, spanOf, type SizeReader } from '../replica/split-share.ts'
 
-/** The most shards that one round measures; the others follow in the next rounds. */
+/** Maximum number of shards measured per round; the others wait for later rounds. */
 const LOOKS_PER_ROUND = 16
-/** The middle is found of shards that have so many bytes: others are never divided for them. */
+/** Size in bytes from which a split token is computed. Smaller shards are never split by size. */
 const DIVIDED_FROM = 64 * 2 ** 20
-/** Halvings of a range: each costs the engine a look at its tables. */
+/** Steps of the binary search for the split token. Each costs a size estimate from the engine. */
 const HALVINGS = 12
-/** With less than this share on one side there is no middle: nearly all is on one token. */
+/** Minimum fraction of the bytes below a split token. With less, nearly all data has one token. */
 const LEAST_SHARE = 0.1
-/** A change is reported if it has so many bytes, and is such a share of the last figure. */
+/**
+ * A size change is reported once it reaches both this many bytes and `CHANGE_RATIO_MIN` of the last
+ * estimate.
+ */
 const NEWS_BYTES = 1 << 16
 const NEWS_SHARE = 1 / 16
 
 export class ShardSizes {
   private readonly engine: SizeReader
   private readonly replicaOf: (shard: ShardId) => KvReplica | undefined
-  /** Shards to measure, in this order. */
+  /** Shards to measure, in FIFO order. */
   private readonly due = new Set<ShardId>()
   private readonly bytes = new Map<ShardId, number>()
   private readonly middles = new Map<ShardId, number>()
@@ -42,17 +46,17 @@ export class ShardSizes {
     this.replicaOf = replicaOf
   }
 
-  /** The last figure; 0 = not measured yet. */
+  /** The last estimate in bytes; 0 = not measured yet. */
   bytesOf(shard: ShardId): number {
     return this.bytes.get(shard) ?? 0
   }
 
-  /** Half of the bytes lie below this token; 0 = not known, or nearly all on one token. */
+  /** The token below which half of the bytes are; 0 = unknown, or nearly all data has one token. */
   middleOf(shard: ShardId): number {
     return this.middles.get(shard) ?? 0
   }
 
-  /** The shard had something to do: a later round measures it. */
+  /** Queues the shard for measurement in a later round. */
   note({ shard }: KvReplica): void {
     this.due.add(shard)
   }
@@ -64,7 +68,7 @@ export class ShardSizes {
     return news
   }
 
-  /** Measures some shards. Resolves when it is done; a call during another one does nothing. */
+  /** Runs one round of measurements. Does nothing while another round is in progress. */
   async look(): Promise<void> {
     if (this.looking) return
     this.looking = true
@@ -78,7 +82,8 @@ export class ShardSizes {
           this.middles.delete(shard)
         }
         if (replica?.serving !== true) continue
-        // A node that starts may have thousands of these: the engine is not asked.
+        // A starting node may have thousands of empty shards, so the engine is not queried for
+        // them.
         if (!this.bytes.has(shard) && usesNothing(replica.machine.usage())) {
           this.bytes.set(shard, 0)
           continue
@@ -87,7 +92,7 @@ export class ShardSizes {
         if (++looks >= LOOKS_PER_ROUND) break
       }
     } catch {
-      // The node stops, or the engine has failed; other parts report that.
+      // The node is stopping, or the engine has failed, which other components report.
     } finally {
       this.looking = false
     }
@@ -123,7 +128,7 @@ export class ShardSizes {
     return below === 0 || below < bytes * LEAST_SHARE ? 0 : low
   }
 
-  /** How many bytes of the shard lie below a token. */
+  /** Returns a function that estimates how many of the shard's bytes are below a token. */
   private async estimateOf({ machine }: KvReplica): Promise<(token: number) => Promise<number>> {
     const { segment, descriptor } = machine.internals.meta()
     const { range } = descriptor

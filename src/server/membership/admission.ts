@@ -1,11 +1,10 @@
 /**
- * How a data directory comes to belong to a node of a cluster (docs/design/06-placement.md
- * "Joining"). This happens before anything is served. Node id and cluster id are durable before
- * they are used, and from then on the directory is enough.
+ * Binds a new data directory to a cluster and a node id, before the node serves anything. Both ids
+ * are persisted before they are used; on later starts the directory alone identifies the node.
  *
- * A founding node has its id from the configuration. The cluster's id may be given too. If it is
- * not, the first member makes a random one, and the others ask for it. Any other node asks a member
- * of the cluster for an id.
+ * An initial member takes its node id from the configuration. If no cluster id is configured, the
+ * first initial member generates one and the others request it. Any other node sends a join request
+ * to a member of the cluster, which assigns its node id (join-service.ts).
  */
 import type { Scheduler, Timer } from '../../base/clock.ts'
 import { FatalError } from '../../base/errors.ts'
@@ -19,48 +18,52 @@ import type { NodeLog } from '../context/environment.ts'
 import { ADDRESS_UNREACHABLE, finalForNewcomer } from './refusals.ts'
 
 const ASK_AGAIN_MS = 500
-/** Every so many rounds the log says why the node still waits. */
+/** A waiting node logs the reason once in this many rounds. */
 const ROUNDS_UNSAID = 20
-/** A joining node ends if members still cannot dial it this long after the first one failed to. */
+/**
+ * A joining node exits if members still cannot dial it this long after the first failed attempt.
+ */
 const UNREACHABLE_MS_MAX = 10_000
 
 export interface AdmissionOptions {
   readonly config: Config
   readonly directory: DataDirectory
   readonly bootId: string
-  /** What this software speaks. */
+  /** This software's release, with the cluster versions that it supports. */
   readonly release: Release
   readonly scheduler: Scheduler
-  /** Makes 128 random bits, as 32 hexadecimal digits. */
+  /** Generates 128 random bits, as 32 hexadecimal digits. */
   readonly newClusterId: () => string
-  /** Asks the node at an address; rejects when none answers. */
+  /** Sends a join request to an address; rejects if no node responds there. */
   readonly ask: (address: string, request: JoinRequest) => Promise<JoinAnswer>
   /**
-   * Listens at the node's address while it asks to join; resolves to the function that stops it.
-   * Without this, members do not check the address.
+   * Listens on the node's address during the join, and resolves to a function that stops listening.
+   * If it is omitted, members do not verify the address.
    */
   readonly listen?: () => Promise<() => void>
-  /** The start is given up: `admit` rejects with `StartCancelled`. */
+  /** Aborts the startup: `joinCluster` then rejects with `StartCancelled`. */
   readonly cancelled: AbortSignal
   readonly log: NodeLog
 }
 
-/** The process shall end before its node has begun. */
+/** The process was told to exit before its node had started. */
 export class StartCancelled extends Error {
   override readonly name = 'StartCancelled'
 }
 
 type Member = Extract<JoinAnswer, { kind: 'member' }>
 
-/** Runs from the first time that a member could not dial this node. */
+/** Starts when a member first fails to dial this node. */
 interface AddressDeadline {
   timer?: Timer
   isOver: boolean
 }
 
 /**
- * The configuration of the node that the directory belongs to, now and for ever.
- * @throws FatalError when the configuration contradicts the directory, or the cluster refuses
+ * Bootstraps or joins if the directory is new. Returns the configuration, completed with the
+ * directory's permanent cluster id and node id.
+ * @throws FatalError if the configuration contradicts the directory, or the cluster rejects the
+ *   node
  */
 export async function admit(options: AdmissionOptions): Promise<NodeConfig> {
   const { config, directory } = options
@@ -69,14 +72,14 @@ export async function admit(options: AdmissionOptions): Promise<NodeConfig> {
   else if (config.members.length > 0 && config.join.length > 0) {
     throw new FatalError(
       'bad-configuration',
-      'members found a new cluster and join enters one that exists: say only one of them',
+      'members bootstraps a new cluster and join enters an existing one: set only one of them',
     )
   } else if (config.members.length > 0) await found(options)
   else if (config.join.length > 0) await join(options)
   else {
     throw new FatalError(
       'bad-configuration',
-      `${config.data} belongs to no cluster yet: say join, with addresses of one, or members, to found one`,
+      `${config.data} belongs to no cluster yet: set join to enter an existing cluster, or members to bootstrap a new one`,
     )
   }
   return configOf(config, directory)
@@ -88,10 +91,10 @@ function checkMembers({ data, members }: Config, { nodeId: id, founding }: Membe
     nodes.map(({ node }) => node).join(', ')
   const founded = founding && idsOf(founding.members)
   if (founded === idsOf(members)) return
-  const history = founded === undefined ? 'joined later' : `was founded with nodes ${founded}`
+  const history = founded === undefined ? 'joined later' : `was bootstrapped with nodes ${founded}`
   throw new FatalError(
     'data-directory-foreign',
-    `${data} belongs to node ${id}, which ${history}: leave members out, or correct them`,
+    `${data} belongs to node ${id}, which ${history}: omit members, or correct it`,
   )
 }
 
@@ -116,8 +119,8 @@ async function found(options: AdmissionOptions): Promise<void> {
 }
 
 /**
- * The first member makes the id, unless another one has an id already: then this one has lost its
- * disk, and the others will say so.
+ * The first initial member generates the cluster id, unless another member already has one. In that
+ * case this node has lost its disk, which the bootstrap check then detects.
  */
 async function agreedClusterId(options: AdmissionOptions): Promise<string> {
   const { config, newClusterId } = options
@@ -139,15 +142,15 @@ async function join(options: AdmissionOptions): Promise<void> {
   if (config.nodeId !== undefined && config.nodeId !== node) {
     throw new FatalError(
       'data-directory-foreign',
-      `the cluster gave this data directory node id ${node}, not ${config.nodeId}: leave nodeId out`,
+      `the cluster assigned node id ${node} to this data directory, not ${config.nodeId}: omit nodeId`,
     )
   }
-  // A node that knows its id must also know where the others are.
+  // The addresses are persisted first: a node that has its id must be able to find its peers.
   await directory.keepContacts(contacts)
   await directory.belongTo({ clusterId, nodeId: node, founding: undefined })
 }
 
-/** Asks one after the other until a member answers. */
+/** Tries the addresses in turn until a member accepts the request. */
 async function askAll(
   options: AdmissionOptions,
   addresses: readonly string[],
@@ -155,7 +158,7 @@ async function askAll(
 ): Promise<Member> {
   const { scheduler, cancelled, log } = options
   for (let round = 1; ; round++) {
-    let reason = 'nobody answers'
+    let reason = 'no response'
     for (const address of addresses) {
       const answer = await askOne(options, address, deadline)
       if (cancelled.aborted) throw new StartCancelled()
@@ -163,14 +166,16 @@ async function askAll(
       reason = answer ?? reason
     }
     if (round % ROUNDS_UNSAID === 1) {
-      log('warn', `no member takes this node yet: ${reason}`, { addresses })
+      log('warn', `waiting to join the cluster: ${reason}`, { addresses })
     }
     await new Promise<void>((resolve) => scheduler.after(ASK_AGAIN_MS, resolve))
     if (cancelled.aborted) throw new StartCancelled()
   }
 }
 
-/** A text says why the cluster takes no node at the moment; undefined: nobody answers there. */
+/**
+ * Returns the membership, the reason for a temporary rejection, or undefined if no node responds.
+ */
 async function askOne(
   options: AdmissionOptions,
   address: string,
@@ -180,7 +185,7 @@ async function askOne(
   try {
     answer = await options.ask(address, requestOf(options))
   } catch (error) {
-    // A certificate can be replaced while this node asks on.
+    // A TLS rejection is not fatal: the certificate can be replaced while this node retries.
     return error instanceof RefusedByPeer ? error.message : undefined
   }
   if (answer.kind === 'member') return answer

@@ -115,7 +115,7 @@ export class ClusterMembership {
   }
 
   /**
-   * Checks the changed map against this node. Ends the process if it does not support the cluster
+   * Checks the changed map against this node. Exits the process if it does not support the cluster
    * version, or if another data directory is registered under its node id.
    * @returns false in the second case
    */
@@ -135,7 +135,7 @@ export class ClusterMembership {
     this.feed.close()
   }
 
-  /** An initial member that has been in the placement group before must not bootstrap again. */
+  /** An initial member that has already been in the placement group must not bootstrap again. */
   private get mustBootstrap(): boolean {
     const { placement, hasLeftPlacement } = this.dependencies.store
     const isInitial = this.initialMembers.includes(this.context.self)
@@ -242,7 +242,8 @@ export class ClusterMembership {
     const { self, config, transport } = this.context
     const { identity, scheduler, log, fatal } = this.context.environment
     const { initialMembers, registration } = this
-    // If the placement group starts with one member, only the other nodes can recognize that one.
+    // If the placement group starts with one member, only the other nodes can detect that it has
+    // lost its disk.
     const consulted =
       initialMembers.length > 1 ? initialMembers : config.members.map(({ node }) => nodeId(node))
     return new Founding({

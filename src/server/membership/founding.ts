@@ -1,37 +1,39 @@
 /**
- * Whether a founder with an empty data directory may make its placement replica
- * (docs/design/06-placement.md; docs/design/11-failures.md "wipe a replica under its old id").
+ * Decides whether an initial member with an empty data directory may create its placement replica.
  *
- * It may when the cluster begins. It must not when its disk was lost: the votes and entries that it
- * had acknowledged are gone, and a replica under the old id could elect a leader that lacks
- * committed entries. An empty directory cannot tell the two cases apart, but the other founders
- * can. The registration of this node's former directory was committed, so at least one of them has
- * it in its log. Hence this node asks *all* of them, and each answers only when it has applied
- * everything in its log. (A disk that is lost in the first second of a cluster, before the node was
- * registered, is not noticed.)
+ * It may if the cluster is new. It must not if it has lost its disk: the votes and entries that it
+ * acknowledged are gone, and a replica under the old id could elect a leader that lacks committed
+ * entries. The node cannot tell the two cases apart, but the other initial members can. The
+ * registration of its former directory was committed, so at least one of them has it in its log.
+ * The node therefore queries *all* of them, and a response counts only once that member has applied
+ * its whole log. (A disk lost in the cluster's first second, before the node was registered, goes
+ * undetected.)
  *
- * So a cluster begins when all founders have been reached. That costs nothing: shards are only made
- * when all founders are registered.
+ * Bootstrap thus needs every initial member to be up. That is no extra restriction, because the
+ * first shards are created only once all initial members are registered.
  */
 import type { Scheduler, Timer } from '../../base/clock.ts'
 import type { NodeId } from '../../base/ids.ts'
 import type { HeartbeatAnswer } from '../../net/peer/transport.ts'
 
 const ASK_AGAIN_MS = 100
-/** How often a founder that waits logs which founders are missing. */
+/** Interval between log messages that list the members still missing. */
 const REMIND_MS = 10_000
 
 export interface FoundingOptions {
-  /** The other founders; where there is one founder, the other members. */
+  /**
+   * The other initial members of the placement group; if there are none, the other configured
+   * members.
+   */
   readonly others: readonly NodeId[]
-  /** Names this node's data directory. */
+  /** The id of this node's data directory. */
   readonly identity: string
   readonly scheduler: Scheduler
-  /** Sends a heartbeat to another founder. */
+  /** Sends a status report to another member. */
   readonly ask: (founder: NodeId) => Promise<HeartbeatAnswer>
-  /** No founder knows this node with another directory. Called once. */
+  /** Called once, when no member knows this node id with another data directory. */
   readonly free: () => void
-  /** The cluster knows this node with another directory. Called once. */
+  /** Called once, if the cluster knows this node id with another data directory. */
   readonly foreign: () => void
   readonly waitingFor: (founders: readonly NodeId[]) => void
 }
@@ -72,7 +74,7 @@ export class Founding {
       }
       if (answer.certain) this.unheard.delete(founder)
     } catch {
-      // That founder is not up yet.
+      // That member is not up yet.
     }
     if (this.isOver()) return
     if (this.unheard.has(founder)) this.askAgain(founder)
@@ -93,7 +95,7 @@ export class Founding {
     this.options.free()
   }
 
-  /** A function, because `over` changes while an answer is awaited. */
+  /** A method, so that the compiler does not narrow `finished` across an await. */
   private isOver(): boolean {
     return this.over
   }

@@ -1,32 +1,36 @@
 /**
- * Whether replicas here may go by the map that this node has (docs/design/06-placement.md "Lost
- * majority"). While a node was away, a shard may have been given up and another one put in its
- * place. So a node that comes back after `nodeDownAfter` elects no leaders until it has a map that
- * is current. Others only count a node as lost after this time, and it counts from earlier on.
+ * Tracks whether this node's cluster map is fresh enough for its replicas to take part in
+ * elections. While a node was offline, one of its shards may have been declared lost and replaced;
+ * electing a leader for the old shard would cause a split brain. A node that was offline for
+ * `nodeDownAfter` therefore stays out of elections until it has a current map. Other nodes consider
+ * it down only after that time, and it starts counting earlier than they do.
  *
- * A node that was not away goes on while placement is silent: reads and writes do not need
- * placement.
+ * A node that was not offline continues when placement is unavailable: reads and writes do not
+ * depend on placement.
  *
- * A long suspend of the machine shows only as a forward step of the wall clock, which may also have
- * been set. That must cost no elections, so the map is first only _in doubt_: leaders stay, but
- * hold back requests until placement responds.
+ * A long suspend of the machine is visible only as a forward step of the wall clock, which could
+ * also be a clock adjustment. An adjustment must not cause elections, so the map is at first only
+ * _in doubt_: leaders stay, but defer requests until placement responds.
  */
 import type { Clock } from '../../base/clock.ts'
 import { SuspendDetector } from '../../base/suspend-detector.ts'
 
-/** How often the time is kept. A node that stops in between counts as away for longer. */
+/**
+ * Interval at which the time of the last confirmation is persisted. After a restart, the node
+ * overestimates its time offline by up to this much.
+ */
 const KEEP_EVERY_MS = 30_000
-/** If placement has not confirmed a map in doubt after this time, the node counts as away. */
+/** If placement has not confirmed a map in doubt within this time, the node counts as offline. */
 const DOUBT_MS_MAX = 5_000
 
 export interface MapTrustOptions {
-  /** Of the machine. */
+  /** The machine's own clock, not cluster time. */
   readonly clock: Clock
   readonly downAfterMs: number
-  /** When the map was last known to be current, as kept; milliseconds since 1970. */
+  /** The persisted time at which the map was last known to be current, in Unix milliseconds. */
   readonly keptMs: number | undefined
   readonly keep: (atMs: number) => void
-  /** The replicas here may, or may not, take part in elections. */
+  /** Called when local replicas must leave elections (false), or may rejoin them (true). */
   readonly changed: (trusted: boolean) => void
 }
 
@@ -40,7 +44,7 @@ export class MapTrust {
   private readonly suspends: SuspendDetector
   /** The part of the detector's `missedMs` that `currentMs` accounts for. */
   private missedMs = 0
-  /** Monotonic time since which the map is in doubt; undefined = it is not. */
+  /** Monotonic time since which the map is in doubt; undefined if it is not. */
   private doubtSinceMs: number | undefined
 
   constructor(options: MapTrustOptions) {
@@ -50,24 +54,24 @@ export class MapTrust {
     const nowMs = clock.wallMicros() / 1000
     const awayMs = nowMs - (keptMs ?? nowMs)
     this.lastTickMs = clock.monotonicMs()
-    // A clock that was set back does not say for how long the node was away.
+    // If the clock was set back, the time offline is unknown.
     this.currentMs = awayMs < 0 ? -Infinity : this.lastTickMs - awayMs
   }
 
-  /** Replicas of an earlier life are back. */
+  /** Call at startup if the node has replicas from an earlier run. */
   begin(): void {
-    // Nobody has measured for how long they were away.
+    // Without a persisted time, the time offline is unknown.
     if (this.options.keptMs === undefined) this.currentMs = -Infinity
     if (this.isAway(this.options.clock.monotonicMs())) this.set(false)
   }
 
-  /** Reads the clocks, so it holds from the first request after a resume. */
+  /** Reads the clocks, so the result is correct from the first request after a resume. */
   isInDoubt(): boolean {
     this.noteSuspend()
     return this.doubtSinceMs !== undefined
   }
 
-  /** Call often, and before leaders do anything: the process may have stood still for long. */
+  /** Call at every tick, before leaders act: the process may have been paused for a long time. */
   tick(): void {
     this.noteSuspend()
     const nowMs = this.options.clock.monotonicMs()
@@ -77,7 +81,7 @@ export class MapTrust {
     this.lastTickMs = nowMs
   }
 
-  /** The placement leader has answered a question of `ageMs` ago. */
+  /** Records the placement leader's response to a status report that was sent `ageMs` ago. */
   heard(isCurrent: boolean, ageMs: number): void {
     const { clock, keep } = this.options
     const isInDoubt = this.isInDoubt()
@@ -86,7 +90,7 @@ export class MapTrust {
       if (!isInDoubt && this.isAway(nowMs)) this.set(false)
       return
     }
-    // The process may have stood still while the answer lay there.
+    // The process may have been paused while the response sat in a buffer.
     if (ageMs >= this.options.downAfterMs) return
     this.currentMs = nowMs - ageMs
     this.set(true)

@@ -1,4 +1,8 @@
-/** What a member answers to a node that wants to join: see admission.ts for the other side. */
+/**
+ * Serves join requests; join.ts is the joining node's side. It checks the cluster id, the versions
+ * and the advertised address, then registers the node with the placement group, which assigns its
+ * node id.
+ */
 import type { Scheduler } from '../../base/clock.ts'
 import { NO_CONTACTS } from '../../base/contacts.ts'
 import { RingKvError, type ErrorCode } from '../../base/errors.ts'
@@ -31,7 +35,7 @@ export class Newcomers {
     this.options = options
   }
 
-  /** Does not reject. A repeated request gets the same node id. */
+  /** Never rejects. Idempotent: a repeated request gets the same node id. */
   async answer(request: JoinRequest): Promise<JoinAnswer> {
     const { clusterId, peers } = this.options
     const problem = this.problemOf(request)
@@ -50,7 +54,8 @@ export class Newcomers {
         ? { kind: 'member', clusterId, node, contacts: peers.addressBook.contacts }
         : node
     } catch (error) {
-      // It asks again: whatever was logged is found by the identity of its directory.
+      // The joining node retries. If the command was logged, its directory id finds the
+      // registration.
       const { code, message } =
         error instanceof RingKvError ? error : new RingKvError('INTERNAL', String(error))
       return refused(code, message)
@@ -75,12 +80,13 @@ export class Newcomers {
       )
     })
     if (holder === undefined) return undefined
-    // This passes if that node has just died, as when its machine joins anew.
-    const where = `node ${holder.id} is at ${addresses.rpc}`
-    return refused('NO_QUORUM', `${where}: give this node an address of its own`)
+    // The error is temporary if that node has just failed, as when its machine rejoins with a new
+    // disk.
+    const where = `node ${holder.id} already uses the address ${addresses.rpc}`
+    return refused('NO_QUORUM', `${where}: give this node a different address`)
   }
 
-  /** Why the joining node does not respond at this address; undefined = it does. */
+  /** Dials the joining node. Resolves to the reason for a failure, or to undefined on success. */
   private probe(address: string): Promise<string | undefined> {
     const { transport, scheduler } = this.options
     return new Promise((resolve) => {
@@ -114,7 +120,7 @@ export class Newcomers {
     if (reply.kind === 'node') return reply.node.id
     return reply.kind === 'error'
       ? refused(reply.error, reply.message)
-      : refused('INTERNAL', `placement answered ${reply.kind}`)
+      : refused('INTERNAL', `unexpected reply from placement: ${reply.kind}`)
   }
 }
 

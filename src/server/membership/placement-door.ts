@@ -1,7 +1,7 @@
 /**
- * How this node reaches the placement group. Commands and questions go to its leader, wherever that
- * is. The answer to a command comes from the leader; what the command changed comes with the map, a
- * moment later: `heard` waits for that.
+ * This node's client of the placement group. It sends commands and queries to the placement leader,
+ * local or remote, and retries during an election. A command's reply comes from the leader, but its
+ * effect reaches this node's cluster map slightly later; `waitForMap` waits for that.
  */
 import type { Clock, Scheduler } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
@@ -19,15 +19,15 @@ import type { PlacementMember } from './placement-member.ts'
 import type { Peers } from '../peers/peers.ts'
 import type { Store } from '../store/store.ts'
 
-/** So long a command waits for placement to have a leader. */
+/** How long a request waits for the placement group to elect a leader. */
 const ELECTION_MS = 2_000
 const PAUSE_MS = 50
-/** How long a placement leader may take to report. */
+/** Timeout for fetching the node and shard reports from the placement leader. */
 const REPORTS_WITHIN_MS = 1_000
 
 export interface PlacementDoorOptions {
   readonly self: NodeId
-  /** The nodes that hold the placement group; empty = none is known. */
+  /** The nodes that hold the placement group; empty if none is known. */
   readonly members: () => readonly NodeId[]
   readonly store: Store
   readonly member: PlacementMember
@@ -35,7 +35,7 @@ export interface PlacementDoorOptions {
   readonly transport: Transport
   readonly clock: Clock
   readonly scheduler: Scheduler
-  /** The placement leader that answered the last heartbeat. */
+  /** The placement leader according to the response to the last status report. */
   readonly lastLeader: () => NodeId | undefined
   readonly peers: Pick<Peers, 'isReachable'>
 }
@@ -48,28 +48,28 @@ export class PlacementDoor {
     this.options = options
   }
 
-  /** The node that leads placement, as far as this one knows. */
+  /** The placement leader, as far as this node knows. */
   get leader(): NodeId | undefined {
     const { store, lastLeader } = this.options
     return store.placement?.leaderNode ?? lastLeader()
   }
 
-  /** Commands that wait for a leader fail at their next try. */
+  /** Makes requests that are waiting for a leader fail at their next attempt. */
   close(): void {
     this.closed = true
   }
 
   /**
-   * Brings a command to the placement leader, and waits for an election if there is none.
-   * @throws RingKvError NO_QUORUM if no leader took the command; OUTCOME_UNKNOWN if it was sent
-   *   and no response came
+   * Proposes a command at the placement leader, waiting for an election if there is no leader.
+   * @throws RingKvError NO_QUORUM if no leader accepted the command; OUTCOME_UNKNOWN if it was sent
+   *   and no response arrived
    */
   propose(command: PlacementCommand): Promise<PlacementReply> {
     return this.fromLeader(() => this.tryOnce(command))
   }
 
   /**
-   * What placement has to do and has done lately.
+   * Placement's pending, running and recently finished tasks and operators.
    * @throws RingKvError NO_QUORUM
    */
   async work(): Promise<PlacementWork> {
@@ -84,7 +84,7 @@ export class PlacementDoor {
     })
   }
 
-  /** Tries until there is an answer, for as long as an election may take. */
+  /** Retries until `attempt` returns a result, for as long as an election may take. */
   private async fromLeader<Answer>(ask: () => Promise<Answer | undefined>): Promise<Answer> {
     const { clock, scheduler } = this.options
     const untilMs = clock.monotonicMs() + ELECTION_MS
@@ -96,7 +96,7 @@ export class PlacementDoor {
     }
   }
 
-  /** Undefined: the node that was asked does not lead placement, and has not logged the command. */
+  /** Returns undefined if the command was certainly not logged, because no leader was reached. */
   private async tryOnce(command: PlacementCommand): Promise<PlacementReply | undefined> {
     const { self, members, store, transport, peers } = this.options
     const { placement } = store
@@ -105,7 +105,7 @@ export class PlacementDoor {
       if (reply !== undefined) return reply
     }
     const leader = this.leader ?? members()[0]
-    // What a dead node is told may be lost: the next leader will be known in a moment.
+    // Sending to an unreachable leader would leave the outcome unknown, so wait for the next one.
     if (leader === self || leader === undefined || !peers.isReachable(leader)) return undefined
     const answer = await transport
       .proposePlacement(leader, encodeCommand(command))
@@ -115,7 +115,7 @@ export class PlacementDoor {
     return answer.notLeader ? undefined : decodeReply(answer.reply)
   }
 
-  /** Resolves when `condition` holds of this node's cluster state, or when the time is up. */
+  /** Resolves when a change of the cluster map makes `condition` true, or after `withinMs`. */
   heard(condition: () => boolean, withinMs: number): Promise<void> {
     if (condition()) return Promise.resolve()
     const { cluster, scheduler } = this.options
@@ -133,8 +133,8 @@ export class PlacementDoor {
   }
 
   /**
-   * What nodes and shards last reported to the placement leader. Where that does not answer in
-   * time, the result is empty and has `notLeader` set.
+   * The latest node and shard reports at the placement leader. If it does not respond in time, the
+   * result is empty and has `notLeader` set.
    */
   async reports(): Promise<ClusterReports> {
     const { self, member, transport, scheduler } = this.options
@@ -155,7 +155,7 @@ function noLeader(): RingKvError {
   )
 }
 
-/** The leader died or is slow: it may have logged the command, or may still receive it. */
+/** The leader has failed or is slow: it may have logged the command, or may still receive it. */
 function noResponse(leader: NodeId): RingKvError {
   return new RingKvError(
     'OUTCOME_UNKNOWN',

@@ -1,7 +1,8 @@
 /**
- * What a node does for the placement group: it answers heartbeats, passes on the map, and takes
- * commands. While this node leads the group, a `PlacementController` runs the cluster. A node
- * without a placement replica passes on the map that it has, and says who leads.
+ * The server side of the placement RPCs: it handles status reports, streams the cluster map and
+ * accepts commands. While this node leads the placement group, its `PlacementController` schedules
+ * the cluster. A node without a placement replica serves its cached map, and redirects the other
+ * calls to the leader.
  */
 import type { Clock } from '../../base/clock.ts'
 import { nodeId, type NodeId } from '../../base/ids.ts'
@@ -33,7 +34,7 @@ import type { NodeLog } from '../context/environment.ts'
 import type { Peers } from '../peers/peers.ts'
 import type { Store } from '../store/store.ts'
 
-/** Longer than a leader waits for locks. */
+/** Longer than a shard leader waits for locks before it abandons a split. */
 const SPLIT_TIMEOUT_MS = 4_000
 
 export interface PlacementMemberOptions {
@@ -45,12 +46,12 @@ export interface PlacementMemberOptions {
   readonly transport: Pick<Transport, 'changeMembers' | 'probe'>
   readonly cluster: ClusterState
   readonly publisher: MapPublisher
-  /** Heartbeats have told new leaders of shards. */
+  /** Called when status reports have revealed new shard leaders. */
   readonly hinted: (hints: readonly LeaderHint[]) => void
-  /** The node that told this one itself that it leads placement. */
+  /** The placement leader, if it has confirmed its leadership to this node directly. */
   readonly lastLeader: () => NodeId | undefined
   readonly release: Release
-  /** Undefined = the cluster is insecure. */
+  /** Undefined in an insecure cluster. */
   readonly secrets: Secrets | undefined
   readonly log: NodeLog
 }
@@ -63,7 +64,7 @@ export class PlacementMember {
     this.options = options
   }
 
-  /** It lasts as long as a placement replica is here. */
+  /** Created on first use, and dropped when the local placement replica is removed. */
   private get controller(): PlacementController | undefined {
     const { store } = this.options
     const { placement } = store
@@ -101,7 +102,7 @@ export class PlacementMember {
     })
   }
 
-  /** Once a second. */
+  /** Call once a second. */
   tick(): void {
     this.controller?.tick()
   }
@@ -114,7 +115,7 @@ export class PlacementMember {
     return this.controller?.clusterReports() ?? NO_REPORTS
   }
 
-  /** What placement has to do and has done, for lists. */
+  /** Placement's pending, running and recently finished tasks and operators, for listings. */
   work(): PlacementAnswer {
     const { store, peers, self } = this.options
     const { placement } = store
@@ -145,7 +146,7 @@ export class PlacementMember {
       ...NO_VERDICT,
       leader: lastLeader() ?? nodeId(0),
     }
-    // After a restart a node that has left the group must first hear of the cluster again.
+    // A former member of the group knows nothing after a restart, until it receives the map.
     const isInformed = !store.hasLeftPlacement || cluster.view.version > 0
     return {
       ...verdict,
@@ -163,7 +164,7 @@ export class PlacementMember {
   private deltaSince(version: number): MapDelta {
     const { store, cluster } = this.options
     const machine = store.placement?.machine
-    // What this node has from others may be newer than its own replica.
+    // The map received from other nodes may be newer than the local replica.
     const isNewest = machine !== undefined && machine.version >= cluster.view.version
     return isNewest ? machine.deltaSince(version) : cluster.view.toDelta()
   }
@@ -172,7 +173,7 @@ export class PlacementMember {
     try {
       return placement.propose(decodeCommand(bytes, this.options.release.speaks.newest))
     } catch (error) {
-      // A newer node asks. Nothing is logged that this one could not apply.
+      // The command comes from a newer node. Never log a command that this node cannot apply.
       if (!(error instanceof FatalError)) throw error
       const message = unknownRequest(error.message)
       return Promise.resolve({ kind: 'error', error: 'UNIMPLEMENTED', message })
@@ -192,7 +193,10 @@ function notLeader(placement: PlacementReplica | undefined): PlacementAnswer {
   return { reply: NO_BYTES, notLeader: true, leader: placement?.leaderNode ?? nodeId(0) }
 }
 
-/** Sends a split to the shard's leader; resolves with the reason if the leader refused it. */
+/**
+ * Returns a function that sends a split to the shard's leader. It resolves to the reason for a
+ * failure, or to '' on success.
+ */
 function splitsThrough(router: ShardRouter, clock: Clock): AskSplit {
   return (command, token) =>
     new Promise((resolve) => {

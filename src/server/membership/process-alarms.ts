@@ -1,4 +1,4 @@
-/** What the process of a node complains about, as placement and people are told. */
+/** Converts the alarms of the process to the form in which status reports carry them. */
 import { PLACEMENT_SHARD, type NodeId } from '../../base/ids.ts'
 import type { ReplicaAlarm } from '../../net/peer/check-codec.ts'
 import type { NodeEnvironment } from '../context/environment.ts'

@@ -1,8 +1,13 @@
-/** Refusals that do not pass: the process ends, with a code for each kind (docs/ERRORS.md). */
+/**
+ * Classifies the cluster's rejections of this node. A permanent one ends the process, with an exit
+ * code for each kind (docs/reference/errors.md); after any other, the node retries.
+ */
 import { FatalError, type ErrorCode, type FatalKind } from '../../base/errors.ts'
 import type { NodeRefusal } from '../../net/peer/transport.ts'
 
-/** A member cannot dial the address of a joining node. That may pass: a DNS record can be late. */
+/**
+ * A member cannot dial the joining node. This may be temporary, as while a DNS record propagates.
+ */
 export const ADDRESS_UNREACHABLE: ErrorCode = 'NOT_FOUND'
 
 const FINAL: Partial<Record<ErrorCode, FatalKind>> = {
@@ -11,21 +16,24 @@ const FINAL: Partial<Record<ErrorCode, FatalKind>> = {
   CONFLICT: 'data-directory-copied',
   UNIMPLEMENTED: 'version-refused',
 }
-/** Wrong for a node that joins. A member may meet them for a while, when nodes move. */
+/**
+ * The additional codes are permanent only for a joining node. A member can get them temporarily
+ * while nodes change addresses.
+ */
 const FINAL_TO_NEWCOMERS: typeof FINAL = {
   ...FINAL,
   UNAUTHENTICATED: 'cluster-foreign',
   INVALID_ARGUMENT: 'bad-configuration',
 }
 
-/** Why a member must end; undefined = the refusal may pass. */
+/** The fatal error for a member, or undefined if the rejection may be temporary. */
 export function finalForMember(refusal: NodeRefusal): FatalError | undefined {
   return failure(FINAL[refusal.error], refusal)
 }
 
 /**
- * Why a node that joins must end; undefined = it may ask again.
- * @param isAddressOverdue its address has had enough time to become reachable
+ * The fatal error for a joining node, or undefined if it may retry.
+ * @param isAddressOverdue whether its address has had enough time to become reachable
  */
 export function finalForNewcomer(
   refusal: NodeRefusal,
@@ -38,5 +46,5 @@ export function finalForNewcomer(
 }
 
 function failure(kind: FatalKind | undefined, { message }: NodeRefusal): FatalError | undefined {
-  return kind && new FatalError(kind, `the cluster does not take this node: ${message}`)
+  return kind && new FatalError(kind, `the cluster rejects this node: ${message}`)
 }

@@ -1,6 +1,6 @@
 /**
- * What this node tells the cluster of itself, and whether the cluster takes it
- * (docs/design/06-placement.md "Liveness and routing").
+ * This node's registration with the placement group: builds the node's description for status
+ * reports, and tracks whether the cluster accepts or rejects the node.
  */
 import type { Clock } from '../../base/clock.ts'
 import { FatalError } from '../../base/errors.ts'
@@ -18,7 +18,7 @@ const REPEAT_LOG_MS = 600_000
 export interface RegistrationOptions {
   readonly self: NodeId
   readonly config: Config
-  /** Names the data directory. */
+  /** The id of the data directory. */
   readonly identity: string
   readonly bootId: string
   readonly bootCounter: number
@@ -42,7 +42,7 @@ export class Registration {
     this.startedMs = options.clock.monotonicMs()
   }
 
-  /** A heartbeat without its shards. */
+  /** The node-level part of a status report. */
   describe(): Omit<NodeHeartbeat, 'shards' | 'full'> {
     const { self, config, identity, bootId, bootCounter, clock } = this.options
     const { peerHeartbeats, resources, alarms, release } = this.options
@@ -68,14 +68,16 @@ export class Registration {
     }
   }
 
-  /** Why the cluster does not take this node; undefined = it does, or has not answered yet. */
+  /**
+   * Why the cluster rejects this node; undefined if it accepts the node or has not responded yet.
+   */
   get refusal(): string | undefined {
     return this.known?.reason
   }
 
   /**
-   * The cluster has answered. A refusal that can pass is logged when it is new, and then rarely.
-   * Any other one ends the process.
+   * Records the cluster's response. A temporary rejection is logged when its reason changes, and
+   * then every ten minutes. A permanent one ends the process.
    */
   answered(refusal: NodeRefusal | undefined): void {
     const { log, clock, fatal } = this.options
@@ -83,7 +85,7 @@ export class Registration {
     const before = this.known
     if (refusal === undefined) {
       this.known = undefined
-      if (before !== undefined) log('info', 'the cluster takes this node now', {})
+      if (before !== undefined) log('info', 'the cluster now accepts this node', {})
       return
     }
     const { message: reason } = refusal
@@ -94,14 +96,14 @@ export class Registration {
     }
     const isDue = before?.reason !== reason || nowMs - before.loggedMs >= REPEAT_LOG_MS
     this.known = { reason, loggedMs: isDue ? nowMs : before.loggedMs }
-    if (isDue) log('error', `the cluster does not take this node: ${reason}`, {})
+    if (isDue) log('error', `the cluster rejects this node: ${reason}`, {})
   }
 
-  /** The cluster knows this node id with another data directory. */
+  /** The error for a node id that is registered with another data directory. */
   foreignDirectory(): FatalError {
     return new FatalError(
       'data-directory-foreign',
-      `node ${this.options.self} of this cluster is another data directory: a node that lost its disk must join as a new node`,
+      `node ${this.options.self} is registered with another data directory: a node that lost its disk must join as a new node`,
     )
   }
 }

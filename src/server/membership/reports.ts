@@ -1,7 +1,10 @@
 /**
- * Tells the placement leader once a second that this node lives, and which shards it leads
- * (docs/design/06-placement.md "Liveness and routing"). A report that gets no response does not
- * delay the next one: the timeout of a call is as long as the silence that makes a node suspect.
+ * Sends a status report to the placement leader once a second, like TiKV's store heartbeat to PD. A
+ * report shows that this node is alive, and carries the state of the shards that have changed since
+ * the last one. After a failed report or a leader change, the next report covers all shards.
+ *
+ * An unanswered report does not delay the next one, because the RPC timeout is as long as the
+ * silence that makes a node suspect.
  */
 import type { Clock, Scheduler, Timer } from '../../base/clock.ts'
 import type { NodeId, ShardId } from '../../base/ids.ts'
@@ -19,11 +22,11 @@ import type { ShardLoads } from './shard-loads.ts'
 import type { ShardSizes } from '../maintenance/shard-sizes.ts'
 
 const INTERVAL_MS = 1000
-/** The interval of a node that has found no placement leader, or has news that others wait for. */
+/** The shorter interval, used while no placement leader is known or an urgent update is pending. */
 const SOON_MS = 200
 /**
- * A node with more replicas finds the placement leader before it reports on them. A full report for
- * every guess would take the time that elections need just then.
+ * A node with more replicas than this reports no shards until it has found the placement leader.
+ * Building a full report for every guess would take CPU time that elections need just then.
  */
 const GUESSING_REPORTS_MAX = 256
 
@@ -34,67 +37,72 @@ export interface HeartbeatsOptions {
   readonly clock: Clock
   readonly scheduler: Scheduler
   readonly transport: Pick<Transport, 'heartbeat'>
-  /** The next node to ask who leads placement; undefined = none is known. */
+  /** The next node to try in the search for the placement leader; undefined if none is known. */
   readonly nextCandidate: () => NodeId | undefined
-  /** The placement leader, as the placement replica of this node knows it. */
+  /** The placement leader according to the local placement replica. */
   readonly knownLeader: () => NodeId | undefined
-  /** Answers a heartbeat where this node leads placement itself. */
+  /** Handles a report whose target is this node itself. */
   readonly ownAnswer: (heartbeat: NodeHeartbeat) => HeartbeatAnswer
   readonly replicas: () => Iterable<KvReplica>
   /** The replicas that may have changed since the last call. */
   readonly changedReplicas: () => Iterable<KvReplica>
-  /** Cluster time in microseconds, by which values expire. */
+  /** Cluster time in microseconds, which decides whether values have expired. */
   readonly now: () => number
   readonly replicaOf: (shard: ShardId) => KvReplica | undefined
-  /** Whether the cluster has its first shards: it waits for heartbeats until then. */
+  /**
+   * Whether the cluster has its first shards. Until then, placement is waiting for status reports.
+   */
   readonly isFounded: () => boolean
   readonly sizes: Pick<ShardSizes, 'note' | 'look' | 'takeNews' | 'bytesOf' | 'middleOf'>
   readonly loads: Pick<ShardLoads, 'busy' | 'measure'>
-  /** A heartbeat without its shards. */
+  /** The node-level part of a status report. */
   readonly describe: () => Omit<NodeHeartbeat, 'shards' | 'full'>
-  /** The placement leader has answered, `roundTripMs` after it was asked. */
+  /** Called with the placement leader's response. */
   readonly heard: (answer: HeartbeatAnswer, roundTripMs: number) => void
   /**
-   * The cluster has answered: it refuses this node for this reason; undefined = it takes the node.
+   * Called with the reason why the cluster rejects this node, or with undefined if it accepts it.
    */
   readonly refused: (refusal: NodeRefusal | undefined) => void
 }
 
-/** Where one report goes. */
+/** The destination of one report. */
 interface Target {
   readonly target: NodeId
-  /** Set if the placement replica of this node named the target. */
+  /** Equals `target` if the local placement replica named it as the leader. */
   readonly trusted: NodeId | undefined
-  /** The target is only asked for the leader, because the presumed leader does not respond. */
+  /** The presumed leader does not respond, so this report only asks another node for the leader. */
   readonly isDetour: boolean
 }
 
 export class Heartbeats {
   private readonly options: HeartbeatsOptions
   private timer: Timer | undefined
-  /** When the next one is due, on the monotonic clock. */
+  /** Monotonic time at which the next report is due. */
   private dueMs = 0
-  /** The next one must come soon. */
+  /** Whether the next report must be sent after the short interval. */
   private hasNews = false
   private closed = false
   private leader: NodeId | 0 = 0
   private confirmed: NodeId | 0 = 0
   /**
-   * The placement replica of this node takes that node for the leader, which did not answer as one.
-   * A replica that left its group while it was cut off hears of no later leader.
+   * A node that the local placement replica considers the leader, but that did not respond as one.
+   * A replica that was removed from the group during a partition never learns of later leaders.
    */
   private disproved: NodeId | undefined
   private full = true
-  /** Numbers of the newest report that was sent, that has ended, and that a leader responded to. */
+  /**
+   * Sequence numbers of the latest report that was sent, that completed, and that a leader
+   * accepted.
+   */
   private sent = 0
   private completed = 0
   private accepted = 0
-  /** Nodes to which a report on shards is in flight. */
+  /** Nodes to which a report with shards is in flight. */
   private readonly inFlight = new Set<NodeId>()
   private readonly suspends: SuspendDetector
-  /** The last report on each shard, as text. Only changes are sent. */
+  /** A summary of the last report on each shard, used to send only changes. */
   private readonly reported = new Map<ShardId, string>()
-  /** When expiring values next change the counts of a shard, which may be idle. */
+  /** For each shard, when TTL expiry next changes its usage. This happens on idle shards too. */
   private readonly expiries = new Map<ShardId, number>()
 
   constructor(options: HeartbeatsOptions) {
@@ -106,14 +114,14 @@ export class Heartbeats {
     void this.beat()
   }
 
-  /** The node that leads placement, by what was answered last. */
+  /** The placement leader according to the last response. */
   get placementLeader(): NodeId | undefined {
     return this.leader === 0 ? undefined : this.leader
   }
 
   /**
-   * The same if that node has said so itself. Only this may be told to others: what they have from
-   * each other could go in circles.
+   * The placement leader, if it has confirmed its leadership itself. Only this may be passed on to
+   * other nodes: second-hand hints could form a redirect loop.
    */
   get confirmedLeader(): NodeId | undefined {
     return this.confirmed === 0 ? undefined : this.confirmed
@@ -124,7 +132,9 @@ export class Heartbeats {
     this.timer?.cancel()
   }
 
-  /** Placement, and those who ask it, wait for what has changed here. */
+  /**
+   * Sends the next report early, because placement and its clients are waiting for a local change.
+   */
   hurry(): void {
     if (this.hasNews || this.closed) return
     this.hasNews = true
@@ -145,7 +155,7 @@ export class Heartbeats {
     const { target, trusted, isDetour } = this.nextTarget()
     const isGuess = trusted === undefined && this.confirmed === 0
     const holdsBack = isGuess && this.reported.size > GUESSING_REPORTS_MAX
-    // Changes must arrive in order, so a report that may overtake another one carries none.
+    // Changes must arrive in order, so a report that could overtake another one carries none.
     const hasShards = !holdsBack && !isDetour && !this.inFlight.has(target)
     const heartbeat: NodeHeartbeat = {
       ...options.describe(),
@@ -166,10 +176,10 @@ export class Heartbeats {
           ? options.ownAnswer(heartbeat)
           : await options.transport.heartbeat(target, heartbeat)
     } catch (error) {
-      // The reason does not name the node: every node of another cluster answers the same.
+      // The reason omits the node id, because all nodes of a foreign cluster give the same one.
       if (error instanceof RefusedByPeer) {
         const { message: reason, isRevoked } = error
-        const message = isRevoked ? reason : `another node answers: ${reason}`
+        const message = isRevoked ? reason : `a peer rejected the connection: ${reason}`
         options.refused({ error: 'UNAUTHENTICATED', message })
       }
     }
@@ -177,7 +187,7 @@ export class Heartbeats {
     if (hasShards) this.inFlight.delete(target)
     if (answer?.notLeader !== false) this.full ||= hasShards
     else if (!this.inFlight.has(target)) this.full ||= answer.wantFull
-    // The result of a newer report says more about the leader.
+    // Only the latest completed report updates the leader.
     if (number > this.completed) {
       this.completed = number
       this.noteLeader({ target, trusted, isDetour }, answer)
@@ -192,8 +202,8 @@ export class Heartbeats {
   }
 
   /**
-   * While reports stay without a response, every second one takes a detour to another node, which
-   * may know a newer leader.
+   * While reports get no response, every second one probes another node, which may know of a newer
+   * leader.
    */
   private nextTarget(): Target {
     const { knownLeader, nextCandidate, self } = this.options
@@ -208,7 +218,7 @@ export class Heartbeats {
       : { target: other, trusted: undefined, isDetour: true }
   }
 
-  /** @param answer undefined = the call failed */
+  /** @param response undefined if the call failed */
   private noteLeader(
     { target, trusted, isDetour }: Target,
     answer: HeartbeatAnswer | undefined,
@@ -229,8 +239,7 @@ export class Heartbeats {
   }
 
   /**
-   * Reports on the shards that have changed, or on all. If a heartbeat fails, the next one reports
-   * on all.
+   * Builds the reports on the shards that have changed, or on all shards if a full report is due.
    */
   private changes(): ShardReport[] {
     const { replicas, replicaOf, changedReplicas, sizes, loads } = this.options
@@ -239,7 +248,7 @@ export class Heartbeats {
     const grown = sizes.takeNews()
     const shards: ShardReport[] = []
     const active = new Set(this.full ? replicas() : changed)
-    // Its requests may have ended.
+    // A shard that had load is measured again, because its load may have stopped.
     for (const shard of loads.busy) {
       const replica = replicaOf(shard)
       if (replica !== undefined) active.add(replica)

@@ -1,23 +1,27 @@
 /**
- * How many requests a second each shard gets that is led here, for the spread of leaders and for
- * splits (docs/design/06-placement.md "Who decides"). Figures are rounded to steps of a quarter, so
- * that a steady load is told once.
+ * Measures the request rate of each shard that this node leads, for leader balancing and load-based
+ * splits. Rates are rounded to steps of 25%, so that a steady load is reported only once.
  */
 import type { Clock } from '../../base/clock.ts'
 import type { ShardId } from '../../base/ids.ts'
 import { loadMiddle } from '../../placement/decide/load-middle.ts'
 import type { KvReplica } from '../replica/kv-replica.ts'
 
-/** Less than this a second is no load. */
+/** Requests per second below which a shard counts as idle. */
 const LOAD_MIN = 50
 const STEP = 1.25
-/** A shard below this is never divided for its load. */
+/**
+ * Requests per second from which a split token is computed. Below it, a shard is never split by
+ * load.
+ */
 const DIVIDED_FROM = 1000
 
 export interface ShardLoad {
   /** Requests per second, rounded. */
   readonly load: number
-  /** Half of the requests lie below this token; 0 = not known, or nearly all on one token. */
+  /**
+   * The token below which half of the requests fall; 0 = unknown, or nearly all go to one token.
+   */
   readonly loadMiddle: number
 }
 
@@ -37,7 +41,7 @@ export class ShardLoads {
     this.clock = clock
   }
 
-  /** Shards that had a load when they were measured last: it may have gone since. */
+  /** Shards that had load at their last measurement. */
   get busy(): ReadonlySet<ShardId> {
     return this.loaded
   }

@@ -1,7 +1,8 @@
 /**
- * What a node does when it hears of the cluster's version. It keeps it in its data directory, so
- * that older software does not start on that; and it ends if it does not speak it. Until then
- * nothing is lost: entries that it cannot evaluate stop it before it applies them.
+ * Reacts to changes of the cluster version. A supported version is persisted in the data directory,
+ * so that older software refuses to start on it. An unsupported version ends the process. Learning
+ * of the version late is safe: a node stops at a log entry that it cannot evaluate, before it
+ * applies it.
  */
 import type { Scheduler } from '../../base/clock.ts'
 import { FatalError } from '../../base/errors.ts'
@@ -11,9 +12,9 @@ import { FULL_DISK_RETRY_MS, isDiskFull } from '../../storage/file-system.ts'
 export interface SpokenVersionOptions {
   readonly release: Release
   readonly scheduler: Scheduler
-  /** As of the newest map; undefined = no map is known here yet. */
+  /** The cluster version in the latest map; undefined while this node has no map. */
   readonly present: () => ClusterVersion | undefined
-  /** Keeps it durably, unless a newer one is kept. */
+  /** Persists the version, unless a newer one is stored. */
   readonly keep: (version: ClusterVersion) => Promise<void>
   readonly fatal: (error: unknown) => void
 }

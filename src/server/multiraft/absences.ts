@@ -1,19 +1,24 @@
 /**
- * What the death of another node, and its return, mean for the groups of this one
- * (docs/design/02-raft.md "Hibernation"). A group that sleeps notices neither by itself.
+ * Applies the failure detector's verdicts to the local Raft groups. A hibernating group has no
+ * timers, so it cannot notice by itself that a node has failed or returned.
  *
- * - The shards that a dead node led wake. In each of them one replica, the heir, campaigns first.
- * - A leader that hears no quorum any more asks for its own succession.
- * - A leader may fall asleep without the members that are away. It wakes when one of their nodes is
- *   heard again, so that the replica there catches up.
- * - A node that has restarted wakes all leaders of its replicas, which wait to hear from them.
+ * - When a node fails, the groups that it led wake. In each, one designated successor campaigns
+ *   first, which avoids split votes.
+ * - A leader that no longer has a live quorum asks its followers to elect a successor.
+ * - A leader may hibernate without the members on failed nodes. It wakes when such a node returns,
+ *   so that the replica there catches up.
+ * - When a node restarts, the leaders of its replicas wake, because those replicas are waiting for
+ *   a heartbeat.
  */
 import type { NodeId, ReplicaId, ShardId } from '../../base/ids.ts'
 import { NONE, quorumVote } from '../../raft/index.ts'
 import type { PeerLiveness } from '../peers/peer-liveness.ts'
 import type { Replica } from './raft-group.ts'
 
-/** A node with more replicas may be busy for long when they are all awake (docs/decisions/0046). */
+/**
+ * With more replicas than this, a node can be busy for a long time when all of them are awake, so
+ * it is slower to act on timeouts.
+ */
 export const MANY_REPLICAS = 1000
 
 interface SleepingGroup {
@@ -26,22 +31,22 @@ interface AbsencesOptions<Group> {
   readonly groups: ReadonlyMap<ShardId, Group>
   readonly liveness: PeerLiveness
   readonly wake: (group: Group) => void
-  /** A leader here hears no quorum of its group any more. */
+  /** Called for a local leader when the nodes of a quorum are no longer live. */
   readonly unheard: (group: Group) => void
 }
 
 export class Absences<Group extends SleepingGroup> {
   private readonly options: AbsencesOptions<Group>
-  /** The shards that fell asleep without a node. */
+  /** For each failed node, the shards that hibernated without it. */
   private readonly leftBehind = new Map<NodeId, Set<ShardId>>()
-  /** Dead nodes because of which leaders here may still have to give up. */
+  /** Failed nodes for which it is not yet decided whether local leaders have lost their quorum. */
   private readonly silent = new Set<NodeId>()
 
   constructor(options: AbsencesOptions<Group>) {
     this.options = options
   }
 
-  /** @param died the nodes that count as dead from this tick on */
+  /** @param failed the peers that the failure detector reported in this tick */
   tick(died: readonly NodeId[]): void {
     for (const peer of died) {
       this.wakeLedBy(peer)
@@ -50,7 +55,7 @@ export class Absences<Group extends SleepingGroup> {
     if (this.silent.size > 0) this.judgeSilent()
   }
 
-  /** A beat has come from the peer. */
+  /** Call for every peer heartbeat that arrives. */
   heard(peer: NodeId, hasRestarted: boolean): void {
     const { groups, wake } = this.options
     if (hasRestarted) {
@@ -64,12 +69,12 @@ export class Absences<Group extends SleepingGroup> {
     this.leftBehind.delete(peer)
   }
 
-  /** Whether the nodes of a majority of the group's voters are heard. */
+  /** Whether a majority of the group's voters is on live nodes. */
   hearsQuorum({ replica }: Group): boolean {
     return quorumVote(replica.node.confState, (id) => this.hears(replica, id)) === 'won'
   }
 
-  /** Members of the replica's group on nodes that are not heard. */
+  /** The members of the replica's group whose nodes are not live. */
   awayOf(replica: Replica): readonly ReplicaId[] {
     const away: ReplicaId[] = []
     for (const id of replica.node.progress.keys()) {
@@ -78,7 +83,7 @@ export class Absences<Group extends SleepingGroup> {
     return away
   }
 
-  /** The leader falls asleep without these members. */
+  /** Records that the leader hibernates without these members. */
   sleepsWithout(leader: Replica, away: readonly ReplicaId[]): void {
     for (const id of away) {
       const node = leader.nodeOf(id)!
@@ -93,7 +98,8 @@ export class Absences<Group extends SleepingGroup> {
   private wakeLedBy(dead: NodeId): void {
     for (const group of this.options.groups.values()) {
       const { node } = group.replica
-      // One that is awake has its own timeout. Among many, that may be stretched.
+      // An awake follower has its own election timeout, but with many replicas that may be
+      // stretched.
       if (
         !(group.hibernation.isHibernating || this.hasMany) ||
         node.isLeader ||
@@ -107,14 +113,17 @@ export class Absences<Group extends SleepingGroup> {
     }
   }
 
-  /** Who shall follow the leader of the group; not the same one everywhere. */
+  /** The voter that should succeed the leader. The shard id spreads the choice over the nodes. */
   private heirOf({ replica }: Group): ReplicaId | undefined {
     const { leader, confState } = replica.node
     const others = confState.voters.filter((id) => id !== leader && this.hears(replica, id))
     return others[replica.shard % others.length]
   }
 
-  /** A node with many replicas does not give up all that it leads for one pause of a peer. */
+  /**
+   * A node with many replicas waits until the peer is unresponsive, so that one pause of a peer
+   * does not cost it all its leaderships.
+   */
   private judgeSilent(): void {
     const { silent, hasMany } = this
     const { liveness } = this.options
@@ -125,9 +134,9 @@ export class Absences<Group extends SleepingGroup> {
   }
 
   /**
-   * These nodes are dead, or cannot be heard while they hear this one: then they would wait for as
-   * long as its leaders send heartbeats. A leader that hears no quorum commits nothing any more, so
-   * it asks for its own succession.
+   * Reports the leaders that have lost their quorum with these nodes. In an asymmetric partition
+   * the nodes still receive the leader's heartbeats, and would never start an election. The leader
+   * can no longer commit, so it must ask for a successor.
    */
   private giveUpUnheard(dead: readonly NodeId[]): void {
     for (const group of this.options.groups.values()) {

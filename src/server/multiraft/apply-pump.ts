@@ -1,17 +1,16 @@
 /**
- * Applies committed entries of all shards of a node (docs/design/03-storage.md "Applying and
- * durability").
+ * The apply loop: applies the committed entries of all shards of a node to their state machines.
  *
- * Entries of one shard are applied strictly in order; shards take turns, and a shard whose next
- * entry lacks rows waits for them without holding up the others. An answer leaves as soon as its
- * entry is applied: the Raft log is the durable truth, the engine follows.
+ * Each shard's entries are applied strictly in order. Shards take turns, and a shard whose next
+ * entry needs rows from the engine waits for them without blocking the others. A reply is sent as
+ * soon as its entry is applied: the Raft log provides durability, and the engine is written later.
  *
- * On followers no caller waits for entries, so they gather first. The pump then applies some shards
- * at a time, a few entries of each. This costs less than applying each entry as it comes
- * (docs/decisions/0023). What has gathered is divided among several turns, so that the leader's
- * next entries are acknowledged in between.
+ * On a follower no caller waits for an entry, so apply is deferred for a short delay. Applying
+ * several entries of a shard together is cheaper than applying each on arrival. The deferred work
+ * is spread over several event loop turns, so that the leader's next appends are acknowledged in
+ * between.
  *
- * The effects stay in each machine's memory until engine-batches.ts writes them.
+ * The effects stay in each state machine's memory until engine-batches.ts writes them.
  */
 import { assert } from '../../base/assert.ts'
 import type { Timer } from '../../base/clock.ts'
@@ -21,12 +20,12 @@ import { BatchLane, EngineBatches, type BatchOptions, type BatchTarget } from '.
 import type { PendingRows } from './replicated-state.ts'
 import { RowReader } from './row-reader.ts'
 
-/** A shard whose entries are applied here. */
+/** A replica whose entries the pump applies. */
 export interface ApplyTarget extends BatchTarget {
-  /** A configuration change is to be applied, by the core first. */
+  /** Applies a configuration change, to the Raft core first. */
   applyConfChange(entry: Entry): void
   entryApplied(entry: Entry): void
-  /** All entries of one hand-out are applied: these acknowledgements may leave. */
+  /** Called when all entries of a committed batch are applied, with the responses to deliver. */
   handOutApplied(responses: readonly Message[]): void
 }
 
@@ -35,37 +34,37 @@ interface HandOut {
   readonly responses: readonly Message[]
 }
 
-/** A shard's place in the pump: what is to be applied, and what the engine lacks. */
+/** The apply state of one shard, in addition to its engine write state. */
 class Lane extends BatchLane<ApplyTarget> {
   readonly handOuts: HandOut[] = []
-  /** Position in the first hand-out. */
+  /** Position of the next entry in the first committed batch. */
   position = 0
-  /** True while its next entry lacks rows. */
+  /** True while the next entry waits for rows from the engine. */
   waiting = false
-  /** Fetches under way for entries that were looked at before their turn. */
+  /** Number of prefetches in flight. */
   early = 0
-  /** Gathered entries up to here were looked at. */
+  /** Index of the last deferred entry that was checked for rows to prefetch. */
   foreseenIndex = 0
-  /** True while the lane is in `laggards`. */
+  /** True while the lane is in `deferred`. */
   lags = false
-  /** Bytes of the entries that have gathered. */
+  /** Bytes of the deferred entries. */
   gatheredBytes = 0
 }
 
 export interface ApplyPumpOptions extends BatchOptions {
-  /** Something may go on: run a turn. */
+  /** Requests a call of `run`, because some shard can make progress. */
   readonly wake: () => void
 }
 
-/** How long entries gather while no caller waits for them. */
+/** How long apply is deferred when no caller waits for the entries. */
 const STRIDE_MS = 50
 /**
- * How much of one shard gathers: a follower that is far behind must not get on by one hand-out a
- * stride.
+ * Maximum deferred bytes per shard. Without it, a follower that is catching up would apply only one
+ * committed batch per delay.
  */
 const GATHERED_BYTES_MAX = 128 * 1024
 
-/** A `run` takes no further laggard after so many bytes: about a millisecond of work. */
+/** Bytes after which `run` takes no more deferred lanes: about a millisecond of work. */
 const RUN_BYTES = 64 * 1024
 
 function isNormal({ type }: Entry): boolean {
@@ -80,11 +79,11 @@ export class ApplyPump {
   private runnable: Lane[] = []
   /** Lanes with entries that no caller waits for. */
   private laggards: Lane[] = []
-  /** So many of the first laggards are due: their stride has ended. */
+  /** Number of lanes at the head of `deferred` whose delay has ended. */
   private dueLaggards = 0
-  /** Runs while there are laggards that are not due. */
+  /** Runs while some deferred lane is not due yet. */
   private strideTimer: Timer | undefined
-  /** In this turn nothing gathers. */
+  /** Whether the next `run` must apply all deferred entries. */
   private inHaste = false
 
   constructor(engine: Engine, options: ApplyPumpOptions) {
@@ -100,11 +99,11 @@ export class ApplyPump {
   }
 
   add(target: ApplyTarget): void {
-    assert(!this.lanes.has(target), 'a target joins the pump once')
+    assert(!this.lanes.has(target), 'the target is already in the apply pump')
     this.lanes.set(target, new Lane(target))
   }
 
-  /** Nothing more is applied to the target, and what it has not sealed yet is dropped. */
+  /** Stops applying to the target, and drops the effects that it has not staged yet. */
   remove(target: ApplyTarget): void {
     const lane = this.lanes.get(target)
     if (lane !== undefined) lane.removed = true
@@ -112,10 +111,9 @@ export class ApplyPump {
   }
 
   /**
-   * Nothing more is applied to the target until `resume`, and what waits for it is dropped: a
-   * snapshot takes its place. The acknowledgements of what was dropped are delivered, since the
-   * core counts them. Nothing more is written of it either, but a batch may be under way:
-   * `caughtUp` says when it is not.
+   * Pauses the target until `resume`, because a snapshot is replacing its state. Its queued entries
+   * are dropped, but their responses are delivered, since the Raft core counts them. Its effects
+   * are no longer written either; `caughtUp` waits for a batch that is already in flight.
    */
   hold(target: ApplyTarget): void {
     const lane = this.lanes.get(target)
@@ -126,7 +124,7 @@ export class ApplyPump {
     for (const { responses } of dropped) target.handOutApplied(responses)
   }
 
-  /** The target's state is another one now; the engine holds all of it. */
+  /** Call when the target's state has been replaced, and the engine holds all of the new state. */
   resume(target: ApplyTarget): void {
     const lane = this.lanes.get(target)
     if (lane === undefined) return
@@ -135,41 +133,35 @@ export class ApplyPump {
     this.runnable.push(lane)
   }
 
-  /** Committed entries, in order, of one hand-out of the core. */
+  /** Queues one batch of committed entries from the Raft core. */
   enqueue(target: ApplyTarget, entries: readonly Entry[], responses: readonly Message[]): void {
     const lane = this.lanes.get(target)
-    assert(lane !== undefined, 'entries for a shard that is not here')
+    assert(lane !== undefined, 'committed entries for a shard that is not in the apply pump')
     lane.handOuts.push({ entries, responses })
     if (target.state.mayLag && this.mayGather(lane, entries)) this.lag(lane)
     else this.runnable.push(lane)
   }
 
-  /**
-   * Fetches rows that entries in the log will need, so that they are there when these are
-   * committed.
-   */
+  /** Prefetches the rows that newly appended entries will need once they are committed. */
   foresee(target: ApplyTarget, entries: readonly Entry[]): void {
     const lane = this.lanes.get(target)
     if (lane === undefined) return
     for (const entry of entries) if (isNormal(entry)) this.foreseeOne(lane, entry)
   }
 
-  /**
-   * A caller waits for entries that were put off, or will come in this turn: the next `run` applies
-   * all of them.
-   */
+  /** Makes the next `run` apply all deferred entries, including those that arrive in this turn. */
   hurry(): void {
     this.inHaste = true
     if (this.laggards.length > 0) this.options.wake()
   }
 
-  /** The target's state has something for the engine without having applied anything. */
+  /** Schedules an engine write for a target that has changes that no applied entry caused. */
   unsealed(target: ApplyTarget): void {
     const lane = this.lanes.get(target)
     if (lane !== undefined && !lane.held) this.batches.markDirty(lane)
   }
 
-  /** Applies what can be applied now. Call at the end of a turn, and after `wake`. */
+  /** Applies all entries that are ready. Call at the end of a turn, and after `wake`. */
   run(): void {
     this.takeLaggards()
     const lanes = this.runnable
@@ -180,8 +172,8 @@ export class ApplyPump {
   }
 
   /**
-   * No timer runs any more: what is dirty is written now. Resolves when the engine may be closed: a
-   * checkpoint under way still needs it.
+   * Stops the timers and writes the pending effects. Resolves when the engine may be closed, which
+   * is after any checkpoint in progress.
    */
   close(): Promise<void> {
     this.strideTimer?.cancel()
@@ -194,7 +186,7 @@ export class ApplyPump {
     return this.batches.caughtUp()
   }
 
-  /** Makes everything applied so far durable in the engine, at the pace of its writes. */
+  /** Makes everything applied so far durable in the engine, without speeding up its writes. */
   checkpoint(): Promise<void> {
     return this.batches.checkpoint()
   }
@@ -205,7 +197,10 @@ export class ApplyPump {
     this.dueLaggards = this.laggards.length
   }
 
-  /** Makes laggards runnable: all in haste, else as many of those that are due as fit a run. */
+  /**
+   * Makes deferred lanes runnable: all of them if expedited, otherwise those that are due, up to
+   * `RUN_BYTES`.
+   */
   private takeLaggards(): void {
     if (this.inHaste) this.endStride()
     const bytesMax = this.inHaste ? Infinity : RUN_BYTES
@@ -255,14 +250,17 @@ export class ApplyPump {
     return undefined
   }
 
-  /** The lane's next entry lacks rows. They may be on their way already. */
+  /**
+   * Blocks the lane until the rows for its next entry are read. A prefetch may already be reading
+   * them.
+   */
   private awaitRows(lane: Lane, rows: PendingRows): void {
     lane.waiting = true
     if (lane.early === 0) this.reader.want(rows, () => this.goOn(lane))
     this.foreseeGathered(lane)
   }
 
-  /** What has gathered was not looked at when it came: mostly nothing is missing. */
+  /** Deferred entries are not prefetched on arrival, because they rarely need any rows. */
   private foreseeGathered(lane: Lane): void {
     lane.foreseenIndex = Math.max(lane.foreseenIndex, lane.target.state.appliedIndex + 1)
     for (const { entries } of lane.handOuts) {

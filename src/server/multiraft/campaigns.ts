@@ -1,18 +1,21 @@
 /**
- * Lets only some replicas of a node campaign at a time (docs/decisions/0046). When a node dies,
- * thousands of shards may need a leader. If all campaigned at once, their votes would stand in line
- * for longer than a candidate waits. Each would begin again with a higher term, which makes the
- * votes under way worthless and the line no shorter.
+ * Limits how many replicas of a node campaign at the same time. When a node fails, thousands of
+ * shards may need a leader. If all campaigned at once, their vote messages would queue for longer
+ * than the election timeout. Each candidate would then restart with a higher term, which
+ * invalidates the votes in flight and keeps the queue full.
  *
- * So replicas take turns, in the order in which their timeouts ended. One whose campaign times out
- * goes to the end of the line. It stays a candidate there, and late votes still elect it. Replicas
- * that hear no quorum have a line of their own, and leave half of the places to the others.
+ * Replicas therefore campaign in the order in which they timed out. One whose campaign times out
+ * moves to the back of the queue; it remains a candidate, so late votes can still elect it.
+ * Replicas without a live quorum have a separate queue, and may use only half of the slots.
  *
- * Raft is safe however late a replica campaigns.
+ * Delaying a campaign never affects Raft's safety.
  */
 import type { RawNode } from '../../raft/index.ts'
 
-/** Their messages take a node some tens of milliseconds: far less than a candidate waits. */
+/**
+ * Maximum number of concurrent campaigns. A node handles their messages in tens of milliseconds,
+ * far below the election timeout.
+ */
 export const CAMPAIGNS_MAX = 512
 
 interface Campaigner {
@@ -21,7 +24,7 @@ interface Campaigner {
 
 export class Campaigns<Group extends Campaigner> {
   private readonly running = new Set<Group>()
-  /** Oldest first. */
+  /** The two queues, oldest first. */
   private readonly hopeful = new Set<Group>()
   private readonly hopeless = new Set<Group>()
   private readonly hearsQuorum: (group: Group) => boolean
@@ -30,7 +33,10 @@ export class Campaigns<Group extends Campaigner> {
     this.hearsQuorum = hearsQuorum
   }
 
-  /** Its election timeout is over. One that waits already keeps its place. */
+  /**
+   * Queues a group whose election timeout has elapsed. One that is already queued keeps its
+   * position.
+   */
   timedOut(group: Group): void {
     if (this.hopeful.has(group)) return
     this.running.delete(group)
@@ -44,7 +50,7 @@ export class Campaigns<Group extends Campaigner> {
     for (const groups of [this.running, this.hopeful, this.hopeless]) groups.delete(group)
   }
 
-  /** Those whose turn has come. The caller must let them campaign now. */
+  /** Returns the groups that get a slot. The caller must start their campaigns now. */
   admit(): Group[] {
     const { running } = this
     for (const group of running) if (!group.replica.node.isCampaigning) running.delete(group)
@@ -58,7 +64,7 @@ export class Campaigns<Group extends Campaigner> {
     for (const group of line) {
       if (this.running.size >= places) return
       line.delete(group)
-      // It may have voted, or heard of a leader, while it waited.
+      // While it was queued, it may have voted or learned of a leader.
       if (!group.replica.node.isTimedOut) continue
       this.running.add(group)
       yield group

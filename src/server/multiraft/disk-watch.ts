@@ -1,10 +1,9 @@
 /**
- * Whether the log's disk has stood still for long (docs/design/11-failures.md "Disk-stalled leader
- * keeps heartbeating"). A leader whose disk takes no write can replicate, and even commit through
- * its followers, but it never applies, so it never answers. While it sends heartbeats, no other
- * node can take over.
+ * Detects a stalled Raft log disk. A leader with a stalled disk can still replicate, and even
+ * commit through its followers, but it never applies and so never responds. Its heartbeats
+ * meanwhile prevent an election, so it must give up its leadership itself.
  *
- * Counted in ticks, so that a process that was stopped itself does not blame its disk.
+ * Time is counted in ticks, so that a pause of the process is not mistaken for a disk stall.
  */
 export class DiskWatch {
   private readonly stalledAfterTicks: number
@@ -25,14 +24,14 @@ export class DiskWatch {
     this.done++
   }
 
-  /** One tick has passed. */
+  /** Call once per tick. */
   tick(): void {
     const stands = this.begun > this.done && this.done === this.doneBefore
     this.ticks = stands ? this.ticks + 1 : 0
     this.doneBefore = this.done
   }
 
-  /** Writes wait, and none has come back for so long. */
+  /** Whether writes are pending and none has completed for `stalledAfterTicks`. */
   get isStalled(): boolean {
     return this.ticks >= this.stalledAfterTicks
   }

@@ -1,11 +1,14 @@
-/** A replica inside the driver, with what the driver's parts note about it. */
+/**
+ * The Raft driver's record of one group: the local replica, and the per-group state of the driver's
+ * components.
+ */
 import { LogWrites } from '../../raft/index.ts'
 import type { Entry, HardState, Message } from '../../raft/messages.ts'
 import type { ApplyTarget } from './apply-pump.ts'
 import { HibernationState, type HibernatingGroup } from './hibernation.ts'
 import type { Replica } from './raft-group.ts'
 
-/** Takes acknowledgements whose condition has come true. */
+/** Delivers responses once the write or apply that they depend on is complete. */
 export interface Delivery {
   deliver(group: DrivenGroup, responses: readonly Message[]): void
 }
@@ -13,14 +16,16 @@ export interface Delivery {
 export class DrivenGroup implements ApplyTarget, HibernatingGroup {
   replica: Replica
   readonly hibernation = new HibernationState()
-  /** True while the group waits to be looked at in a turn. */
+  /** True while the group is queued for the next turn. */
   touched = false
   removed = false
-  /** True while the group is among the changed ones. */
+  /** True while the group is in the list that `RaftDriver.takeChanged` returns. */
   changed = false
-  /** Log writes handed to the log and not yet durable. */
+  /** Number of log writes that are not yet durable. */
   writesInFlight = 0
-  /** While a snapshot is being installed: acknowledgements of what was written after it. */
+  /**
+   * Set while a snapshot is being installed: the responses to later log writes, which must wait.
+   */
   behindSnapshot: Message[] | undefined
   readonly logWrites: LogWrites
   private readonly delivery: Delivery
@@ -39,7 +44,7 @@ export class DrivenGroup implements ApplyTarget, HibernatingGroup {
     return !this.touched && this.writesInFlight === 0 && this.behindSnapshot === undefined
   }
 
-  /** These acknowledgements may leave now: to the replica itself, or to its peers. */
+  /** Delivers the responses to the local Raft core or to peers. */
   deliver(responses: readonly Message[]): void {
     this.delivery.deliver(this, responses)
   }

@@ -1,48 +1,47 @@
 /**
- * Writes the effects of applied entries to the engine, for all shards of a node
- * (docs/design/03-storage.md "Applying and durability"). The apply pump says which shards have
- * some.
+ * Write-back of applied entries: writes their effects to the storage engine, in batches shared by
+ * all shards of a node. The apply pump marks the shards that are dirty.
  *
- * Effects stay in each machine's memory for a while before they are sealed into an engine batch: a
- * row that changes again, or goes, meanwhile costs nothing, and what a shard repeats in each batch
- * (its row of meta and its marks) is shared by more. A batch takes the shards that are due, oldest
- * first, until it is large enough: small batches make every row dearer, and large ones would stop
- * the event loop while they are made. Shards that became dirty together are due together. So
- * batches that no caller waits for are spread over the steps of the delay: all at once would keep
- * requests waiting (docs/decisions/0018).
+ * Effects stay in each state machine's memory for a write delay before they are staged in a batch.
+ * A row that is overwritten or deleted meanwhile costs nothing, and the fixed cost of a shard per
+ * batch (its metadata row and low-water marks) is spread over more entries. A batch takes the
+ * shards that are due, oldest first, up to a size limit: small batches cost more per row, and large
+ * ones block the event loop while they are built. Shards that became dirty together are also due
+ * together, so batches that no caller waits for are paced over the steps of the delay; a burst
+ * would delay requests.
  *
- * Where more than one batch gathers, the oldest shards go before their time, so that each has one
- * turn in a delay (docs/decisions/0043, 0051).
+ * When more than one batch is pending, the oldest shards are written early, so that each is written
+ * once per delay.
  *
- * Invariants: a batch holds whole entries only, each shard's applied index with its effects, so the
- * engine always holds a consistent prefix per shard. An entry counts as durable only when the batch
- * that held it had been written *before* an engine flush was called that has since resolved.
+ * Invariants: a batch holds only whole entries, together with each shard's applied index, so the
+ * engine always holds a consistent prefix of each shard's log. An entry counts as durable only if
+ * its batch was written *before* the start of an engine flush that has since completed.
  */
 import type { Scheduler, Timer } from '../../base/clock.ts'
 import type { Engine } from '../../storage/engine.ts'
 import { WriteBatch } from '../../storage/write-batch.ts'
 import type { ReplicatedState } from './replicated-state.ts'
 
-/** A shard whose effects go into the batches. */
+/** A replica whose effects are written in the batches. */
 export interface BatchTarget {
   readonly state: ReplicatedState
-  /** The engine holds everything up to this index, and it survives a power loss. */
+  /** Called when everything up to this index is in the engine and would survive a power loss. */
   durablyApplied(index: number): void
 }
 
-/** What the engine has of one shard, and what it lacks. */
+/** The engine write state of one shard. */
 export class BatchLane<Target extends BatchTarget = BatchTarget> {
   readonly target: Target
   removed = false
-  /** True while a snapshot takes the place of the state. */
+  /** True while a snapshot is replacing the state. */
   held = false
-  /** True while it has effects that no batch holds yet. */
+  /** True while the shard has effects that are not staged in a batch. */
   dirty = false
   /** The step in which it became dirty. */
   dirtySince = 0
-  /** Rises with every lane that becomes dirty. */
+  /** Sequence number that orders the lanes by when they became dirty. */
   dirtyOrder = 0
-  /** Bytes of the effects that no batch holds yet, or of their entries if those are more. */
+  /** Size of the effects that are not staged yet, or of their log entries if those are larger. */
   unsealedBytes = 0
   /** Applied index as of the last batch that the engine holds. */
   writtenIndex: number
@@ -59,40 +58,39 @@ export class BatchLane<Target extends BatchTarget = BatchTarget> {
 
 export interface BatchOptions {
   readonly scheduler: Scheduler
-  /**
-   * Effects of a shard gather for so long before they are written, unless a caller waits or much
-   * has gathered.
-   */
+  /** How long a shard's effects accumulate, unless a caller waits or a size limit is reached. */
   readonly writeDelayMs: number
-  /** This much applied is written without waiting. */
+  /** Pending bytes at which a batch is written without delay. */
   readonly writeBytes: number
   /**
-   * Apply pauses while this many bytes have been applied and are not yet in a batch
-   * being written.
+   * Backpressure: apply pauses while a write is in flight and more than this many bytes are
+   * pending.
    */
   readonly maxUnsealedBytes: number
   /** Bytes written to the engine after which a durable checkpoint is made. */
   readonly checkpointBytes: number
-  /** Called at the end of each batch: what else it has to hold. */
+  /** Called last for each batch, to add node-level rows. */
   readonly completeBatch?: (batch: WriteBatch) => void
-  /** The environment failed; the node must stop. */
+  /** Reports an engine failure; the node must stop. */
   readonly fatal: (error: unknown) => void
 }
 
 interface EngineBatchesOptions extends BatchOptions {
-  /** Of all shards that are here. */
+  /** The lanes of all local shards. */
   readonly lanes: ReadonlyMap<unknown, BatchLane>
-  /** The engine has taken a batch: a pause of apply may end. */
+  /** Called after each engine write, which may end the backpressure on apply. */
   readonly written: () => void
 }
 
-/** Steps of the write delay: in each, what became dirty one delay before is written. */
+/** Number of steps in the write delay. Each step writes what became dirty one delay earlier. */
 const STEPS = 32
-/** A batch with so many rows takes no further shard: the event loop stands while it is made. */
+/** Rows after which a batch takes no more shards: building it blocks the event loop. */
 const BATCH_ROWS = 500
-/** A shard with so many rows is due. Its rows cannot be divided among batches. */
+/**
+ * Pending rows at which a shard is due at once, because its rows cannot be split across batches.
+ */
 const SHARD_ROWS = 4000
-/** Both bounds in bytes. A batch is in memory three times while it is written. */
+/** The same two limits in bytes. While a batch is written, it is in memory three times. */
 const BATCH_BYTES = 2 * 2 ** 20
 
 function isFull({ target, unsealedBytes }: BatchLane): boolean {
@@ -102,7 +100,7 @@ function isFull({ target, unsealedBytes }: BatchLane): boolean {
 /** Waits for the lanes that had become dirty up to `dirtyOrder`, and for the write in flight. */
 interface Waiter {
   readonly dirtyOrder: number
-  /** Batches shall follow each other without a pause. */
+  /** Whether batches are written back to back until this waiter is done. */
   readonly inHaste: boolean
   readonly done: () => void
 }
@@ -116,9 +114,9 @@ export class EngineBatches {
   private writing = false
   private step = 0
   private lastDirtyOrder = 0
-  /** Some lane is due before its time. */
+  /** Whether some lane has reached a size limit, and so is due early. */
   private someFull = false
-  /** So many lanes should have had their turn by now, and have not. */
+  /** Pacing credit: the number of lanes that should have been written by now. May be fractional. */
   private owed = 0
   /** Runs while some lane is dirty. */
   private stepTimer: Timer | undefined
@@ -133,12 +131,12 @@ export class EngineBatches {
     this.options = options
   }
 
-  /** Whether apply must pause until the engine has taken the batch that is being written. */
+  /** Whether apply must pause until the write in flight completes. */
   get isBehind(): boolean {
     return this.writing && this.unsealedBytes > this.options.maxUnsealedBytes
   }
 
-  /** An entry of so many bytes was applied. */
+  /** Records that an entry of `bytes` bytes was applied. */
   applied(lane: BatchLane, bytes: number): void {
     this.markDirty(lane)
     const more = Math.max(bytes, lane.target.state.unsealedBytes - lane.unsealedBytes)
@@ -147,7 +145,7 @@ export class EngineBatches {
     if (isFull(lane)) this.someFull = true
   }
 
-  /** The lane's state has something for the engine. */
+  /** Records that the lane's state machine has effects to write. */
   markDirty(lane: BatchLane): void {
     if (lane.dirty) return
     lane.dirty = true
@@ -157,7 +155,7 @@ export class EngineBatches {
     this.startStep()
   }
 
-  /** The lane's state is another one now; the engine holds all of it. */
+  /** Call when the lane's state has been replaced, and the engine holds all of the new state. */
   replaced(lane: BatchLane): void {
     this.markClean(lane)
     this.dirtyLanes = this.dirtyLanes.filter((other) => other !== lane)
@@ -171,8 +169,8 @@ export class EngineBatches {
   }
 
   /**
-   * No timer runs any more: what is dirty is written now. Resolves when the engine may be closed: a
-   * checkpoint under way still needs it.
+   * Stops the timer and writes the pending effects. Resolves when the engine may be closed, which
+   * is after any checkpoint in progress.
    */
   async close(): Promise<void> {
     this.closed = true
@@ -187,7 +185,7 @@ export class EngineBatches {
     return this.writtenUpToNow(true)
   }
 
-  /** Makes everything applied so far durable in the engine, at the pace of its writes. */
+  /** Makes everything applied so far durable in the engine, without speeding up its writes. */
   checkpoint(): Promise<void> {
     this.checkpointing ??= this.makeCheckpoint().finally(() => {
       this.checkpointing = undefined
@@ -220,22 +218,24 @@ export class EngineBatches {
     })
   }
 
-  /** Where more than one batch has gathered, each step is the turn of its share of the lanes. */
+  /**
+   * When more than one batch is pending, each step earns credit for an equal share of the lanes.
+   */
   private owe(): void {
-    // A slow write is not followed by a rush.
+    // No credit accrues during a write, so that a slow write is not followed by a burst.
     if (this.writing) return
     let rows = 0
     for (const { target } of this.dirtyLanes) rows += target.state.unsealedRows
     this.owed = rows > BATCH_ROWS ? this.owed + this.dirtyLanes.length / STEPS : 0
   }
 
-  /** A caller waits for the engine, much has gathered, or no timer will come. */
+  /** Whether a caller is waiting, the timer is stopped, or too many bytes are pending. */
   private get isUrgent(): boolean {
     const isAwaited = this.waiters.some(({ inHaste }) => inHaste)
     return isAwaited || this.closed || this.unsealedBytes >= this.options.writeBytes
   }
 
-  /** Takes as many of the lanes that are due as make a batch. */
+  /** Takes lanes that are due until the batch is full. */
   private takeDueLanes(): BatchLane[] {
     const { isUrgent } = this
     const dueSince = this.step - STEPS
@@ -262,7 +262,9 @@ export class EngineBatches {
     return taken
   }
 
-  /** Writes the next batch, if anything is due, unless one is in flight: its end looks again. */
+  /**
+   * Writes the next batch if any lane is due. With a write in flight, its completion checks again.
+   */
   private write(): void {
     if (this.writing) return
     const lanes = this.takeDueLanes()
@@ -271,9 +273,9 @@ export class EngineBatches {
     const sequence = ++this.sequence
     for (const lane of lanes) {
       this.markClean(lane)
-      // What a snapshot replaces must not be written any more: its rows, `meta` among them, would
-      // come over the new ones. Only what it owes to a shard that was split off is: the snapshot
-      // waits for that (`caughtUp`).
+      // A state that a snapshot is replacing must not be written: its rows, including `meta`, would
+      // overwrite the new ones. The exception is a state with rows for the right-hand shard of a
+      // split; the snapshot waits for that write (`caughtUp`).
       if (lane.removed || (lane.held && lane.target.state.owesRows !== true)) continue
       lane.target.state.seal(sequence, batch)
       lane.writingIndex = lane.target.state.sealedIndex
@@ -304,7 +306,7 @@ export class EngineBatches {
 
   private async makeCheckpoint(): Promise<void> {
     for (const lane of this.options.lanes.values()) {
-      // Most shards sleep most of the time.
+      // Most shards are hibernating, and have applied nothing since the last checkpoint.
       if (lane.durableIndex === lane.target.state.appliedIndex) continue
       lane.target.state.beforeCheckpoint()
       this.markDirty(lane)
@@ -319,7 +321,8 @@ export class EngineBatches {
     for (const { lane, index } of written) {
       if (lane.removed) continue
       lane.durableIndex = index
-      // Also where nothing is new: followers may have caught up with what was kept for them.
+      // Also if the index is unchanged: followers may have caught up, so that more log can be
+      // truncated.
       lane.target.durablyApplied(index)
     }
   }

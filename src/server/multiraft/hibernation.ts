@@ -10,7 +10,7 @@
  *
  * **Waking.** Any request or message for a shard wakes its local replica. The leader's next
  * heartbeat wakes the followers; a follower that wakes first notifies the leader. The failure and
- * the return of a node also wake groups (absences.ts).
+ * the return of a node also wake groups (peer-failure-handler.ts).
  *
  * The placement group never hibernates: its leader serves the whole cluster and must notice by
  * itself when it is deposed. While its log does not grow, it only lowers its heartbeat rate.

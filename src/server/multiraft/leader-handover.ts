@@ -1,27 +1,23 @@
 /**
- * Hands leaderships to other nodes when this node should not lead: its clock is wrong, its disk is
- * full or takes no writes, or it is about to stop. The placement group is treated like any other
- * shard.
+ * Leader eviction: transfers this node's leaderships to other nodes, including that of the
+ * placement group. node/leader-fitness.ts decides when.
  *
- * An heir is a voter that follows the log, and whose node lives and may lead. Of several heirs the
- * one with the longest log takes over. Where they are equal, it is the one whose node was given the
- * fewest shards.
+ * A transferee is a voter that is replicating normally, on a live and healthy node. The one with
+ * the longest log is chosen; on a tie, the one whose node has been assigned the fewest transfers in
+ * this pass.
  */
 import type { NodeId } from '../../base/ids.ts'
 import { NONE, type ProgressView } from '../../raft/index.ts'
 import type { RaftDriver } from './raft-driver.ts'
 import type { Replica } from './raft-group.ts'
 
-/**
- * The most transfers that are under way at a time. Those that begin together share their log
- * writes.
- */
+/** Maximum number of transfers in flight. Transfers that start together share their log writes. */
 const UNDER_WAY_MAX = 256
 
 export interface LeaderHandoverOptions {
   readonly driver: Pick<RaftDriver, 'replicas' | 'touch'>
   readonly self: NodeId
-  /** Whether the node lives and could lead. */
+  /** Whether the node is live and healthy enough to lead. */
   readonly mayLead: (node: NodeId) => boolean
 }
 
@@ -32,7 +28,7 @@ export class LeaderHandover {
     this.options = options
   }
 
-  /** Begins transfers. Returns how many shards are led here that another node could lead. */
+  /** Starts transfers. Returns how many local leaders have a possible transferee. */
   giveAway(): number {
     let left = 0
     let underWay = 0
@@ -61,7 +57,7 @@ export class LeaderHandover {
     return left
   }
 
-  /** A node should not lead any more: transfers to it are aborted. */
+  /** Aborts the transfers to nodes that may no longer lead. */
   takeBack(): void {
     for (const replica of this.options.driver.replicas()) {
       const { leadTransferee } = replica.node

@@ -1,10 +1,10 @@
 /**
- * At start: whether the Raft log still has what the engine's rows were made from.
+ * Startup checks that the Raft log and the storage engine are consistent with each other.
  *
- * A log that lost its end looks like one whose last write was torn. So each engine batch notes how
- * many frames of the log were durable by then. A log with fewer frames has lost entries or votes
- * that were promised, and the node must not start on it. The other way round, rows may be missing
- * that the log does not repeat any more.
+ * A log that has lost its tail looks the same as one whose last write was torn. Each engine batch
+ * therefore records how many log frames were durable at that time. A log with fewer frames has lost
+ * acknowledged entries or votes, and the node must not start on it. Conversely, the engine may have
+ * lost rows that the truncated log can no longer replay.
  */
 import { ByteReader, ByteWriter, MalformedBytes } from '../../base/bytes.ts'
 import type { FatalError } from '../../base/errors.ts'
@@ -18,25 +18,25 @@ import type { WriteBatch } from '../../storage/write-batch.ts'
 
 const FORMAT = 1
 
-/** Notes what of the log is durable when this batch is made. */
+/** Adds the number of durable log frames to the batch. */
 export function putLogMark(batch: WriteBatch, raftLog: Pick<RaftLog, 'durableFrames'>): void {
   const writer = new ByteWriter(16)
   batch.put(LOG_MARK_KEY, writer.u8(FORMAT).varint(raftLog.durableFrames).finish())
 }
 
-/** @throws FatalError `log-corrupt` when frames are missing that the engine's rows came after */
+/** @throws FatalError `log-corrupt` if the log has fewer frames than the engine has recorded */
 export async function checkLogEnd(engine: Engine, raftLog: RaftLog): Promise<void> {
   const row = await engine.get(LOG_MARK_KEY)
   if (row === undefined) return
   const noted = readFrames(row)
   const { durableFrames } = raftLog
   if (durableFrames >= noted) return
-  throw raftLog.damaged(`it ends with frame ${durableFrames}, and frame ${noted} was durable once`)
+  throw raftLog.damaged(`it ends at frame ${durableFrames}, but frame ${noted} had been durable`)
 }
 
 /**
- * Whether a shard's log goes on from the state that the engine has of it, which stands for
- * everything up to `applied`.
+ * Checks that a shard's log continues from its state in the engine, which covers the entries up to
+ * `applied`.
  * @throws FatalError `log-corrupt` or, when rows are missing, `data-directory-unusable`
  */
 export function checkShardLog(raftLog: RaftLog, shard: ShardId, applied: LogPosition): void {
@@ -47,7 +47,7 @@ export function checkShardLog(raftLog: RaftLog, shard: ShardId, applied: LogPosi
   if (first > index + 1) {
     throw rowsMissing(
       raftLog.directory,
-      `the rows of shard ${shard} end at entry ${index}, and its log begins with entry ${first}`,
+      `the rows of shard ${shard} end at entry ${index}, but its log starts at entry ${first}`,
     )
   }
   if (last < index) {
@@ -58,34 +58,32 @@ export function checkShardLog(raftLog: RaftLog, shard: ShardId, applied: LogPosi
   const term = log.term(index)
   if (term !== applied.term) {
     throw raftLog.damaged(
-      `entry ${index} of shard ${shard} is of term ${term}, and the one that was applied of term ${applied.term}`,
+      `entry ${index} of shard ${shard} has term ${term}, but the applied entry had term ${applied.term}`,
     )
   }
   const own = log.hardState().term
   const lastTerm = log.term(last)
   if (typeof lastTerm === 'number' && own < lastTerm) {
     throw raftLog.damaged(
-      `the hard state of shard ${shard} is of term ${own}, and its last entry of term ${lastTerm}`,
+      `the hard state of shard ${shard} has term ${own}, but its last entry has term ${lastTerm}`,
     )
   }
 }
 
-/** The engine has a state of this shard that only a log can have made. */
+/** The error for a shard that has applied entries in the engine, but no log. */
 export function logOfShardMissing(raftLog: RaftLog, shard: ShardId, index: number): FatalError {
-  return raftLog.damaged(
-    `the log of shard ${shard} is not there, and its entry ${index} was applied`,
-  )
+  return raftLog.damaged(`the log of shard ${shard} is missing, but its entry ${index} was applied`)
 }
 
-/** The log begins behind a state that is not there. */
+/** The error for a shard that has a log, but not the state that the log starts from. */
 export function rowsOfShardMissing(raftLog: RaftLog, shard: ShardId): FatalError {
-  return rowsMissing(raftLog.directory, `shard ${shard} has a log, and no state in the engine`)
+  return rowsMissing(raftLog.directory, `shard ${shard} has a log, but no state in the engine`)
 }
 
 function readFrames(row: Uint8Array): number {
   const reader = new ByteReader(row)
   const format = reader.u8()
-  if (format !== FORMAT) throw new MalformedBytes(`log mark of format ${format}`)
+  if (format !== FORMAT) throw new MalformedBytes(`unknown log mark format ${format}`)
   const frames = reader.varint()
   reader.expectEnd()
   return frames

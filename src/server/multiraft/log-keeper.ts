@@ -1,18 +1,18 @@
 /**
- * Decides how much of each shard's log is kept (docs/design/02-raft.md "Log lifecycle"): nothing
- * behind what is durably applied is needed by this node itself; a leader keeps what its followers
- * still lack, a follower some entries in case it leads next. When the node's log is over its
- * budget, the shards that keep the most give it up, a few at a time. Followers that still lacked it
- * get a snapshot.
+ * Raft log truncation. The local replica needs no entry at or below its durably applied index. Even
+ * so, a leader retains the entries that its followers still lack, and a follower retains a fixed
+ * number in case it becomes leader. When the node's shared log exceeds its size budget, the shards
+ * that retain the most are truncated to their applied index, a few at a time. Their lagging
+ * followers then need a snapshot.
  */
 import type { ShardId } from '../../base/ids.ts'
 import type { RawNode } from '../../raft/index.ts'
 import type { RaftLog } from '../../storage/raft-log.ts'
 import type { ShardLog } from '../../storage/shard-log.ts'
 
-/** Entries that a follower keeps behind its durably applied index. */
+/** Number of entries that a follower retains below its durably applied index. */
 const FOLLOWER_KEEPS = 4096
-/** Shards that give up what they spare, at one look. */
+/** Maximum number of shards truncated per call of `enforceBudget`. */
 const GIVEN_UP_PER_LOOK = 8
 
 interface Kept {
@@ -28,7 +28,7 @@ interface Sparing {
 
 export class LogKeeper {
   private readonly raftLog: RaftLog
-  /** Shards that keep more than they need. */
+  /** Shards that retain entries for other replicas. */
   private readonly sparing = new Map<ShardId, Sparing>()
 
   constructor(raftLog: RaftLog) {
@@ -42,7 +42,10 @@ export class LogKeeper {
     if (upTo > 0) this.raftLog.compact(shard, upTo)
   }
 
-  /** Once a second. What pins the oldest file goes first: before it is free, nothing else is. */
+  /**
+   * Call once a second. Shards that pin the oldest log file come first, because files are deleted
+   * in order.
+   */
   enforceBudget(): void {
     const { raftLog, sparing } = this
     if (raftLog.bytesOverBudget === 0 || sparing.size === 0) return
@@ -53,7 +56,7 @@ export class LogKeeper {
     for (const { shard } of laggards.slice(0, GIVEN_UP_PER_LOOK)) {
       const { log, index } = sparing.get(shard)!
       sparing.delete(shard)
-      // Not where another replica has come in that one's place.
+      // Skip the shard if its replica has been replaced since.
       if (raftLog.findShard(shard) === log) raftLog.compact(shard, index)
     }
   }

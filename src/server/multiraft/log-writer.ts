@@ -1,12 +1,12 @@
 /**
- * Writes what the Raft cores of a node want to store, and keeps the rule that nothing leaves before
- * what it promises is durable (docs/design/02-raft.md "Multi-Raft").
+ * Persists the entries and hard state of all Raft cores of a node with group commit: the log writes
+ * of one event loop turn become **one** durable write.
  *
- * The log writes of all groups in one turn go out as **one** durable write. What promises something
- * (votes, requests for them, append acknowledgements) comes from the core as `responses` of a
- * storage message. They wait here until the write behind them is durable, and leave in the order of
- * the writes. A write with the mark of a snapshot is followed by its installation
- * (snapshot-installs.ts).
+ * It also enforces Raft's rule that a message is sent only after the state that it depends on is
+ * durable. The core attaches such messages (votes, vote requests, append acknowledgments) as
+ * `responses` to a storage message. They wait here until their write is durable, and are delivered
+ * in write order. A write that contains a snapshot mark is followed by the snapshot's installation
+ * (snapshot-installer.ts).
  */
 import type { Clock } from '../../base/clock.ts'
 import type { Segment, ShardId } from '../../base/ids.ts'
@@ -21,18 +21,18 @@ import { WriteTimes } from './write-times.ts'
 export interface LogWriterOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly raftLog: RaftLog
-  /** Where the rows of a snapshot that the core has accepted are. */
+  /** The engine segment that holds the rows of a snapshot that the Raft core has accepted. */
   readonly snapshotSegment: (shard: ShardId, snapshot: Snapshot) => Segment
   readonly fatal: (error: unknown) => void
 }
 
-/** Messages that must not leave (or be stepped) before a log write is durable. */
+/** Responses that must not be sent, or stepped locally, before a log write is durable. */
 interface Promised {
   readonly group: DrivenGroup
   readonly responses: readonly Message[]
-  /** Whether a write of this group stands behind them, or only earlier ones do. */
+  /** Whether they belong to a write of their own, or only wait for the group's earlier writes. */
   readonly write: boolean
-  /** Its mark is in that write: it becomes the replica's state before the responses leave. */
+  /** A snapshot whose mark is in that write. It is installed before the responses are delivered. */
   readonly snapshot: Snapshot | undefined
 }
 
@@ -63,7 +63,7 @@ export class LogWriter {
     return this.lastWrite
   }
 
-  /** Storage work of one core: written with everything else of this turn. */
+  /** Adds a Raft core's storage message to this turn's write. */
   append(group: DrivenGroup, message: Message): void {
     const { shard, state } = group.replica
     const { entries, snapshot, responses } = message
@@ -85,7 +85,7 @@ export class LogWriter {
     if (!state.mayLag) this.pump.foresee(group, entries)
   }
 
-  /** The turn ends: writes all that was appended in it. */
+  /** Writes everything appended in this turn. Call at the end of the turn. */
   flush(): void {
     if (this.items.length === 0) return
     const { items, promised } = this
@@ -106,7 +106,7 @@ export class LogWriter {
     }, this.options.fatal)
   }
 
-  /** Responses that depend on earlier writes only. */
+  /** Delivers responses that have no write of their own, after the group's earlier writes. */
   private afterWrites(group: DrivenGroup, responses: readonly Message[]): void {
     if (responses.length === 0) return
     if (group.writesInFlight === 0) this.installs.deliverInOrder(group, responses)

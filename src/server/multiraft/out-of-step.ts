@@ -1,13 +1,14 @@
 /**
- * Replicas apply the same bytes, so they would flush and compact their engines at the same moment.
- * A majority hides one slow disk, but not three. So each node has an interval of its own.
+ * Deterministic per-node jitter for the checkpoint size. Replicas apply the same bytes, so they
+ * would all flush and compact their engines at the same moment. A quorum hides one slow disk but
+ * not three, so each node uses a slightly different interval.
  */
 
-/** Multiples of the golden ratio leave no two neighbours close to each other. */
+/** Multiples of the golden ratio keep consecutive node ids far apart. */
 const GOLDEN = (Math.sqrt(5) - 1) / 2
 const SPREAD = 0.4
 
-/** Within a fifth of `interval`, and always the same for one node. */
+/** Returns a value within 20% of `interval`, always the same for a given node. */
 export function outOfStep(interval: number, node: number): number {
   return Math.round(interval * (1 + SPREAD * (((node * GOLDEN) % 1) - 0.5)))
 }

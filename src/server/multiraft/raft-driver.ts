@@ -1,15 +1,14 @@
 /**
- * Drives all Raft groups of a node (docs/design/01-architecture.md "How a write flows";
- * docs/design/02-raft.md "Multi-Raft").
+ * The multi-Raft driver: runs the Ready loop for all Raft groups of a node.
  *
- * Everything that happens in one turn of the event loop is handled together at its end: open
- * batches are proposed, the cores of all groups that were touched are drained, all their log writes
- * go out as **one** durable write, all messages to a peer as one frame. A leader's appends leave in
- * parallel with its own disk write; what promises something leaves only when the write behind it is
- * durable (log-writer.ts).
+ * The work of one event loop turn is batched at its end. Open command batches are proposed, the
+ * Raft cores of all touched groups are drained, their log writes become **one** durable write, and
+ * all messages to a peer become one frame. A leader sends appends in parallel with its own disk
+ * write. Votes and acknowledgments are sent only once the write that they depend on is durable
+ * (log-writer.ts).
  *
- * Heartbeats of all groups travel together, and groups that have nothing to do sleep
- * (multiraft/raft-heartbeats.ts): they cost nothing. Committed entries go to the apply pump (apply-pump.ts).
+ * Heartbeats are coalesced (raft-heartbeats.ts), idle groups hibernate (hibernation.ts), and
+ * committed entries go to the apply loop (apply-pump.ts).
  */
 import { assert } from '../../base/assert.ts'
 import { FatalError } from '../../base/errors.ts'
@@ -47,17 +46,20 @@ export interface RaftDriverOptions extends LogWriterOptions, SnapshotInstallsOpt
   readonly maxUnsealedBytes: number
   readonly engineWriteDelayMs: number
   readonly checkpointBytes: number
-  /** A message for a replica that is not here (yet). */
+  /** Called with a message for a replica that this node does not have, or not yet. */
   readonly unknownReplica: (from: NodeId, envelope: RaftEnvelope) => void
-  /** A snapshot is offered; the owner brings in its rows and then calls `step`. */
+  /** Called when a leader offers a snapshot. The owner fetches its rows, then calls `step`. */
   readonly snapshotOffered: (from: NodeId, replica: Replica, message: Message) => void
-  /** A snapshot was offered to a follower: the owner must report what became of it. */
+  /**
+   * Called when a local leader offers a snapshot. The owner must report the outcome to its Raft
+   * core.
+   */
   readonly snapshotSent: (replica: Replica, to: ReplicaId) => void
 }
 
-/** A disk that has taken no write for so many election timeouts is no leader's. */
+/** Election timeouts without a completed log write after which the disk counts as stalled. */
 const STALLED_ELECTIONS = 4
-/** Rounds of one turn, at most. */
+/** Maximum number of drain-and-apply rounds per turn. */
 const ROUNDS_MAX = 4
 
 export class RaftDriver implements Delivery {
@@ -68,7 +70,7 @@ export class RaftDriver implements Delivery {
   private readonly disk: DiskWatch
   private readonly installs: SnapshotInstalls
   private readonly log: LogWriter
-  /** Key-value shards elect nobody here. */
+  /** Whether the local replicas of key-value shards stay out of elections. */
   private isPassive = false
   private readonly options: RaftDriverOptions
   private readonly groups = new Map<ShardId, DrivenGroup>()
@@ -76,7 +78,7 @@ export class RaftDriver implements Delivery {
   private changed: DrivenGroup[] = []
   private turnScheduled = false
   private inTurn = false
-  /** Something was touched during a turn, or what waited may go on. */
+  /** Whether more work has arrived since the current round started. */
   private again = false
   private stopped = false
 
@@ -115,14 +117,17 @@ export class RaftDriver implements Delivery {
     peerHeartbeats.attach(this.heartbeats)
   }
 
-  /** Replicas that are not asleep. */
+  /** Number of replicas that are not hibernating. */
   get awakeCount(): number {
     return this.hibernation.awake.size
   }
 
   add(replica: Replica): void {
-    assert(!this.groups.has(replica.shard), () => `shard ${replica.shard} is here already`)
-    // Time before it came is no silence of its leader.
+    assert(
+      !this.groups.has(replica.shard),
+      () => `shard ${replica.shard} already has a replica in the driver`,
+    )
+    // Ticks that were due before the replica was added must not count toward its election timeout.
     this.options.ticker.catchUp()
     const { hardState } = this.options.raftLog.shard(replica.shard).initialState()
     const group = new DrivenGroup(replica, this, hardState)
@@ -135,15 +140,15 @@ export class RaftDriver implements Delivery {
   }
 
   /**
-   * A message that its owner held back until now: a snapshot whose rows have arrived, or what came
-   * before its replica did.
+   * Steps a message that the owner had deferred: a snapshot whose rows have now arrived, or a
+   * message that arrived before its replica existed.
    */
   step(shard: ShardId, message: Message): void {
     const group = this.groups.get(shard)
     if (group === undefined || this.stopped) return
     this.options.ticker.catchUp()
     const { replica } = group
-    // A leader names only what this replica has acknowledged.
+    // A leader never sends a commit index beyond what this replica has acknowledged.
     if (message.type === 'MsgHeartbeat' && message.commit > replica.node.lastIndex) {
       this.options.fatal(outdated(replica))
       return
@@ -172,15 +177,15 @@ export class RaftDriver implements Delivery {
     for (const group of this.groups.values()) yield group.replica
   }
 
-  /** The shard's state machine has something for its next engine batch. Wakes no replica. */
+  /** Schedules an engine write for the shard's state machine, without waking its replica. */
   unsealed(shard: ShardId): void {
     const group = this.groups.get(shard)
     if (group !== undefined) this.pump.unsealed(group)
   }
 
   /**
-   * Something happened to this shard's core or open batch: look at it at the end of the turn. Wakes
-   * it if it sleeps.
+   * Queues the shard for the end of this turn, because its Raft core or open batch has changed.
+   * Wakes it if it is hibernating.
    */
   touch(shard: ShardId): void {
     const group = this.groups.get(shard)
@@ -191,8 +196,8 @@ export class RaftDriver implements Delivery {
   }
 
   /**
-   * The replicas that had something to do since the last call; whatever can be seen of the others
-   * is as it was.
+   * The replicas that were active since the last call. The visible state of the others is
+   * unchanged.
    */
   takeChanged(): Replica[] {
     const groups = this.changed
@@ -201,7 +206,7 @@ export class RaftDriver implements Delivery {
     return groups.filter(({ removed }) => !removed).map(({ replica }) => replica)
   }
 
-  /** How many times its usual time a log write takes now. Call once a second. */
+  /** The ratio of the current log write latency to its baseline. Call once a second. */
   takeSlowness(): number {
     return this.log.times.takeSlowness()
   }
@@ -219,18 +224,18 @@ export class RaftDriver implements Delivery {
     peerHeartbeats.setLocalHealth(flags)
   }
 
-  /** Replicas of key-value shards take no part in elections, or do again. */
+  /** Withdraws the replicas of key-value shards from elections, or lets them take part again. */
   setPassive(isPassive: boolean): void {
     this.isPassive = isPassive
     for (const { replica } of this.groups.values()) {
       this.withdraw(replica, isPassive)
-      // One that sleeps may have no leader now.
+      // A hibernating replica may have lost its leader meanwhile.
       this.touch(replica.shard)
     }
   }
 
   private withdraw({ shard, node }: Replica, isPassive: boolean): void {
-    // Placement says what is current: it must find a leader by itself.
+    // The placement group is the source of the current map, so it must always be able to elect.
     if (shard !== PLACEMENT_SHARD) node.setPassive(isPassive)
   }
 
@@ -249,13 +254,14 @@ export class RaftDriver implements Delivery {
         message.type === 'MsgTimeoutNow' &&
         (this.disk.isStalled || localHealth.stopping)
       ) {
-        // It could be elected, but not serve, or not for long.
+        // Ignore the leadership transfer: this node could win, but could not serve, or not for
+        // long.
       } else if (message.type === 'MsgSnap') {
         this.options.snapshotOffered(from, group.replica, message)
       } else {
         group.replica.heardFrom(message.from, from)
         this.hibernation.noteActivity(group, message.from)
-        // Errors are messages out of place (an unknown peer's answer): a lossy network makes those.
+        // Errors are ignored: they mean stray messages, such as a response from an unknown peer.
         group.replica.node.step(message, now)
         this.stepped(group)
       }
@@ -269,18 +275,18 @@ export class RaftDriver implements Delivery {
     this.groupTicker.tick(this.options.clock.monotonicMs(), failed)
   }
 
-  /** No turn runs after this; what is in flight in the log still completes. */
+  /** Stops running turns, and waits for the log and engine writes in flight. */
   async stop(): Promise<void> {
     this.stopped = true
     for (const group of this.groups.values()) group.replica.close()
     await this.log.written
     await this.pump.caughtUp()
-    // They need the engine to the end, or what they had marked is done again at the next start.
+    // Installations need the engine until they finish; otherwise the next start must redo them.
     await this.installs.finished()
     await this.pump.close()
   }
 
-  /** Acknowledgements whose condition has come true: to this replica itself, or to its peers. */
+  /** Delivers responses whose write or apply is complete, to the local Raft core or to peers. */
   deliver(group: DrivenGroup, responses: readonly Message[]): void {
     if (group.removed || this.stopped) return
     const now = this.options.clock.monotonicMs()
@@ -293,13 +299,13 @@ export class RaftDriver implements Delivery {
 
   private unknownReplica(from: NodeId, envelope: RaftEnvelope): void {
     this.options.unknownReplica(from, envelope)
-    // The entry that splits it off from another shard may be among those that wait to be applied.
+    // The split that creates this replica may be among the deferred entries.
     this.pump.hurry()
   }
 
   /**
-   * The core has taken a message. Half of them (a second acknowledgement, a follower's own) leave
-   * nothing to do.
+   * Call after `step`. Half of all messages, such as acknowledgments beyond the quorum, produce no
+   * Ready.
    */
   private stepped(group: DrivenGroup): void {
     if (group.replica.node.hasReady()) this.touchGroup(group)
@@ -333,8 +339,8 @@ export class RaftDriver implements Delivery {
 
   private turn(): void {
     this.inTurn = true
-    // Applying can touch groups again (acknowledged applies, commands that waited): bounded rounds
-    // keep the loop fair.
+    // Apply can touch groups again, by its acknowledgments or by unblocking commands. The number of
+    // rounds is limited so that other events are not starved.
     for (let round = 0; round < ROUNDS_MAX && (round === 0 || this.again); round++) {
       this.again = false
       const groups = this.touched
@@ -356,7 +362,7 @@ export class RaftDriver implements Delivery {
     while (replica.node.hasReady()) {
       const ready = replica.node.ready()
       if (ready.softState !== undefined || ready.hardState !== undefined) replica.roleChanged()
-      // A new leader applies everything that has gathered before it serves.
+      // A new leader must apply its deferred entries before it can serve.
       if (ready.softState !== undefined) this.pump.hurry()
       for (const message of ready.messages) {
         if (message.to === APPEND_THREAD) this.log.append(group, message)
@@ -384,6 +390,6 @@ export class RaftDriver implements Delivery {
 function outdated({ shard, node }: Replica): FatalError {
   return new FatalError(
     'data-directory-copied',
-    `this data directory is an older copy, or its disk has lost writes: the log of shard ${shard} ends with entry ${node.lastIndex}, and this node has acknowledged later ones`,
+    `this data directory is an older copy, or its disk has lost writes: the log of shard ${shard} ends at entry ${node.lastIndex}, but this node has acknowledged later entries`,
   )
 }

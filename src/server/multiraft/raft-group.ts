@@ -1,54 +1,55 @@
 /**
- * One replica on this node: a Raft core and the state machine behind it. The driver calls it; it
- * knows nothing of sockets, files and timers.
+ * The interface between the Raft driver and a local replica, which is a Raft core plus its state
+ * machine. The driver performs all I/O; a replica uses no sockets, files or timers.
  */
 import type { NodeId, ReplicaId, ShardId } from '../../base/ids.ts'
 import type { RawNode, ReadState } from '../../raft/index.ts'
 import type { Entry } from '../../raft/messages.ts'
 import type { ReplicatedState } from './replicated-state.ts'
 
-/**
- * What makes one kind of replica (key-value shard, placement) different from another, to the
- * driver.
- */
+/** Implemented by the replicas of key-value shards and of the placement group. */
 export interface Replica {
   readonly shard: ShardId
   readonly replica: ReplicaId
   readonly node: RawNode
   readonly state: ReplicatedState
-  /** Where a member of the group lives; undefined = unknown (yet). */
+  /** The node that hosts a member of the group; undefined if it is not known. */
   nodeOf(replica: ReplicaId): NodeId | undefined
   /**
-   * A message came from that replica on this node. Its sender may be a member that this replica has
-   * not heard of yet, or one that is none any more: answers must find it all the same.
+   * Records the node from which a replica's message arrived. The sender may be a new or a removed
+   * member that is not in the descriptor, and responses must still reach it.
    */
   heardFrom(replica: ReplicaId, node: NodeId): void
-  /** The turn ends: propose what has gathered. */
+  /** Proposes the commands batched in this turn. Called at the end of the turn. */
   closeBatch(): void
-  /** Role, term or known leader changed. */
+  /** Called when the role, the term or the known leader has changed. */
   roleChanged(): void
-  /** A quorum confirmed these read-index rounds. */
+  /** Called when a quorum has confirmed these ReadIndex rounds. */
   readsConfirmed(states: readonly ReadState[]): void
-  /** An entry was applied; callers that waited for the applied index may go on. */
+  /** Called after an entry is applied, to release callers that wait for the applied index. */
   applied(entry: Entry): void
-  /** A committed membership change takes effect, in the core and in the state machine. */
+  /** Applies a committed membership change to the Raft core and the state machine. */
   applyConfChange(entry: Entry): void
-  /** Once a tick, after the core's own; not while the shard sleeps. */
+  /** Called once per tick, after the Raft core's tick, unless the group is hibernating. */
   tick(nowMs: number): void
   /**
-   * Whether the shard may sleep, for all that this replica, its leader, knows: nothing here waits
-   * for time to pass, and no request has come since the last call.
+   * On a leader: whether the group may hibernate. It may if no timer is pending and no request has
+   * arrived since the last call.
    */
   mayRest(): boolean
   /**
-   * As a leader: the time up to which it will stamp nothing any more, from now on; complete with
-   * the last entry of its log (docs/design/05-transactions.md "Closed timestamps"). 0 = none.
+   * On a leader: closes a timestamp and returns it; 0 = none. No write after the current last log
+   * entry will get a timestamp at or below it.
    */
   closesUpTo(): number
-  /** The leader has closed the time up to `at`, complete with entry `index`. */
+  /**
+   * On a follower: the leader has closed timestamp `at`, which holds once entry `index` is applied.
+   */
   leaderClosed(at: number, index: number): void
-  /** Everything up to this index is durable in the engine: the log may be cut behind it. */
+  /**
+   * Called when everything up to this index is durable in the engine, so the log may be truncated.
+   */
   durablyApplied(index: number): void
-  /** The replica leaves this node or the node stops: answer all that wait. */
+  /** Called when the replica is removed or the node stops. Completes all waiting calls. */
   close(): void
 }

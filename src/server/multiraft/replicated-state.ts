@@ -1,55 +1,56 @@
 /**
- * What the Raft driver sees of a state machine, whichever it is (a key-value shard or placement):
- * committed entries go in one by one, in order, exactly once per life of the process; rows for the
- * engine come out.
+ * The Raft driver's interface to a state machine, either a key-value shard or placement. Committed
+ * entries are applied one at a time, in order, and exactly once per process run. Their effects are
+ * then staged as rows for the storage engine.
  */
 import type { Entry } from '../../raft/messages.ts'
 import type { Row, ScanRange } from '../../storage/engine.ts'
 import type { WriteBatch } from '../../storage/write-batch.ts'
 
-/** Rows that an entry's evaluation lacks. */
+/** Rows that must be read from the engine before an entry can be applied. */
 export interface PendingRows {
   readonly keys: readonly Buffer[]
   readonly ranges: readonly ScanRange[]
-  /** Takes what was read, in order; the state machine is ready for another try. */
+  /** Supplies the results, in the order of `keys` and `ranges`. The entry can then be retried. */
   fill(values: readonly (Buffer | undefined)[], ranges: readonly (readonly Row[])[]): void
 }
 
 export interface ReplicatedState {
   /**
-   * Whether the next `seal` has rows of another replica: a snapshot may not make it superfluous.
+   * Whether the next `stage` includes rows for the right-hand shard of a split. Those must be
+   * written even if a snapshot replaces this state.
    */
   readonly owesRows?: boolean
   /** Index of the last entry that was applied. */
   readonly appliedIndex: number
-  /** Up to where `seal` has put effects into batches. */
+  /** Index of the last entry whose effects `stage` has added to a batch. */
   readonly sealedIndex: number
-  /** About how many rows the next `seal` will write. */
+  /** Approximate number of rows that the next `stage` will write. */
   readonly unsealedRows: number
-  /** About how many bytes they have. A small entry may send a large value to history. */
+  /** Approximate size of those rows. A small entry may move a large value to the history table. */
   readonly unsealedBytes: number
-  /** No caller waits for what is applied: entries may gather for a moment first. */
+  /** Whether apply may be deferred briefly, because no caller waits for it. */
   readonly mayLag: boolean
   /**
-   * The entry is in the local log and will, at least probably, be applied: rows that it will need,
-   * to fetch early.
+   * Returns the rows to prefetch for an entry that is in the local log and will probably be
+   * applied.
    */
   foresee(entry: Entry): PendingRows | undefined
   /**
-   * Applies one committed entry and answers the callers that wait. All or nothing: where rows
-   * are missing they are returned, and nothing has happened. Effects stay in memory until `seal`.
+   * Applies one committed entry and replies to its callers. This is atomic: if rows are missing, it
+   * returns them and changes nothing. The effects stay in memory until `stage`.
    */
   apply(entry: Entry): PendingRows | undefined
   /**
-   * Puts every row that changed since the last call into `batch`, the applied index with it; batch
-   * numbers rise.
+   * Adds the rows changed since the last call, and the applied index, to `batch`. `sequence`
+   * increases with each batch.
    */
   seal(sequence: number, batch: WriteBatch): void
-  /** The engine has all batches up to `sequence`. */
+  /** Called when the engine has written all batches up to `sequence`. */
   written(sequence: number): void
   /**
-   * The next `seal` belongs to a checkpoint: it must hold everything that is otherwise kept in
-   * memory only.
+   * Called before the `stage` of a checkpoint, which must also include the state that is normally
+   * kept only in memory.
    */
   beforeCheckpoint(): void
 }

@@ -1,12 +1,15 @@
 /**
- * Reads from the engine the rows that entries of all shards need, together: whatever is asked for
- * while one read is under way goes into the next. One batched get costs one trip to the thread
- * pool, however many keys it has; a hundred small ones would stand in line before the log's writes.
+ * Batches the engine reads that apply needs, across all shards. Requests that arrive while a read
+ * is in flight go into the next one. A batched get is one thread pool job, however many keys it
+ * has; a hundred small gets would queue ahead of the Raft log's writes.
  */
 import type { Engine, Row } from '../../storage/engine.ts'
 import type { PendingRows } from './replicated-state.ts'
 
-/** Keys of one batched get, so that one read does not hold up the next for long. */
+/**
+ * Keys after which a batch takes no more requests, so that one read does not delay the next for
+ * long.
+ */
 const KEYS_MAX = 2048
 
 interface Wanted {
@@ -25,12 +28,12 @@ export class RowReader {
     this.fatal = fatal
   }
 
-  /** Calls `done` when the rows have been read and handed over. Reads begin with `start`. */
+  /** Queues a request; `start` begins the read. Calls `done` after `rows.fill`. */
   want(rows: PendingRows, done: () => void): void {
     this.queue.push({ rows, done })
   }
 
-  /** Begins the next read, if none is under way. */
+  /** Starts the next read, unless one is in flight. */
   start(): void {
     if (this.reading || this.queue.length === 0) return
     this.reading = true
@@ -58,7 +61,7 @@ export class RowReader {
       for (const range of rows.ranges) ranges.push(this.engine.iterate(range))
     }
     const read = keys.length === 0 ? [] : this.engine.multiGet(keys)
-    // Awaited together: the first failure is reported.
+    // Awaited together, so that the first failure is reported and no rejection goes unhandled.
     const [values, ...found] = await Promise.all([read, ...ranges])
     let key = 0
     let range = 0

@@ -1,10 +1,10 @@
 /**
- * Makes snapshots the state of their replicas once their mark is durable in the log, and holds back
- * the acknowledgements that come after them (docs/design/03-storage.md "Snapshot install").
+ * Installs a snapshot as its replica's state once the snapshot mark is durable in the Raft log, and
+ * defers the acknowledgments of later log writes until then.
  *
- * Acknowledgements leave in the order of the work behind them. A snapshot takes longer to install
- * than entries behind it take to be written; acknowledged first, those would make the core forget
- * them while it still believes in a log that ends with the snapshot.
+ * Acknowledgments must be delivered in write order. Installing a snapshot takes longer than writing
+ * the entries after it. If those were acknowledged first, the Raft core would drop them from its
+ * unstable log while it still believes that the stable log ends at the snapshot.
  */
 import { assert } from '../../base/assert.ts'
 import type { Message, Snapshot } from '../../raft/messages.ts'
@@ -13,7 +13,10 @@ import type { DrivenGroup } from './driven-group.ts'
 import type { Replica } from './raft-group.ts'
 
 export interface SnapshotInstallsOptions {
-  /** The snapshot's mark is durable: make it the replica's state. Nothing is applied meanwhile. */
+  /**
+   * Replaces the replica's state with the snapshot, whose mark is durable. Apply is paused
+   * meanwhile.
+   */
   readonly installSnapshot: (replica: Replica, snapshot: Snapshot) => Promise<Replica>
   readonly fatal: (error: unknown) => void
 }
@@ -28,20 +31,22 @@ export class SnapshotInstalls {
     this.pump = pump
   }
 
-  /** Acknowledgements of a durable write: they leave now, or after the snapshot before them. */
+  /** Delivers the responses to a durable write now, or after the installation in progress. */
   deliverInOrder(group: DrivenGroup, responses: readonly Message[]): void {
     if (group.behindSnapshot === undefined) group.deliver(responses)
     else group.behindSnapshot.push(...responses)
   }
 
-  /** The responses leave when the snapshot is the replica's state. */
+  /** Installs the snapshot, then delivers the responses. */
   install(group: DrivenGroup, snapshot: Snapshot, responses: readonly Message[]): void {
-    assert(group.behindSnapshot === undefined, 'two snapshots are installed at once')
+    assert(
+      group.behindSnapshot === undefined,
+      'a snapshot is already being installed for this group',
+    )
     const behind: Message[] = []
     group.behindSnapshot = behind
     const install = async (): Promise<void> => {
-      // Overlapping engine writes are applied in either order: the old state's last one comes
-      // first.
+      // Concurrent engine writes are unordered, so the old state's last write must complete first.
       await this.pump.caughtUp()
       group.replica = await this.options.installSnapshot(group.replica, snapshot)
       this.pump.resume(group)
@@ -54,7 +59,7 @@ export class SnapshotInstalls {
     this.underWay.add(installation)
   }
 
-  /** Resolves when no snapshot is being installed any more. */
+  /** Resolves when the installations in progress have finished. */
   finished(): Promise<unknown> {
     return Promise.all(this.underWay)
   }

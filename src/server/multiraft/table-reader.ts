@@ -1,7 +1,6 @@
 /**
- * Reads one table of the engine from its beginning, range after range in ascending order. At start
- * each shard's rows are read this way: a table costs one iterator a page, however many shards have
- * nothing in it.
+ * Reads ascending key ranges of one engine table in a single sequential scan. Startup loads the
+ * rows of all shards this way, so a table costs one iterator per page instead of one per shard.
  */
 import { scanPages, type EngineReader, type Row } from '../../storage/engine.ts'
 import type { KeyBounds } from '../../shard/rows/keys.ts'
@@ -19,7 +18,7 @@ export class TableReader {
     this.pages = scanPages(engine, { ...bounds, limit: PAGE_ROWS, maxBytes: PAGE_BYTES })
   }
 
-  /** Rows of a range that begins where the last one ended, or later. */
+  /** Returns the rows of a range, which must start at or after the end of the previous one. */
   async rowsOf({ gte, lt }: KeyBounds): Promise<readonly Row[]> {
     const rows: Row[] = []
     for (;;) {

@@ -1,6 +1,7 @@
 /**
- * Whether writes of the Raft log take longer than usual. Disks differ by a factor of a hundred, so
- * a node compares its disk with itself: the last second with the median minute of the last hour.
+ * Detects a slowdown of Raft log writes. Disk latencies differ by a factor of a hundred between
+ * machines, so the baseline is the node's own history: the mean latency of the last second is
+ * compared with the median of the per-minute means of the last hour.
  */
 const SECONDS_KEPT = 60
 const MINUTES_KEPT = 60
@@ -8,9 +9,9 @@ const MINUTES_KEPT = 60
 export class WriteTimes {
   private sumMs = 0
   private count = 0
-  /** Mean times of the seconds of this minute. */
+  /** Mean latency of each second of the current minute, in milliseconds. */
   private seconds: number[] = []
-  /** Mean times of earlier minutes, the newest last. */
+  /** Mean latency of each earlier minute, newest last. */
   private readonly minutes: number[] = []
 
   took(ms: number): void {
@@ -19,7 +20,7 @@ export class WriteTimes {
   }
 
   /**
-   * How many times its usual time a write took since the last call; 1 where that is not known. Call
+   * The ratio of the mean latency since the last call to the baseline; 1 if either is unknown. Call
    * once a second.
    */
   takeSlowness(): number {

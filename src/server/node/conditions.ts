@@ -1,4 +1,6 @@
-/** Implements `Conditions`, the node-wide state that replicas consult, on top of the subsystems. */
+/**
+ * Implements `NodeConditions`, the node-wide state that replicas consult, on top of the subsystems.
+ */
 import type { NodeId } from '../../base/ids.ts'
 import type { ShardSettings } from '../cluster/shard-settings.ts'
 import type { NodeContext } from '../context/node-context.ts'

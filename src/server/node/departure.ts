@@ -1,37 +1,37 @@
 /**
- * The end of a node's service, in an order that costs clients nothing. First the node tells probes,
- * other nodes and clients that it leaves. Then its leaderships move to other nodes, while it still
- * answers every request. Requests that are under way come to their end, and only then is the node
- * stopped.
+ * Graceful shutdown: drains a node so that its clients see no errors. The node first announces the
+ * shutdown to readiness probes, peers and clients. It then transfers its leaderships while it still
+ * serves every request, and finally waits for the requests in flight. Only then is it stopped.
  *
- * This takes no longer than the caller allows. It ends early where nothing is left to wait for: if
- * no other node lives and stays, leaderships cannot move, and a request that waits for a majority
- * may never be answered.
+ * The caller sets a deadline. The drain ends early if waiting cannot help: when no other node stays
+ * up, leaderships cannot move, and a request that needs a quorum may never complete.
  */
 import type { Clock, Scheduler, Timer } from '../../base/clock.ts'
 
 const LOOK_MS = 10
-/** How long a client that keeps its session open may take to hear that the node leaves. */
+/** How long to wait for clients with an open session to learn of the shutdown. */
 const LINGER_MS = 300
-/** When the node begins to refuse new requests, counted from when its leaderships have moved. */
+/** Time after the leadership transfers at which the node starts to reject new requests. */
 const REFUSE_AFTER_MS = 1_000
-/** How long requests may still take where no other node stays. */
+/** How long to wait for requests in flight when no other node stays up. */
 const ALONE_MS = 500
 
 export interface DepartureOptions {
   readonly clock: Clock
   readonly scheduler: Scheduler
-  /** Gives leaderships away. Returns how many another node could still take. */
+  /**
+   * Starts leadership transfers. Returns how many local leaders another node could still replace.
+   */
   readonly giveAway: () => number
-  /** How many requests are not answered and how many transactions are not over. */
+  /** Number of requests and transactions in flight. */
   readonly underWay: () => number
-  /** How many sessions clients have not ended. */
+  /** Number of open client sessions. */
   readonly sessions: () => number
-  /** Whether another node lives and stays, or there is none. */
+  /** Whether some other node is live and not stopping. Also true in a single-node cluster. */
   readonly isAccompanied: () => boolean
-  /** Called when all leaderships have moved, or cannot move. */
+  /** Called once every leadership that can be transferred has been. */
   readonly moved: () => void
-  /** From now on the node refuses new requests. */
+  /** Makes the node reject new requests. */
   readonly refuse: () => void
 }
 
@@ -61,7 +61,7 @@ export class Departure {
     })
   }
 
-  /** Makes `over` resolve now. */
+  /** Ends the drain now. */
   hurry(): void {
     this.timer?.cancel()
     this.finish()

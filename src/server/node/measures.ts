@@ -1,6 +1,6 @@
 /**
- * What metrics and `kvctl cluster status` read of a node. Nothing is counted for it: each figure is
- * computed when it is asked for.
+ * Node statistics for the metrics endpoint and `kvctl cluster status`. Each value is computed on
+ * demand, so they add no cost to the request path.
  */
 import type { NodeId, ShardId } from '../../base/ids.ts'
 import type { KeyspaceMeasures, NodeMeasures } from '../../metrics/definitions.ts'
@@ -58,7 +58,7 @@ export class Measures {
     }
   }
 
-  /** What each keyspace has in the shards that are led here. */
+  /** The usage of each keyspace, summed over the shards that this node leads. */
   ofKeyspaces(): KeyspaceMeasures[] {
     const { store, peers } = this.sources
     const { cluster } = this.context
@@ -72,10 +72,7 @@ export class Measures {
     })
   }
 
-  /**
-   * By how much the closed timestamp of a replica here trails the entries that it has applied; the
-   * greatest of all replicas.
-   */
+  /** The largest lag of a local replica's closed timestamp behind its applied entries. */
   closedLagMs(): number {
     let lag = 0
     for (const replica of this.sources.store.replicas())
@@ -84,8 +81,8 @@ export class Measures {
   }
 
   /**
-   * The replica here whose log is ahead of cluster time by most, and by how much. Undefined if no
-   * log is ahead, or the time is not known.
+   * The local replica whose log timestamps are furthest ahead of cluster time, and by how much.
+   * Undefined if none is ahead, or cluster time is unknown.
    */
   logsAhead(): { readonly shard: ShardId; readonly aheadMicros: number } | undefined {
     const { store } = this.sources
@@ -100,7 +97,7 @@ export class Measures {
     return most
   }
 
-  /** Which node leads the shard, as far as this one can tell. */
+  /** Which node leads the shard, as far as this node knows. */
   leadership(descriptor: Descriptor): Leadership {
     const { self } = this.context
     const { peers, store, router } = this.sources

@@ -1,24 +1,24 @@
 /**
- * The time that most nodes agree on (docs/design/05-transactions.md "Timestamps";
- * docs/decisions/0029). Every stamp, and every judgement by a wall clock, uses this time. So a node
- * whose own clock is wrong stamps like every other node, and does no harm.
+ * Cluster time: the wall clock time that a majority of nodes agrees on. All timestamps and all wall
+ * clock decisions use it, so a node with a skewed clock assigns the same timestamps as the others
+ * and does no harm.
  *
- * Each beat between two nodes carries the sender's wall clock, and an echo by which the receiver
- * knows how long the beat travelled, as in NTP. So a node knows how far every other wall clock is
- * off, and how large the error of that figure may be. The clocks within the bound of the middle one
- * are right, if they are a majority of *all* nodes. The own clock counts like any other.
+ * Each peer heartbeat carries a clock sample: the sender's wall clock, and an echo from which the
+ * receiver computes the round trip, as in NTP. A node thus knows each peer's clock offset, with an
+ * error bound. The clocks within the maximum offset of the median are correct if they form a
+ * majority of *all* nodes. The local clock counts like any other.
  *
- * - The own clock is among the right ones: the node goes by it.
- * - A majority agrees on another time: the node goes by that, and its own clock is wrong by the
- *   difference.
- * - There is no majority: time goes on by the monotonic clock, from where there last was one.
- * - There never was a majority: the node takes the time of nodes that have seen one. If it hears
- *   none, it goes after a while by the least of all clocks, since a stamp that is too early does no
- *   lasting harm. A node that hears no other node does not guess: no other clock would correct it.
- *   The exception is the only voter of placement, without which lost nodes could never be removed.
+ * - If the local clock is in that majority, the node uses it.
+ * - If a majority agrees on another time, the node uses that time, and its own clock counts as
+ *   skewed.
+ * - If the majority is lost, time advances by the monotonic clock from the last agreement.
+ * - If the node has never seen a majority, it adopts the time of peers that have. Without such
+ *   peers it eventually uses the earliest of all clocks, because a timestamp that is too early does
+ *   no lasting harm. A node that reaches no peer does not guess, since nothing would correct it;
+ *   own-clock.ts describes the one exception.
  *
- * Between comparisons, time goes by the monotonic clock. A wall clock that jumps is believed only
- * when a majority shows the same time. A node that does not know the time serves no request.
+ * Between comparisons, time advances by the monotonic clock. A jump of the wall clock is accepted
+ * only when a majority shows the same time. A node serves no request until it knows cluster time.
  */
 import type { Clock } from '../../base/clock.ts'
 import type { NodeId } from '../../base/ids.ts'
@@ -27,28 +27,33 @@ import type { ClockStamp } from '../../net/peer/transport.ts'
 export interface AgreedClockOptions {
   readonly clock: Clock
   readonly self: NodeId
-  /** All other nodes of the cluster, also those that are down. */
+  /** All other nodes of the cluster, including those that are down. */
   readonly others: () => Iterable<NodeId>
-  /** How far two clocks may be apart: `clockMaxAheadMs`. */
+  /** The maximum offset between two correct clocks: the `clockMaxAheadMs` setting. */
   readonly boundMicros: () => number
-  /**
-   * How far cluster time is ahead of true time, because an administrator moved it
-   * (docs/decisions/0029).
-   */
+  /** How far an administrator has moved cluster time ahead of real time. */
   readonly shiftMicros: () => number
   /**
    * How long after its start a node that reaches no other node waits before it uses its own clock,
    * in milliseconds; Infinity = it never does.
    */
   readonly aloneAfterMs: () => number
-  /** The time became known or leapt, or the own clock became wrong or right. */
+  /**
+   * Called when cluster time becomes known or jumps, or the local clock becomes skewed or correct.
+   */
   readonly changed: () => void
 }
 
-/** How a node came to know the time. Only `agreed` makes it an authority for others. */
+/**
+ * The source of this node's cluster time: a guess, a peer that has seen a majority (`told`), or a
+ * majority (`agreed`). Peers adopt only an `agreed` time.
+ */
 type Standing = 'unknown' | 'guessed' | 'told' | 'agreed'
 
-/** A wall clock: what it shows when the monotonic clock here shows 0, give or take the error. */
+/**
+ * A wall clock, as its value in microseconds when the local monotonic clock is 0, with an error
+ * bound.
+ */
 interface Reading {
   readonly base: number
   readonly errorMicros: number
@@ -60,43 +65,48 @@ interface Sample extends Reading {
 
 interface Peer {
   sample: Sample | undefined
-  /** The agreed time minus its wall clock; undefined = it does not know the time. */
+  /** The peer's cluster time minus its wall clock; undefined if it does not know cluster time. */
   correction: number | undefined
-  /** Whether it has seen a majority. */
+  /** Whether the peer has seen a majority. */
   confirmed: boolean
-  /** The `sentMicros` of its last stamp, for the echo. */
+  /** The `sentMicros` of the peer's last sample, to be echoed. */
   sentMicros: number
   heardMs: number
-  /** When this node sent it stamps, lately: an echo must name one of them. */
+  /** The `sentMicros` of the recent samples sent to the peer. A valid echo matches one of them. */
   readonly asked: number[]
 }
 
-/** The age at which a measurement ceases to count. */
+/** Age at which a measurement expires. */
 const FRESH_MS = 10_000
-/** The largest error of a measurement that counts. The error is half of the round trip. */
+/** Measurements with a larger error are discarded. The error is half of the round trip. */
 const ERROR_MICROS_MAX = 250_000
-/** How long a node that starts waits for a majority before it guesses. */
+/** How long a starting node waits for a majority before it guesses. */
 const PATIENCE_MS = 3_000
-/** The wall clock is read in steps of a millisecond, so smaller differences mean nothing. */
+/** The wall clock has millisecond resolution, so smaller differences are ignored. */
 const JITTER_MICROS = 2_000
-/** A change of the time that is too large for a clock that is being set right gently. */
+/** A larger change of cluster time counts as a jump, not as gradual slewing. */
 const LEAP_MICROS = 1_000_000
-/** A smaller step of the own wall clock is within the error of a measurement. */
+/**
+ * Smaller steps of the local wall clock are within the measurement error, and do not suggest a
+ * suspend.
+ */
 const SUSPEND_MICROS_MIN = ERROR_MICROS_MAX
-/** How many stamps a node may still answer. */
+/** Number of recent samples per peer whose echo is accepted. */
 const ASKED_MAX = 16
 
 export class AgreedClock implements Clock {
   private readonly options: AgreedClockOptions
   private readonly peers = new Map<NodeId, Peer>()
   private readonly startedMs: number
-  /** The agreed time at the moment when the monotonic clock showed 0. */
+  /** Cluster time, without the shift, when the monotonic clock was 0. */
   private base: number | undefined
   private standing: Standing = 'unknown'
   private ownIsWrong = false
-  /** `ownBase` when it was last checked for a step. */
+  /** The value of `localBase` at the last check for a clock step. */
   private lastOwnBase = Infinity
-  /** Forward steps of the own wall clock that no majority has been compared with, microseconds. */
+  /**
+   * Total forward steps of the local wall clock not yet compared with a majority, in microseconds.
+   */
   private uncheckedMicros = 0
 
   constructor(options: AgreedClockOptions) {
@@ -113,12 +123,12 @@ export class AgreedClock implements Clock {
     return this.standing === 'agreed'
   }
 
-  /** Whether the time is a guess: this node hears no node that has seen a majority. */
+  /** Whether the time is a guess, because this node reaches no peer that has seen a majority. */
   get guessed(): boolean {
     return this.standing === 'guessed'
   }
 
-  /** Whether this node's own wall clock is off by more than the bound. */
+  /** Whether the local wall clock is off by more than the maximum offset. */
   get wrong(): boolean {
     return this.ownIsWrong
   }
@@ -144,15 +154,15 @@ export class AgreedClock implements Clock {
   }
 
   /**
-   * How far a node's wall clock is ahead of the agreed time, microseconds, as measured here lately;
-   * undefined = unknown.
+   * How far a node's wall clock is ahead of cluster time, in microseconds; undefined without a
+   * recent measurement.
    */
   aheadOf(node: NodeId): number | undefined {
     const base = node === this.options.self ? this.ownBase() : this.freshSample(node)?.base
     return base === undefined || this.base === undefined ? undefined : Math.round(base - this.base)
   }
 
-  /** Whether a node's wall clock is off by more than the bound, as far as is known. */
+  /** Whether a node's wall clock is known to be off by more than the maximum offset. */
   isWrong(node: NodeId): boolean {
     if (node === this.options.self) return this.wrong
     const sample = this.freshSample(node)
@@ -160,13 +170,13 @@ export class AgreedClock implements Clock {
     return Math.abs(sample.base - this.base) - sample.errorMicros > this.options.boundMicros()
   }
 
-  /** Nodes whose wall clocks are wrong, this one included. */
+  /** The nodes with a skewed wall clock, which may include this one. */
   wrongNodes(): ReadonlySet<NodeId> {
     const { self, others } = this.options
     return new Set([self, ...others()].filter((node) => this.isWrong(node)))
   }
 
-  /** The stamp that goes with a beat to this node. */
+  /** The clock sample to attach to the next heartbeat to `node`. */
   stampFor(node: NodeId): ClockStamp {
     const { clock } = this.options
     const nowMs = clock.monotonicMs()
@@ -184,7 +194,7 @@ export class AgreedClock implements Clock {
     }
   }
 
-  /** A beat brought this stamp. */
+  /** Records the clock sample of a peer heartbeat. */
   heard(node: NodeId, stamp: ClockStamp): void {
     this.noteStep()
     const nowMs = this.monotonicMs()
@@ -194,7 +204,7 @@ export class AgreedClock implements Clock {
     peer.heardMs = nowMs
     peer.correction = stamp.agreedMicros === 0 ? undefined : stamp.agreedMicros - stamp.wallMicros
     peer.confirmed = stamp.confirmed
-    // An echo of another process, or of an old stamp, measures nothing.
+    // An echo of an old sample, or of one from an earlier process run, gives no round trip.
     if (!peer.asked.includes(stamp.echoMicros)) return
     const roundTrip = Math.max(0, nowMicros - stamp.echoMicros - stamp.heldMicros)
     const errorMicros = roundTrip / 2
@@ -203,7 +213,7 @@ export class AgreedClock implements Clock {
     if (this.uncheckedMicros > 0) this.judge()
   }
 
-  /** Compares the clocks. Call some times a second. */
+  /** Compares the clocks and updates cluster time. Call a few times a second. */
   judge(): void {
     this.noteStep()
     const { known, wrong, base: before } = this
@@ -212,7 +222,7 @@ export class AgreedClock implements Clock {
     const { base } = this
     if (base !== undefined) {
       const bound = this.options.boundMicros()
-      // A clock that was wrong is right again when it is well within the bound.
+      // Hysteresis: a skewed clock counts as correct again only within half of the maximum offset.
       this.ownIsWrong = Math.abs(own - base) > (wrong ? bound / 2 : bound)
     }
     const isLeap = Math.abs((base ?? 0) - (before ?? 0)) > LEAP_MICROS
@@ -220,8 +230,8 @@ export class AgreedClock implements Clock {
   }
 
   /**
-   * Returns whether the own wall clock has stepped forward. If the machine was suspended, all
-   * samples are behind by that step, and so are responses to earlier stamps: they are discarded.
+   * Returns whether the local wall clock has stepped forward. After a suspend, all measurements and
+   * the echoes of earlier samples would be off by that step, so they are discarded.
    */
   private noteStep(): boolean {
     const own = this.ownBase()
@@ -258,21 +268,19 @@ export class AgreedClock implements Clock {
     } else if (!this.confirmed) this.guess(samples, told)
   }
 
-  /**
-   * Whether the own clock agrees with the others. One that was wrong must be well within the bound.
-   */
+  /** Whether the local clock agrees with the median, with the same hysteresis as in `update`. */
   private isRight(own: number, { base, errorMicros }: Reading): boolean {
     const bound = this.options.boundMicros()
     return Math.abs(own - base) - errorMicros <= (this.wrong ? bound / 2 : bound)
   }
 
-  /** This node has never seen a majority. */
+  /** Chooses a time for a node that has never seen a majority. */
   private guess(samples: readonly Reading[], told: readonly Reading[]): void {
     const patienceMs = Math.max(PATIENCE_MS, samples.length > 1 ? 0 : this.options.aloneAfterMs())
     if (told.length > 0) this.follow(middleOf(told).base, 'told')
     else if (this.standing === 'told') return
     else if (this.monotonicMs() - this.startedMs >= patienceMs) {
-      // A guess stays when the node with the least clock falls silent.
+      // The guess does not move forward when the node with the earliest clock goes down.
       const least = Math.min(...samples.map(({ base }) => base))
       this.follow(Math.min(least, this.base ?? Infinity), 'guessed')
     }
@@ -304,13 +312,13 @@ export class AgreedClock implements Clock {
   }
 }
 
-/** The clocks that agree, if they are more than half of all nodes. */
+/** The readings that agree, if they are from more than half of all nodes. */
 function majorityOf(
   readings: readonly Reading[],
   nodes: number,
   boundMicros: number,
 ): Reading[] | undefined {
-  // If there is a majority that agrees, the middle one of all clocks belongs to it.
+  // If a majority agrees, the median of all readings belongs to it.
   const middle = middleOf(readings).base
   const agreeing = readings.filter(
     ({ base, errorMicros }) => Math.abs(base - middle) - errorMicros <= boundMicros,
@@ -318,7 +326,7 @@ function majorityOf(
   return agreeing.length * 2 > nodes ? agreeing : undefined
 }
 
-/** The middle reading; of two in the middle the lesser one. */
+/** The median reading; the lower one if the count is even. */
 function middleOf(readings: readonly Reading[]): Reading {
   return [...readings].sort((a, b) => a.base - b.base)[(readings.length - 1) >> 1]!
 }

@@ -1,6 +1,6 @@
 /**
- * Beats that are being filled, one for each peer; `flush` sends them. Nothing here waits for longer
- * than a turn.
+ * The outgoing peer heartbeats under construction, one per peer. Several components add to them,
+ * and `flush` sends them within the same event loop turn.
  */
 import type { NodeId, ReplicaId, ShardId } from '../../base/ids.ts'
 import type {
@@ -41,7 +41,7 @@ class Columns implements HeartbeatColumns {
     this.asleep.push(asleep)
   }
 
-  /** Of the element added last. */
+  /** Sets the closed timestamp of the row that was added last. */
   addClosed(at: number, index: number): void {
     this.closed.push(at)
     this.closedIndexes.push(index)
@@ -61,21 +61,21 @@ interface OpenBeat {
 }
 
 export class BeatOutbox {
-  /** Of this node: goes out with every beat. */
+  /** This node's health flags, sent with every heartbeat. */
   standing: Standing = WELL
   private readonly transport: Pick<Transport, 'sendBeat'>
   private readonly bootId: string
   private readonly era: () => number
   private readonly open = new Map<NodeId, OpenBeat>()
 
-  /** @param era of placement */
+  /** @param recoveryEpoch returns the recovery epoch of the placement group */
   constructor(transport: Pick<Transport, 'sendBeat'>, bootId: string, era: () => number) {
     this.transport = transport
     this.bootId = bootId
     this.era = era
   }
 
-  /** The beat for this peer: it will leave at the next flush, even if nothing is put in. */
+  /** The pending heartbeat for this peer. The next `flush` sends it, even if nothing is added. */
   to(peer: NodeId): OpenBeat {
     let beat = this.open.get(peer)
     if (beat === undefined) {

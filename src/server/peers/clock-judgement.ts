@@ -1,7 +1,7 @@
 /**
- * What follows when this node learns the time, or learns that its own wall clock is wrong
- * (docs/decisions/0029). The replicas begin to serve when the time is known. A wrong clock is
- * logged here; leader-fitness.ts gives away what the node leads.
+ * Reacts to changes of the cluster clock. It tells the node when cluster time becomes known, so
+ * that replicas start to serve, and logs when the local wall clock becomes skewed or correct.
+ * node/leader-fitness.ts evicts the leaders of a node with a skewed clock.
  */
 import type { HybridClock } from '../../base/hybrid-clock.ts'
 import { timestamp, type NodeId, type Timestamp } from '../../base/ids.ts'
@@ -18,7 +18,7 @@ export interface ClockJudgementOptions {
 
 export class ClockJudgement {
   private readonly options: ClockJudgementOptions
-  /** What `time` said at the last change. */
+  /** The state of `time` at the last change. */
   private wasKnown = false
   private wasWrong = false
 
@@ -27,15 +27,17 @@ export class ClockJudgement {
   }
 
   /**
-   * The hybrid clock, for every frame that leaves. It is 0 while this node does not know the time:
-   * then its clock must not set another.
+   * The hybrid clock reading for outgoing frames. It is 0 while cluster time is unknown, so that an
+   * unverified clock cannot advance those of other nodes.
    */
   get reading(): Timestamp {
     const { time, clock } = this.options
     return time.known ? clock.peek() : timestamp(0)
   }
 
-  /** The time became known or leapt, or the own wall clock became wrong or right. */
+  /**
+   * Call when cluster time becomes known or jumps, or the local clock becomes skewed or correct.
+   */
   changed(): void {
     const { time, listener, log } = this.options
     const { wasKnown, wasWrong } = this
@@ -43,7 +45,7 @@ export class ClockJudgement {
     this.wasWrong = time.wrong
     if (!wasKnown) listener.timeKnown()
     if (time.wrong && !wasWrong) this.warn()
-    else if (wasWrong && !time.wrong) log('info', "this node's wall clock is right again", {})
+    else if (wasWrong && !time.wrong) log('info', "this node's wall clock is in sync again", {})
     listener.timeChanged()
   }
 
@@ -52,8 +54,8 @@ export class ClockJudgement {
     const aheadMs = Math.round((time.aheadOf(self) ?? 0) / 1000)
     const off = `${Math.abs(aheadMs) / 1000} s ${aheadMs < 0 ? 'behind' : 'ahead of'}`
     const message = !time.guessed
-      ? `the wall clock of this node is ${off} the time that most nodes agree on: set it right; until then the node goes by the others' time, and gives away what it leads`
-      : `the wall clock of this node is ${off} the time that it goes by, and no majority of nodes agrees on one: compare the clocks of all nodes`
+      ? `the wall clock of this node is ${off} the time that most nodes agree on: synchronize it; until then the node uses cluster time and transfers its leaderships`
+      : `the wall clock of this node is ${off} the cluster time that it uses, and no majority of nodes agrees on the time: compare the clocks of all nodes`
     log('warn', message, { aheadMs })
   }
 }

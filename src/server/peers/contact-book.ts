@@ -1,21 +1,22 @@
 /**
- * Where this node believes the others to be, and who holds placement. It is kept in the data
- * directory, so that a restarted node finds its cluster without being told. Of two addresses of a
- * node the one of its newer life counts, from whomever it comes. So nodes may even swap addresses.
+ * The address book: the addresses of all nodes, and which nodes hold the placement group. It is
+ * persisted in the data directory, so that a restarted node finds its cluster without
+ * configuration. Of two addresses for a node, the one with the higher boot counter wins, whatever
+ * its source. Nodes can therefore change, and even swap, their addresses.
  */
 import { type Contacts, type NodeAddress } from '../../base/contacts.ts'
 import type { NodeId } from '../../base/ids.ts'
 
 export interface ContactBookOptions {
-  /** This node, as it is now. */
+  /** This node's current address. */
   readonly self: NodeAddress
-  /** What was kept in an earlier life. */
+  /** The address book that an earlier process run persisted. */
   readonly stored: Contacts
-  /** Keeps the contacts durably; rejects when the disk does not let it. */
+  /** Persists the address book; rejects on a disk error. */
   readonly keep: (contacts: Contacts) => Promise<void>
-  /** A node is new, or has moved. */
+  /** Called when a node is new or has a new address. */
   readonly found: (node: NodeId, address: string) => void
-  /** Whether the node was removed for good, as far as is known: others may not have heard yet. */
+  /** Whether the node is known to have been removed. Peers may still list it. */
   readonly isRemoved: (node: NodeId) => boolean
 }
 
@@ -41,15 +42,15 @@ export class ContactBook {
     return { placement, nodes: [...this.nodes.values()], currentAtMs }
   }
 
-  /** Takes in what is newer. Where `placement` is empty, the sender does not know it. */
+  /** Merges the newer entries. An empty `placement` means that the sender does not know it. */
   learn({ placement, nodes }: Contacts): void {
     for (const each of nodes) this.learnNode(each)
-    // Only the map says who holds placement. What other nodes say counts while there is no map.
+    // The cluster map is the authority on placement's nodes. A peer's list only fills an empty one.
     if (this.placement.length === 0 && placement.length > 0) this.placementIs(placement)
     this.save()
   }
 
-  /** The map says who holds placement. */
+  /** Sets the nodes of the placement group, from the cluster map. */
   placementIs(nodes: readonly NodeId[]): void {
     if (nodes.join() === this.placement.join()) return
     this.placement = nodes
@@ -57,14 +58,14 @@ export class ContactBook {
     this.save()
   }
 
-  /** The node was removed for good. */
+  /** Drops a node that has been removed from the cluster. */
   forget(node: NodeId): void {
     if (!this.nodes.delete(node)) return
     this.isChanged = true
     this.save()
   }
 
-  /** The map was current at this time, in milliseconds since 1970. */
+  /** Records when the cluster map was last known to be current, in Unix milliseconds. */
   mapWasCurrent(atMs: number): void {
     this.currentAtMs = atMs
     this.isChanged = true
@@ -89,7 +90,8 @@ export class ContactBook {
       this.isWriting = false
       this.save()
     }
-    // A full disk is no reason to stop: the next change is another try, and contacts only help.
+    // A failed write is not fatal: the addresses are only hints, and the next change writes them
+    // again.
     this.options.keep(this.contacts).then(written, written)
   }
 }

@@ -1,17 +1,17 @@
 /**
- * Tells every node which shards are led here, so that a gateway without a replica of a shard hears
- * of a new leader as soon as those with one (docs/design/06-placement.md "Liveness and routing").
- * A new leader says so itself, with its term, in the beats that go to all nodes anyway:
- * changes only, gathered for all shards of the node, and nothing where nothing has changed.
+ * Leader announcements: tells every peer which shards this node leads, so that a gateway without a
+ * replica of a shard learns of a new leader as soon as the replicas do. Announcements carry the
+ * leader's term and are piggybacked on peer heartbeats. They contain only changes, batched over all
+ * shards of the node.
  *
- * Nothing is lost for good. News has numbers; a beat brings everything after what the other node
- * has acknowledged, and is repeated with the next beat until that acknowledges it. A process that
- * was never heard before has acknowledged nothing, so it gets all.
+ * Delivery is reliable. Announcements have sequence numbers, and each heartbeat repeats those that
+ * the peer has not acknowledged. A peer with a new boot id has acknowledged nothing, so it receives
+ * all of them.
  */
 import type { NodeId, ShardId } from '../../base/ids.ts'
 import type { LeadershipNews, NodeBeat } from '../../net/peer/transport.ts'
 
-/** Shards in one beat; the rest follows when they are acknowledged. */
+/** Maximum number of shards per heartbeat. The rest follows once these are acknowledged. */
 const SHARDS_MAX = 4_096
 
 interface Led {
@@ -19,29 +19,31 @@ interface Led {
   readonly number: number
 }
 
-/** Another node, in one life of its process. */
+/** The state for one process run of a peer. */
 interface Peer {
   readonly bootId: string
-  /** The last of our news that it has acknowledged. */
+  /** Sequence number of the last local announcement that the peer has acknowledged. */
   heard: number
-  /** The last of its news, where it does not know yet that it came. */
+  /** Sequence number of the peer's announcement that this node has yet to acknowledge; 0 = none. */
   owed: number
 }
 
 interface LeaderNewsOptions {
-  /** Of this process. */
+  /** The boot id of this process. */
   readonly bootId: string
-  /** That node leads these shards and serves, in these terms. */
+  /**
+   * Called when `node` announces that it serves `shards` as leader, in the corresponding `terms`.
+   */
   readonly told: (node: NodeId, shards: readonly ShardId[], terms: readonly number[]) => void
 }
 
 export class LeaderNews {
   private readonly options: LeaderNewsOptions
-  /** What is led here, the oldest news first. */
+  /** The shards that this node leads, ordered by sequence number. */
   private readonly led = new Map<ShardId, Led>()
   private readonly peers = new Map<NodeId, Peer>()
   private last = 0
-  /** The last that was told once. */
+  /** The value of `lastSequence` at the last call of `takeFresh`. */
   private begun = 0
 
   constructor(options: LeaderNewsOptions) {
@@ -49,7 +51,8 @@ export class LeaderNews {
   }
 
   /**
-   * A replica here serves in this term; 0 = it does not serve any more, which its successor tells.
+   * Records that the local replica serves as leader in `term`. 0 means that it no longer does,
+   * which is not announced: its successor announces itself.
    */
   serves(shard: ShardId, term: number): void {
     if ((this.led.get(shard)?.term ?? 0) === term) return
@@ -57,14 +60,17 @@ export class LeaderNews {
     if (term !== 0) this.led.set(shard, { term, number: ++this.last })
   }
 
-  /** Whether there is news that no node has been told. Ask once a tick, then tell all nodes. */
+  /**
+   * Whether announcements were added since the last call. Call once per tick, and if so send to all
+   * peers.
+   */
   takeFresh(): boolean {
     const isFresh = this.last > this.begun
     this.begun = this.last
     return isFresh
   }
 
-  /** What the next beat brings to this node. */
+  /** The announcements and the acknowledgment for the next heartbeat to `node`. */
   to(node: NodeId): LeadershipNews | undefined {
     const peer = this.peers.get(node)
     if (peer === undefined) return undefined
@@ -77,7 +83,7 @@ export class LeaderNews {
     return { shards, terms, upTo, heard: owed, heardOf: owed === 0 ? '' : bootId }
   }
 
-  /** A beat came. Returns whether it is to be acknowledged. */
+  /** Handles a peer heartbeat. Returns whether it needs an acknowledgment. */
   received(from: NodeId, { bootId, news }: Pick<NodeBeat, 'bootId' | 'news'>): boolean {
     let peer = this.peers.get(from)
     if (peer?.bootId !== bootId) {
@@ -94,7 +100,8 @@ export class LeaderNews {
   }
 
   /**
-   * Number of the last that was put in; 0 = there is nothing that the peer has not acknowledged.
+   * Fills `shards` and `terms`. Returns the last sequence number covered, or 0 if there is nothing
+   * to send.
    */
   private gather(peer: Peer, shards: ShardId[], terms: number[]): number {
     if (peer.heard >= this.last) return 0
@@ -104,7 +111,7 @@ export class LeaderNews {
       terms.push(term)
       if (shards.length === SHARDS_MAX) return number
     }
-    // What was between is led by others by now.
+    // This node no longer leads any of the shards that the peer has not acknowledged.
     if (shards.length === 0) peer.heard = this.last
     return shards.length === 0 ? 0 : this.last
   }

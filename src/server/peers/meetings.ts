@@ -1,7 +1,7 @@
 /**
- * Looks for nodes that do not answer, by asking all addresses that this node knows where the others
- * are. Nodes that have moved tell this to all that they find themselves. So meetings only matter
- * when several have moved at once. They are rare while most nodes answer.
+ * Peer discovery: finds unreachable peers by exchanging address books with every known address in
+ * turn. A node that changes its address tells the peers that it can reach, so discovery matters
+ * only when several nodes move at once. It runs rarely while a majority is reachable.
  */
 import type { Contacts } from '../../base/contacts.ts'
 import { FatalError } from '../../base/errors.ts'
@@ -9,17 +9,23 @@ import type { NodeId } from '../../base/ids.ts'
 import { RefusedByPeer, type Transport } from '../../net/peer/transport.ts'
 import type { ContactBook } from './contact-book.ts'
 
-/** Seconds between two meetings while most nodes answer. */
+/** Seconds between two exchanges while a majority is reachable. */
 const RARELY_S = 30
-/** So long after its start a node looks for every other one: many may have moved with it. */
+/**
+ * Seconds after the start during which discovery runs at the full rate: other nodes may have moved
+ * too.
+ */
 const YOUNG_S = 30
 
 export interface MeetingsOptions {
-  /** Where others reach this node. */
+  /** This node's advertised address. */
   readonly address: string
-  /** More addresses to try, from the configuration. */
+  /** Seed addresses from the configuration. */
   readonly hints: readonly string[]
-  /** What was kept in an earlier life: another node may be where this one was. */
+  /**
+   * The address book of the previous process run. Another node may now have this node's old
+   * address.
+   */
   readonly stored: Contacts
   readonly book: ContactBook
   readonly transport: Pick<Transport, 'meet'>
@@ -37,7 +43,7 @@ export class Meetings {
     this.options = options
   }
 
-  /** Once a second. */
+  /** Call once a second. */
   tick(): void {
     const { peers } = this.options
     const all = [...peers.nodes]
@@ -63,10 +69,10 @@ export class Meetings {
     try {
       book.learn(await transport.meet(address, book.contacts))
     } catch (error) {
-      // Nobody is there, or a node of another cluster came to an address that ours have left.
+      // Either no node is there, or a node of another cluster has taken over the address.
       const isForeign = error instanceof RefusedByPeer && !error.isRevoked
       if (isAlone && hints.includes(address) && isForeign) {
-        const advice = 'correct join, or choose another data directory'
+        const advice = 'correct the join setting, or use another data directory'
         fatal(new FatalError('cluster-foreign', `${address}: ${error.message}; ${advice}`))
       }
     }

@@ -1,16 +1,16 @@
 /**
- * When a node that reaches no other node may use its own wall clock (agreed-clock.ts). Usually it
- * may not, because nothing would detect a wrong clock. But placement serves only when it knows the
- * time, and only placement can remove lost nodes from the clock majority. So its only voter must
- * be able to go on alone.
+ * Decides when a node that reaches no peer may use its own wall clock as cluster time
+ * (cluster-clock.ts). Normally it never may, because nothing would detect a skewed clock. But
+ * placement serves only once it knows the time, and only placement can remove lost nodes from the
+ * clock majority. The sole voter of the placement group must therefore be able to continue alone.
  */
 import type { NodeId } from '../../base/ids.ts'
 import { eraOf } from '../../placement/era.ts'
 import type { ClusterView } from '../../placement/view.ts'
 
 /**
- * Milliseconds after the start of the process; Infinity = never.
- * @param downAfterMs silence after which a node counts as lost
+ * Returns the wait in milliseconds from the start of the process; Infinity = never.
+ * @param downAfterMs the silence after which a node counts as down
  */
 export function ownClockAfterMs(view: ClusterView, self: NodeId, downAfterMs: number): number {
   const voters = view.placementNodes

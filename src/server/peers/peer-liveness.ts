@@ -1,38 +1,46 @@
 /**
- * Which other nodes live, as this node hears them (docs/design/02-raft.md "Hibernation"). A
- * sleeping shard hears nothing of its leader: it trusts that the leader's process lives, which is
- * watched here once for all shards.
+ * A timeout-based failure detector for peer nodes. A hibernating shard receives no Raft heartbeats,
+ * and relies on this detector to watch its leader's node, once for all shards.
  *
- * Silence is counted in this node's own ticks, not in time: a node that was stopped itself must not
- * take all others for dead when it goes on. A new boot id is death, too, however short the silence
- * was.
+ * Silence is counted in local ticks, not in elapsed time, so that a node that was paused does not
+ * declare all its peers failed when it resumes. A new boot id also counts as a failure, however
+ * short the silence was.
  *
- * A peer that is heard need not hear this node: a way may be open in one direction only. Each beat
- * names the last one that its sender has had from here, so as long as that moves on, both
- * directions are open: the peer _answers_.
+ * A peer is _live_ while its messages arrive. That does not prove that it receives ours, since a
+ * partition can be asymmetric. Each heartbeat therefore echoes the last one that its sender
+ * received. While that echo advances, both directions work, and the peer is _reachable_.
  */
 import type { NodeId } from '../../base/ids.ts'
 
 interface Peer {
   bootId: string
-  /** Ticks since anything was heard. */
+  /** Ticks since the last message from the peer. */
   silentTicks: number
   alive: boolean
-  /** The last beat of this node that it has had. */
+  /** Identifies the last heartbeat from this node that the peer has received. */
   echo: number
-  /** Ticks since that was another one. */
+  /** Ticks since the echo last changed. */
   unansweredTicks: number
-  /** It is to beat at every interval. */
+  /** Whether the peer has been asked for a heartbeat at every interval. */
   isWatched: boolean
-  /** Otherwise: how much longer it may be silent, by its word and by that of this node. */
+  /**
+   * Additional ticks allowed while the peer is not monitored: for its heartbeat period, and for
+   * ours.
+   */
   extraTicks: number
   extraForAnswer: number
 }
 
 const NOBODY: readonly NodeId[] = []
-/** As long as others need to elect a leader in its place, a peer need not answer. */
+/**
+ * Election timeouts without a new echo after which a peer is unreachable. This is about as long as
+ * the other nodes need to replace its leaders.
+ */
 const UNANSWERED_ELECTIONS = 1.5
-/** Long enough that a busy node is not taken for a missing one. */
+/**
+ * Election timeouts of silence after which a peer is unresponsive. A node that is only busy is not
+ * silent for this long.
+ */
 const MISSED_ELECTIONS = 4
 
 export class PeerLiveness {
@@ -40,15 +48,15 @@ export class PeerLiveness {
   private readonly deadAfterTicks: number
   private readonly unansweredMax: number
 
-  /** A peer that has been heard once is dead after so many silent ticks. */
+  /** @param failAfterTicks the silence after which a known peer counts as failed */
   constructor(deadAfterTicks: number) {
     this.deadAfterTicks = deadAfterTicks
     this.unansweredMax = Math.ceil(UNANSWERED_ELECTIONS * deadAfterTicks)
   }
 
   /**
-   * Something came from this process of the peer. Returns whether an earlier one was heard before:
-   * that one is dead.
+   * Records a heartbeat. Returns whether the boot id has changed, which means that the peer has
+   * restarted.
    */
   beat(peer: NodeId, bootId: string): boolean {
     const known = this.peers.get(peer)
@@ -72,7 +80,7 @@ export class PeerLiveness {
     return restarted
   }
 
-  /** Something came that names no boot id. */
+  /** Records a message that carries no boot id. */
   heard(peer: NodeId): void {
     const known = this.peers.get(peer)
     if (known === undefined) return
@@ -80,16 +88,17 @@ export class PeerLiveness {
     known.alive = true
   }
 
-  /** The peer says that it beats more rarely than others, and so may be silent for longer. */
+  /** Allows the peer more silence, because it has announced a longer heartbeat period. */
   pauses(peer: NodeId, extraTicks: number): void {
     const known = this.peers.get(peer)
     if (known !== undefined) known.extraTicks = extraTicks
   }
 
   /**
-   * @param isClosely whether the peer was told to beat at every interval. When that begins, its
-   *   silence so far does not count.
-   * @param extraTicks how much longer than others this node may be silent to it
+   * @param isMonitored whether the peer is asked for a heartbeat at every interval. When that
+   *   starts, its earlier silence is not counted.
+   * @param extraTicks additional ticks allowed for an echo, because of this node's own heartbeat
+   *   period
    */
   watch(peer: NodeId, isClosely: boolean, extraTicks: number): void {
     const known = this.peers.get(peer)
@@ -102,7 +111,7 @@ export class PeerLiveness {
     known.extraForAnswer = extraTicks
   }
 
-  /** The peer, which was heard, names the last beat that it has had from here; 0 = none. */
+  /** Records which heartbeat from this node the peer received last; 0 = none. */
   echoed(peer: NodeId, echo: number): void {
     const known = this.peers.get(peer)
     if (known === undefined || known.echo === echo) return
@@ -110,7 +119,7 @@ export class PeerLiveness {
     known.unansweredTicks = 0
   }
 
-  /** Whether what is sent to it arrives and what it says comes back, lately enough. */
+  /** Whether messages have recently passed in both directions. */
   answers(peer: NodeId): boolean {
     const known = this.peers.get(peer)
     if (known === undefined) return false
@@ -119,12 +128,12 @@ export class PeerLiveness {
     return unansweredTicks < this.unansweredMax + extra
   }
 
-  /** Whether it has been heard, lately enough. */
+  /** Whether a message from the peer has arrived within the timeout. */
   isAlive(peer: NodeId): boolean {
     return this.peers.get(peer)?.alive ?? false
   }
 
-  /** Whether everybody who lives was heard just now. */
+  /** Whether every live peer has sent a message within the base timeout. */
   get isCalm(): boolean {
     for (const { alive, silentTicks } of this.peers.values()) {
       if (alive && silentTicks >= this.deadAfterTicks) return false
@@ -132,14 +141,14 @@ export class PeerLiveness {
     return true
   }
 
-  /** Whether it was heard once and has been silent for so long that people should know. */
+  /** Whether a known peer has been silent for long enough to report it to administrators. */
   misses(peer: NodeId): boolean {
     const known = this.peers.get(peer)
     if (known === undefined) return false
     return known.silentTicks >= MISSED_ELECTIONS * this.deadAfterTicks + known.extraTicks
   }
 
-  /** One tick has passed. Returns the nodes that count as dead from now on. */
+  /** Advances by one tick. Returns the peers that have just failed. */
   tick(): readonly NodeId[] {
     let dead: NodeId[] | undefined
     for (const [node, peer] of this.peers) {

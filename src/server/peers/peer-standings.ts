@@ -1,8 +1,11 @@
-/** What the other nodes say of themselves in their beats: why they should not lead. */
+/**
+ * The health flags that peers report in their heartbeats. Each flag is a reason why a node should
+ * not lead shards.
+ */
 import type { NodeId } from '../../base/ids.ts'
 import type { Standing } from '../../net/peer/transport.ts'
 
-/** Of a node that may lead. */
+/** The flags of a node that may lead. */
 export const WELL: Standing = {
   stopping: false,
   diskFull: false,
@@ -24,7 +27,7 @@ export function isSameStanding(a: Standing, b: Standing): boolean {
 }
 
 export class PeerStandings {
-  /** Nodes that are not well. */
+  /** The peers that have at least one flag set. */
   private readonly unwell = new Map<NodeId, Standing>()
   private worse = false
 
@@ -37,17 +40,20 @@ export class PeerStandings {
     this.unwell.set(peer, standing)
   }
 
-  /** As last heard; well before anything was heard. */
+  /** The peer's last reported flags. A peer that has reported none counts as healthy. */
   of(peer: NodeId): Standing {
     return this.unwell.get(peer) ?? WELL
   }
 
-  /** Every node that was heard is well. */
+  /** Whether no peer has a flag set. */
   get areAllWell(): boolean {
     return this.unwell.size === 0
   }
 
-  /** Whether a node has another trouble since the last call. */
+  /**
+   * Whether, since the last call, a peer has become unhealthy or an unhealthy peer's flags have
+   * changed.
+   */
   takeWorse(): boolean {
     const { worse } = this
     this.worse = false

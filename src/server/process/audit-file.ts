@@ -1,15 +1,15 @@
 /**
- * The file of the audit log. It is opened for each line, so that other programs may move it away,
- * and only its owner can read it. Lines are written synchronously, since an action must be on
- * record before it begins.
+ * The audit log's file, with size-based rotation. It is reopened for each line, so that external
+ * tools may move it, and only its owner can read it. Writes are synchronous, because an action must
+ * be recorded before it starts.
  */
 import { closeSync, constants, openSync, renameSync, rmSync, statSync, writeSync } from 'node:fs'
 
 export interface AuditFileOptions {
   readonly path: string
-  /** At this size it is renamed, and a new one begins. */
+  /** Size in bytes at which the file is rotated. */
   readonly bytesMax: number
-  /** Renamed files that are kept: `path.1` is the newest. */
+  /** Number of rotated files to retain; `path.1` is the newest. */
   readonly kept: number
 }
 

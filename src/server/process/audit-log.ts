@@ -1,4 +1,7 @@
-/** The audit log of this process, as its settings say. */
+/**
+ * Opens the audit log of this process according to its configuration, and raises an alarm while the
+ * log cannot be written.
+ */
 import { systemClock } from '../../base/clock.ts'
 import { FatalError } from '../../base/errors.ts'
 import { VERSION } from '../../base/version.ts'
@@ -10,13 +13,14 @@ import { AuditFile } from './audit-file.ts'
 
 export interface AuditLog {
   readonly audit: Audit
-  /** From now on entries name this node. */
+  /** Sets the node id for all later entries. */
   nodeIs(node: number): void
   alarms(): readonly ProcessAlarm[]
 }
 
 /**
- * Records that the node starts, and with which settings. Undefined if there is to be no log.
+ * Opens the audit log, and records the node's start with its settings. Returns undefined if
+ * auditing is off.
  * @throws FatalError `bad-configuration` if the log is required and cannot be written
  */
 export function openAuditLog(config: Config, log: NodeLog): AuditLog | undefined {
@@ -49,7 +53,9 @@ export function openAuditLog(config: Config, log: NodeLog): AuditLog | undefined
   }
 }
 
-/** Records what was refused before anybody looked at it. */
+/**
+ * Records the connections and calls that the network layer rejected, before any permission check.
+ */
 export function auditNetEvent(audit: Audit, event: NetEvent): void {
   const action = 'call a service of nodes'
   if (event.kind === 'not-a-node') {

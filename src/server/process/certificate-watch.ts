@@ -1,9 +1,9 @@
-/** How long the certificates in use are valid, for metrics, alarms and the log. */
+/** The remaining validity of the certificates in use, for metrics, alarms and the log. */
 import type { Credentials } from '../../security/credentials.ts'
 import type { ProcessAlarm } from '../context/environment.ts'
 
 const DAY_MS = 24 * 3600 * 1000
-/** From so long before its end on a certificate should be renewed. */
+/** How long before a certificate expires the warnings start. */
 export const WARNED_BEFORE_MS = 30 * DAY_MS
 
 export interface CertificateLife {
@@ -18,8 +18,8 @@ export function livesOf({ expiries }: Credentials, nowMs: number): readonly Cert
 }
 
 /**
- * What administrators must know of the certificates.
- * @param refused why changed files are not used; empty = they are
+ * Alarms for certificates that expire soon or have expired, and for a failed reload.
+ * @param reloadError why the changed files were rejected; empty if they were not
  */
 export function certificateAlarms(
   credentials: Credentials,

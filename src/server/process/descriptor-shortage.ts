@@ -19,7 +19,7 @@ export class DescriptorShortage {
   rejectedConnections = 0
   private readonly clock: Pick<Clock, 'monotonicMs'>
   private readonly log: NodeLog
-  /** By the text of the alarm; monotonic milliseconds. */
+  /** Keyed by the text of the alarm. Times are monotonic milliseconds. */
   private readonly causes = new Map<string, { lastMs: number; loggedMs: number }>()
 
   constructor(clock: Pick<Clock, 'monotonicMs'>, log: NodeLog) {
@@ -29,7 +29,9 @@ export class DescriptorShortage {
 
   connectionRejected(kind: 'client' | 'HTTP', limit: number): void {
     this.rejectedConnections++
-    this.raise(`its limit on open files allows ${limit} ${kind} connections, and more have come`)
+    this.raise(
+      `its limit on open files allows only ${limit} ${kind} connections, and more were attempted`,
+    )
   }
 
   /** A system call has failed with this error code. */
@@ -43,7 +45,7 @@ export class DescriptorShortage {
     return recent.map(([text]) => ({ kind: 'open-files', text }))
   }
 
-  /** The same file system, but a call that needs a descriptor waits until one is free. */
+  /** Wraps the file system so that a call that needs a descriptor retries until one is free. */
   retrying(files: FileSystem, scheduler: Scheduler): FileSystem {
     const retried = <Result>(call: () => Promise<Result>): Promise<Result> =>
       withDescriptorRetry(call, scheduler, (error) => this.callFailed(errorCodeOf(error)))

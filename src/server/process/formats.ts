@@ -1,4 +1,7 @@
-/** The formats of this software, by which people see what can read whose data (docs/FORMATS.md). */
+/**
+ * The versions of this software's wire and disk formats, from which an administrator can tell
+ * whether one release can read another's data (docs/internals/formats.md).
+ */
 import { RELEASE } from '../../base/release.ts'
 import { PROTOCOL } from '../../base/version.ts'
 import { BATCH_FORMAT } from '../../shard/entries/command-codec.ts'
@@ -7,19 +10,19 @@ import { META_FORMAT } from '../../shard/state/meta-row.ts'
 import { DIRECTORY_FORMAT } from '../../storage/data-directory.ts'
 import { WAL_FORMAT_VERSION } from '../../storage/wal-format.ts'
 
-/** The newest version of each that is known. */
+/** The newest supported version of each format. */
 export const FORMATS = {
-  /** Between nodes. */
+  /** The protocol between nodes. */
   protocol: PROTOCOL,
-  /** Versions of clusters in which this software works. */
+  /** The cluster version. */
   cluster: RELEASE.speaks.newest,
   /** `node.json`. */
   directory: DIRECTORY_FORMAT,
   /** Files of the write-ahead log. */
   log: WAL_FORMAT_VERSION,
-  /** Entries of shards in the log. */
+  /** Shard entries in the Raft log. */
   entries: BATCH_FORMAT,
-  /** Rules by which entries are evaluated. */
+  /** The rules by which entries are evaluated. */
   evaluation: EVALUATION_VERSION,
   /** The rows of a shard in the engine. */
   shards: META_FORMAT,

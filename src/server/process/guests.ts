@@ -1,4 +1,7 @@
-/** How much clients may cost this node, as its settings say. */
+/**
+ * Builds the limits on client connections, streams and buffered bytes from the node's
+ * configuration, so that clients cannot exhaust its memory or file descriptors.
+ */
 import type { ServerOptions } from '@grpc/grpc-js'
 import { systemScheduler } from '../../base/clock.ts'
 import { SharedRoom } from '../../base/shared-room.ts'
@@ -39,7 +42,7 @@ export function guestsOf(
   const limiter = new ConnectionLimiter({
     limits: plan,
     scheduler: systemScheduler,
-    // Without TLS, only its calls tell a peer from a client.
+    // Without TLS, a peer can be told from a client only by the calls that it makes.
     mayBePeer: (name) => !secure || guard.isNode(name),
     rejected: () => shortage.connectionRejected('client', plan.clientConnections),
     acceptFailed: (error) => shortage.callFailed(errorCodeOf(error) || error.message),

@@ -1,6 +1,4 @@
-/**
- * The HTTP port: metrics for Prometheus, and probes (docs/design/10-operations.md "Observability").
- */
+/** The HTTP endpoint: Prometheus metrics, and the liveness and readiness probes. */
 import { createServer, type Server, type ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import { FatalError } from '../../base/errors.ts'
@@ -14,7 +12,7 @@ export interface HttpServer {
   close(): Promise<void>
 }
 
-/** What the HTTP port needs of the process around the node. */
+/** What the endpoint needs from the process, in addition to the node. */
 export interface HttpSources {
   readonly links: Pick<Links, 'lives'>
   readonly descriptors: Descriptors
@@ -35,7 +33,7 @@ export async function startHttp(
   node.lateness.onTick((lateMs) => metrics.noteLateness(lateMs))
   const server = createServer((request, response) => {
     respond(request.url?.split('?')[0], response, node, metrics).catch((error: unknown) => {
-      node.environment.log('error', 'an HTTP request failed by a bug', { error })
+      node.environment.log('error', 'an HTTP request failed with an internal error', { error })
       if (response.headersSent) response.destroy()
       else answer(response, 500, "the server failed on this request; see the node's log\n")
     })

@@ -1,7 +1,8 @@
 /**
- * How a new machine gets its certificate for a join token. It asks the nodes that it shall join,
- * opens what they answer with the token, and keeps the files in its data directory. From then on
- * the token is not needed (docs/decisions/0037-invitations-carry-sealed-keys.md).
+ * Obtains a new machine's TLS certificate with a join token. The machine requests its invitation
+ * from the nodes in `join`, decrypts it with the token, and stores the files in its data directory.
+ * After that the token is no longer needed. The machine has no CA certificate to verify those nodes
+ * with yet; successful decryption is what authenticates the response.
  */
 import { isIP } from 'node:net'
 import { X509Certificate } from 'node:crypto'
@@ -25,21 +26,27 @@ import type { NodeLog } from '../context/environment.ts'
 export interface InvitationOptions {
   readonly config: Config
   readonly fileSystem: FileSystem
-  /** Random id of the data directory: the same one may ask again after a crash. */
+  /**
+   * Random id of the data directory. The same directory may claim the invitation again after a
+   * crash.
+   */
   readonly directoryId: string
   readonly clock: Clock
   readonly scheduler: Scheduler
-  /** Asks the node at an address for the sealed packet, as `takeInvitation` does. */
+  /** Requests the encrypted packet from the node at an address, as `takeInvitation` does. */
   readonly ask: (address: string, claim: InvitationClaim) => Promise<Uint8Array>
-  /** The start is given up: `acceptInvitation` rejects with `StartCancelled`. */
+  /** Aborts the startup: `acceptInvitation` then rejects with `StartCancelled`. */
   readonly cancelled: AbortSignal
   readonly log: NodeLog
 }
 
 const ASK_AGAIN_MS = 500
-/** Every so many rounds the log says why the node still waits. */
+/** A waiting node logs the reason once in this many rounds. */
 const ROUNDS_UNSAID = 20
-/** A node that has not heard of the invitation yet answers like one of another cluster. */
+/**
+ * How long NOT_FOUND is retried. A node whose map does not have the invitation yet responds like a
+ * node of another cluster.
+ */
 const UNKNOWN_FOR_MS = 10_000
 
 /** Whether the node has a join token, and no certificate yet. */
@@ -48,15 +55,17 @@ export function needsInvitation({ insecure, tlsCert }: Config): boolean {
 }
 
 /**
- * The configuration with the files of the certificate, which are durable.
- * @throws FatalError `bad-configuration` if the token is not good, and says what to do
+ * Fetches and persists the certificate. Returns the configuration with the paths of its files.
+ * @throws FatalError `bad-configuration` if the token is invalid
  */
 export async function acceptInvitation(options: InvitationOptions): Promise<Config> {
   const { config, log } = options
   const packet = await packetOf(options)
   checkHost(config, packet)
   await keep(options, packet)
-  log('info', 'this node has its certificate by a join token', { tls: ownCertificate(config.data) })
+  log('info', 'this node obtained its certificate with a join token', {
+    tls: ownCertificate(config.data),
+  })
   return Object.freeze({ ...config, ...ownCertificate(config.data), joinToken: undefined })
 }
 
@@ -66,7 +75,7 @@ async function packetOf(options: InvitationOptions): Promise<Packet> {
   const claim = { secretHash: hashOfSecret(secret), directory: directoryId }
   const startedMs = clock.monotonicMs()
   for (let round = 1; ; round++) {
-    let reason = 'nobody answers by TLS; an insecure cluster takes nodes without a token'
+    let reason = 'no node responds over TLS; an insecure cluster is joined without a token'
     for (const address of config.join) {
       const answer = await options.ask(address, claim).catch((error: unknown) => error)
       if (cancelled.aborted) throw new StartCancelled()
@@ -104,7 +113,7 @@ function secretOf({ joinToken, joinTokenFile }: Config) {
   }
 }
 
-/** Others would refuse the node under a name that its certificate does not have. */
+/** Peers would reject the node if its certificate does not name its advertised host. */
 function checkHost({ advertise }: Config, { certificate }: Packet): void {
   const host = advertise.slice(0, advertise.lastIndexOf(':')).replace(/^\[|\]$/g, '')
   const parsed = new X509Certificate(certificate)
@@ -113,11 +122,11 @@ function checkHost({ advertise }: Config, { certificate }: Packet): void {
   const names = (parsed.subjectAltName ?? '').replaceAll(/DNS:|IP Address:/g, '')
   throw new FatalError(
     'bad-configuration',
-    `the join token is for ${names}, and others reach this node at ${host}: correct --listen or --advertise, or invite ${host}; the token is still good for this data directory`,
+    `the join token is for ${names}, but this node advertises ${host}: correct --listen or --advertise, or invite ${host}; the token remains valid for this data directory`,
   )
 }
 
-/** After a crash there is either nothing or everything: the folder gets its name last. */
+/** Atomic across a crash: the files are written to a temporary directory, which is then renamed. */
 async function keep(
   { config, fileSystem }: InvitationOptions,
   { ca, certificate, key }: Packet,
@@ -134,11 +143,14 @@ async function keep(
     await fileSystem.syncDirectory(config.data)
   } catch (error) {
     if (errorCodeOf(error) === '') throw error
-    const message = `cannot keep the certificate in ${folder}: ${fileErrorText(error)}`
+    const message = `cannot store the certificate in ${folder}: ${fileErrorText(error)}`
     throw new FatalError('data-directory-unusable', `${message}; start the node again`)
   }
 }
 
 function refusedFor(message: string): FatalError {
-  return new FatalError('bad-configuration', `${message}: kvctl node invite makes a new one`)
+  return new FatalError(
+    'bad-configuration',
+    `${message}: create a new token with kvctl node invite`,
+  )
 }

@@ -1,6 +1,6 @@
 /**
- * How this node's connections are protected: by TLS with its certificate, or not at all. The files
- * may change while the node runs.
+ * The transport security of this node: mTLS with its certificate, or plaintext in an insecure
+ * cluster. The certificate files are reloaded when they change and on SIGHUP, without a restart.
  */
 import { credentials, ServerCredentials, type ChannelCredentials } from '@grpc/grpc-js'
 import { systemClock, systemScheduler, type Timer } from '../../base/clock.ts'
@@ -18,28 +18,29 @@ import { certificateAlarms, livesOf, type CertificateLife } from './certificate-
 const DAY_MS = 24 * 3600 * 1000
 const REVOKED_ALARM: ProcessAlarm = {
   kind: 'certificate',
-  text: 'its certificate has been revoked, and the other nodes refuse it: copy a new one over it',
+  text: 'its certificate has been revoked, and the other nodes reject it: replace it with a new one',
 }
 
 export interface Links {
-  /** Whether both sides show certificates. */
+  /** Whether connections use mTLS. */
   readonly secure: boolean
-  /** Certificates that are refused, whoever shows them. */
+  /** The revoked certificates, which are rejected from clients and peers alike. */
   readonly revocations: Revocations
-  /** As `NodeEnvironment` wants it. */
   readonly certificates: NodeEnvironment['certificates']
   readonly serving: ServerCredentials
-  /** For the next connection to another node: ask again for each. */
+  /**
+   * Credentials for dialing a peer. Read this for each connection, because a reload replaces them.
+   */
   readonly dialling: ChannelCredentials
-  /** Of the certificates in use; empty without TLS. */
+  /** The remaining validity of the certificates in use; empty without TLS. */
   lives(): readonly CertificateLife[]
   alarms(): readonly ProcessAlarm[]
   close(): void
 }
 
 /**
- * @param audit where changes of certificates are recorded
- * @throws FatalError `bad-configuration`, naming the file that is missing or wrong
+ * @param audit records certificate reloads
+ * @throws FatalError `bad-configuration`, naming the file that is missing or invalid
  */
 export function openLinks(
   { tlsCa, tlsCert, tlsKey }: Config,
@@ -70,7 +71,7 @@ export function openLinks(
     },
     onRefused: (reason) => {
       const { expires } = renewed.current
-      const message = 'the changed certificate files are not used, the last good ones stay'
+      const message = 'the changed certificate files were rejected; the previous ones stay in use'
       log('warn', message, { reason, expires })
       refused = reason
       record('refused', { reason })
@@ -115,12 +116,12 @@ export function openLinks(
   }
 }
 
-/** Says once a day that the certificate in use should be renewed, from 30 days before its end. */
+/** Logs a warning once a day, starting 30 days before a certificate in use expires. */
 function warnOfExpiry(renewed: RenewedCredentials, log: NodeLog): Timer {
   let timer: Timer
   const look = (): void => {
     for (const { text } of certificateAlarms(renewed.current, '', nowMs())) {
-      log('warn', `${text}: renew it by kvctl cert renew`, { expires: renewed.current.expires })
+      log('warn', `${text}: renew it with kvctl cert renew`, { expires: renewed.current.expires })
     }
     timer = systemScheduler.after(DAY_MS, look)
   }

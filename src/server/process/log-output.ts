@@ -38,7 +38,7 @@ const OPEN_FLAGS =
   constants.O_NONBLOCK |
   constants.O_NOCTTY
 
-/** What Node.js has for a pipe, a socket or a terminal, and not for a file. */
+/** The internal handle that Node.js has for a pipe, a socket or a terminal, but not for a file. */
 interface StreamHandle {
   setBlocking(isBlocking: boolean): void
 }
@@ -49,7 +49,7 @@ export function standardErrorOutput(): LogOutput {
   const { _handle: handle } = process.stderr as { readonly _handle?: StreamHandle }
   if (handle === undefined) return new FileOutput(STDERR)
   const writeNow = (bytes: Buffer): WriteResult => {
-    // Every time: the mode is shared with all processes that have this descriptor.
+    // Set before every write, because all processes that share this descriptor can change its mode.
     handle.setBlocking(false)
     return tryWrite(STDERR, bytes)
   }

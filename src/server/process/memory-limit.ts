@@ -1,27 +1,26 @@
 /**
- * Keeps a node near the memory that it was given. The caches, tables and buffers are bounded by
- * their parts of it (`config/memory.ts`). But a process uses more than it counts: garbage, holes
- * between allocations, a burst of large requests. When it uses too much, this halves the caches,
- * look by look. When that does not help, it lets fewer requests in, and the rest are answered
- * `OVERLOADED`. Some requests always get in: a node that refuses everything could never recover.
+ * Keeps a node near its memory limit. Caches, tables and buffers each have a share of the limit
+ * (config/memory.ts), but the process also uses memory that they do not count: garbage,
+ * fragmentation and bursts of large requests. While the resident size exceeds the limit, each check
+ * halves the caches. If that is not enough, it halves the admission budget, and excess requests
+ * fail with `OVERLOADED`. The budget never reaches zero, because a node that rejects everything
+ * could not recover.
  *
- * Both bounds rise again step by step, more slowly than they fell.
+ * Both limits are restored step by step, more slowly than they were lowered.
  */
 import { assert } from '../../base/assert.ts'
 
-/** A cache or a budget whose bound can be lowered for a while. */
+/** A cache or a budget whose limit can be lowered temporarily. */
 export interface MemoryHolder {
-  /** Sets the bound to `share` of what was configured: above 0, at most 1. */
+  /** Sets the limit to `share` of the configured one: above 0, at most 1. */
   limitTo(share: number): void
 }
 
 const CACHE_STEPS = 3
 const REQUEST_STEPS = 3
-/**
- * A bound rises only while less than this share of the limit is used, so that it does not fall
- * again at the next look.
- */
+/** Hysteresis: a limit is raised only while usage is below this fraction of the memory limit. */
 const ROOM = 0.9
+/** Number of consecutive checks with low usage after which one step is undone. */
 const CALM_LOOKS = 6
 
 export class MemoryWatch {
@@ -36,18 +35,18 @@ export class MemoryWatch {
     caches: readonly MemoryHolder[],
     requests: readonly MemoryHolder[],
   ) {
-    assert(limitBytes > 0, () => `a memory limit of ${limitBytes}`)
+    assert(limitBytes > 0, () => `the memory limit must be positive, not ${limitBytes}`)
     this.limitBytes = limitBytes
     this.caches = caches
     this.requests = requests
   }
 
-  /** Whether a bound is lowered. */
+  /** Whether any limit is currently lowered. */
   get isTight(): boolean {
     return this.steps > 0
   }
 
-  /** The process uses `bytes` now. Call at regular times. */
+  /** Adjusts the limits to the current resident size. Call at regular intervals. */
   look(bytes: number): void {
     if (bytes > this.limitBytes) {
       this.calm = 0

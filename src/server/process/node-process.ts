@@ -1,7 +1,7 @@
 /**
- * A node as an operating-system process: real disk, real sockets, real time. It opens first what
- * fails most cheaply: the data directory with its lock, then the port, then the node. It closes in
- * the reverse order.
+ * Runs a node as an operating system process, with the real disk, sockets and clock. Resources are
+ * opened in the order in which a failure is cheapest: the data directory with its lock, then the
+ * port, then the node. They are closed in reverse order.
  */
 import { randomBytes } from 'node:crypto'
 import { logVerbosity, setLogVerbosity, type Server, type ServerCredentials } from '@grpc/grpc-js'
@@ -48,26 +48,29 @@ import { MeasuredResources } from './resources.ts'
 import { readRevoked, RevokedFile } from './revoked-file.ts'
 
 const READY_POLL_MS = 50
-/** A node that is ready looks more rarely whether it still is: it looks at all its replicas. */
+/**
+ * Interval of the readiness check once the node is ready. It is longer because the check visits
+ * every replica.
+ */
 const STILL_READY_MS = 1_000
 
 export interface RunningNode {
-  /** Why it does not serve everything yet, or not now; undefined = it does. */
+  /** Why the node should not receive client traffic; undefined when it is ready. */
   readonly notReadyBecause: string | undefined
   /**
-   * Gives leaderships away, finishes requests and disk writes, and releases everything. A second
-   * call makes the first one wait for no request.
+   * Shuts down gracefully: transfers leaderships, finishes requests and disk writes, and releases
+   * all resources. A second call ends the wait for requests.
    */
   stop(): Promise<void>
 }
 
-/** How the node tells what it does, and that it cannot go on. */
+/** Where the node sends its log and its fatal errors. */
 interface Reporting {
   readonly processLog: ProcessLog
   readonly fatal: (error: unknown) => void
 }
 
-/** What is open before the node itself. */
+/** The resources that are opened before the node is created. */
 interface Opened {
   readonly directory: DataDirectory
   readonly links: Links
@@ -77,9 +80,10 @@ interface Opened {
 }
 
 /**
- * Starts a node; resolves when it serves. A new node first waits until a cluster takes it.
- * @param cancelled the node shall not wait any longer: it rejects with `StartCancelled`
- * @throws FatalError when the environment or the cluster does not let it
+ * Starts a node, and resolves when it is serving. A new node first waits until a cluster accepts
+ * it.
+ * @param cancelled aborts that wait; the promise then rejects with `StartCancelled`
+ * @throws FatalError if the environment or the cluster prevents the start
  */
 export async function startNode(
   given: Config,
@@ -91,7 +95,7 @@ export async function startNode(
   const descriptors = descriptorsOf(given, log)
   const fileSystem = descriptors.shortage.retrying(nodeFileSystem, systemScheduler)
   const auditLog = openAuditLog(given, log)
-  // Wrong files are found before anything is written.
+  // Invalid certificate files are detected before anything is written.
   let links = needsInvitation(given) ? undefined : openLinks(given, log, auditLog?.audit)
   const directory = await openDirectory(given, fatal, descriptors.plan, fileSystem).catch(
     (error: unknown) => {
@@ -141,7 +145,8 @@ export async function startNode(
 function descriptorsOf(config: Config, log: NodeLog): Descriptors {
   const plan = planOpenFiles(openFilesLimit(), config)
   if (plan.logMax < config.logMax) {
-    const message = 'logMax is reduced to fit the limit on open files: raise that, or logFileSize'
+    const message =
+      'logMax is reduced to fit the limit on open files: raise that limit, or logFileSize'
     log('warn', message, { openFilesLimit: plan.limit, logMax: plan.logMax })
   }
   return { plan, shortage: new DescriptorShortage(systemClock, log) }
@@ -211,7 +216,7 @@ async function startIn(
 ): Promise<RunningNode> {
   const { log } = processLog
   const { plan, shortage } = descriptors
-  // grpc-js would write to standard error what kvd says in one line, or in its log.
+  // Otherwise grpc-js prints errors to standard error that kvd already reports itself.
   setLogVerbosity(logVerbosity.NONE)
   const netLog = (event: NetEvent): void => {
     if (auditLog !== undefined) auditNetEvent(auditLog.audit, event)
@@ -220,7 +225,7 @@ async function startIn(
   const guests = guestsOf(config, netLog, links, descriptors)
   const server = new IsolatingServer(guests.serverOptions, netLog)
   const revoked = new RevokedFile(fileSystem, systemScheduler, config.data, (error) => {
-    log('error', 'cannot keep the list of revoked certificates', { reason: fileErrorText(error) })
+    log('error', 'cannot store the list of revoked certificates', { reason: fileErrorText(error) })
   })
   const resources = new MeasuredResources(config.data)
   await resources.look()
@@ -294,7 +299,7 @@ async function startIn(
     await node.leave(
       config.stopGrace,
       () => load.count,
-      // The server takes no new connections and calls; open calls come to their end.
+      // The server accepts no new connections or calls; calls in flight can finish.
       () => server.tryShutdown(() => undefined),
     )
     resources.close()
@@ -331,7 +336,7 @@ function watchReadiness(node: Node, tell: (isReady: boolean) => void): Timer {
   return { cancel: () => timer.cancel() }
 }
 
-/** Real time, randomness of the operating system, and gRPC. */
+/** The real clock, the operating system's randomness, and the gRPC transport. */
 function surroundings(
   config: NodeConfig,
   bootId: string,
@@ -369,7 +374,7 @@ function surroundings(
   }
 }
 
-/** What requests of all clients may use together. */
+/** The limits and counters that all client requests share. */
 interface ClientLoad extends Pick<Guests, 'limits' | 'untaken'> {
   readonly audit: Audit | undefined
   readonly load: OpenRequests
@@ -390,7 +395,7 @@ function addClientServices(server: Server, node: Node, { audit, ...clients }: Cl
   server.addService(ADMIN_SERVICE, adminService(node, { ...time, audit }))
 }
 
-/** Starts the node, and before it the HTTP port, whose probes tell that it is not ready yet. */
+/** Starts the HTTP endpoint first, so that probes report "not ready" while the node starts. */
 async function startServing(
   node: Node,
   server: Server,
@@ -433,14 +438,14 @@ function systemSeed(): SeededRandom {
 
 function logMemory(log: NodeLog, isTight: boolean, limitBytes: number, bytes: number): void {
   const message = isTight
-    ? 'more memory is used than this node may: caches shrink; give it more by --memory'
-    : 'memory is within its limit again: caches have their full size'
+    ? 'memory usage exceeds the limit: shrinking the caches; raise the limit with --memory'
+    : 'memory usage is within the limit again: the caches have their full size'
   log(isTight ? 'warn' : 'info', message, { bytes, limitBytes })
 }
 
 function logNetEvent(log: NodeLog, event: NetEvent): void {
   const { kind, ...fields } = event
-  // Guests could fill the log with these.
+  // Unauthenticated clients could flood the log with these.
   if (kind === 'handshake-failed') {
     log('debug', kind, fields)
     return

@@ -1,6 +1,6 @@
 /**
- * Divides the process's limit on open file descriptors, so that client connections cannot take
- * those that storage and peers need (docs/design/10-operations.md "Open files").
+ * Divides the process's limit on open file descriptors among its uses, so that client connections
+ * cannot take the descriptors that storage and peers need.
  */
 import { readFileSync } from 'node:fs'
 import { FatalError } from '../../base/errors.ts'

@@ -1,4 +1,7 @@
-/** `kvd placement-recover`: on the data directory of a node that does not run. */
+/**
+ * The entry point of `kvd placement-recover`. It opens the data directory of a stopped node, and
+ * runs the recovery in store/placement-recovery.ts.
+ */
 import { statSync } from 'node:fs'
 import { join } from 'node:path'
 import { FatalError } from '../../base/errors.ts'
@@ -9,9 +12,9 @@ import { recoverPlacementIn, type PlacementLeft } from '../store/placement-recov
 import { openDirectory } from './node-process.ts'
 
 /**
- * Says what the directory has of placement. With `apply` its node becomes the only member, from its
- * next start on.
- * @throws FatalError if the directory cannot be used, or has nothing to begin with
+ * Returns the placement state that the directory holds. With `apply`, its node becomes the only
+ * member of the placement group at its next start.
+ * @throws FatalError if the directory is unusable, or holds no placement state
  */
 export async function recoverPlacement(config: Config, apply: boolean): Promise<PlacementLeft> {
   const { data } = config

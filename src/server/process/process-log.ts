@@ -1,4 +1,7 @@
-/** The log of this process as JSON lines, and its last output before an exit. */
+/**
+ * The structured log of this process, as JSON lines, including the synchronous flush before an
+ * exit.
+ */
 import { pino, type DestinationStream, type Logger } from 'pino'
 import { systemClock, systemScheduler } from '../../base/clock.ts'
 import type { Config } from '../../config/config.ts'
@@ -41,7 +44,7 @@ export class ProcessLog {
     return [{ kind: 'log', text }]
   }
 
-  /** For log rotation. */
+  /** Reopens the log file, for log rotation. */
   reopen(): void {
     this.sink.reopen((error) => {
       if (error === null) return
@@ -58,7 +61,8 @@ export class ProcessLog {
   /** Writes what is queued, and the reason for a fatal exit, without the event loop. */
   finish(fatal?: { readonly error: unknown }): void {
     if (this.sink.isHung) return
-    const last = fatal && this.line('fatal', 'the node cannot go on', { err: fatal.error })
+    const last =
+      fatal && this.line('fatal', 'the node is exiting after a fatal error', { err: fatal.error })
     writeBeforeExit(
       this.output,
       Buffer.concat([this.sink.takeUnwritten(), Buffer.from(last ?? '')]),

@@ -1,4 +1,4 @@
-/** Measures disk and memory once a second, and tells the memory watch. */
+/** Measures free disk space and resident memory once a second, and feeds the memory limiter. */
 import { statfs } from 'node:fs/promises'
 import { cpus } from 'node:os'
 import { systemScheduler, type Timer } from '../../base/clock.ts'
@@ -12,7 +12,7 @@ export class MeasuredResources {
     diskFreeBytes: 0,
     diskTotalBytes: 0,
     memoryBytes: 0,
-    // Not those that this process may use: other nodes may be bound to the others.
+    // All processors of the machine, regardless of CPU affinity: other nodes may use the rest.
     processors: cpus().length,
   }
   private readonly path: string
@@ -20,15 +20,15 @@ export class MeasuredResources {
   private memory: MemoryWatch | undefined
   private tightChanged: (isTight: boolean) => void = () => undefined
 
-  /** `path` lies on the disk that is measured. */
+  /** @param path any path on the disk to measure */
   constructor(path: string) {
     this.path = path
     this.timer = systemScheduler.every(INTERVAL_MS, () => void this.look())
   }
 
   /**
-   * From now on `memory` is told what the process uses. `tightChanged` is called when it begins or
-   * ceases to hold something back.
+   * Passes each later measurement to `memory`. Calls `pressureChanged` when memory pressure starts
+   * or ends.
    */
   watch(memory: MemoryWatch, tightChanged: (isTight: boolean) => void): void {
     this.memory = memory
@@ -46,7 +46,7 @@ export class MeasuredResources {
       const disk = { diskFreeBytes: bavail * bsize, diskTotalBytes: blocks * bsize }
       this.now = { ...this.now, ...disk }
     } catch {
-      // The disk may be unreachable for a moment; the last figures stand.
+      // The disk may be unavailable for a moment; the last measurement stays in use.
     }
   }
 

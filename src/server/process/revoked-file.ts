@@ -1,6 +1,6 @@
 /**
- * `revoked.json` in the data directory: the certificates of whose revocation this node has ever
- * heard. A node that starts must know them before it has talked to anybody.
+ * `revoked.json` in the data directory: the local copy of the certificate revocation list. A
+ * starting node needs it before its first connection, when it has no cluster map yet.
  */
 import type { Scheduler, Timer } from '../../base/clock.ts'
 import { timestamp } from '../../base/ids.ts'
@@ -13,8 +13,8 @@ const REVOKED_FILE = 'revoked.json'
 const RETRY_MS = 5_000
 
 /**
- * Those that have not expired. A file that is missing or damaged is as good as an empty one.
- * @param nowMicros since 1970
+ * Reads the revoked certificates that have not expired. A missing or corrupt file counts as empty.
+ * @param nowMicros Unix time in microseconds
  */
 export async function readRevoked(
   fileSystem: FileSystem,
@@ -38,7 +38,7 @@ export async function readRevoked(
   }
 }
 
-/** Writes one after the other; the last one stays. A write that fails is retried. */
+/** Serializes the writes, so that the latest list wins. A failed write is retried. */
 export class RevokedFile {
   private readonly fileSystem: FileSystem
   private readonly scheduler: Pick<Scheduler, 'after'>
@@ -50,7 +50,10 @@ export class RevokedFile {
   private unwritten: readonly RevokedSerial[] | undefined
   private retry: Timer | undefined
 
-  /** @param failed called once for each list; the file is as before, and the node goes on */
+  /**
+   * @param failed called once per list that cannot be written; the file is unchanged, and the node
+   *   continues
+   */
   constructor(
     fileSystem: FileSystem,
     scheduler: Pick<Scheduler, 'after'>,

@@ -1,16 +1,16 @@
 /**
- * The ways in which a replica of a key-value shard begins on this node:
+ * Creates the local replicas of key-value shards. A replica can start in these ways:
  *
- * - `restore`: it was here before the process started;
- * - `createMissing`: the cluster was founded with it;
- * - `splitOff`: a shard here has split, and this is the other half;
- * - `inherit`: it takes the place of a shard that has lost its majority;
- * - `unknownReplica`: other replicas of its shard write to it, and it begins empty;
- * - `install`: a snapshot takes the place of its state.
+ * - `restore`: it existed before the process started;
+ * - `createMissing`: it belongs to one of the cluster's initial shards;
+ * - `splitOff`: it is the right-hand shard of a local split;
+ * - `createReplacement`: its shard replaces one that has lost its quorum;
+ * - `unknownReplica`: another member sends it a message, and it starts uninitialized;
+ * - `install`: a snapshot replaces its state.
  *
- * Its rows are durable before its log is, and its log before it acts. So a log never lies here
- * without the state in which it begins, and rows without a log are of a replica that has promised
- * nothing.
+ * Invariant: a replica's rows are durable before its log is, and its log is durable before it acts.
+ * So a log never exists without the state that it starts from, and rows without a log belong to a
+ * replica that has never voted or acknowledged an entry.
  */
 import { assert } from '../../base/assert.ts'
 import type { Clock, Scheduler } from '../../base/clock.ts'
@@ -60,13 +60,10 @@ import { newRaftCore, type RaftCoreOptions } from './raft-core.ts'
 import type { ReplicaRemoval } from './replica-removal.ts'
 import type { Replicas } from './replicas.ts'
 
-/** The log of a founding replica begins behind an imaginary entry that all founders have. */
+/** The log of an initial replica starts after a virtual entry that all initial members share. */
 export const FOUNDING_POSITION = { index: 1, term: 1 }
 
-/**
- * Messages with which a replica begins that is not here: those of a leader, and of a replica that
- * wants to lead.
- */
+/** The message types that can create a missing replica: those from a leader or a candidate. */
 export const BEGINNINGS: ReadonlySet<MessageType> = new Set([
   'MsgApp',
   'MsgHeartbeat',
@@ -77,7 +74,7 @@ export const BEGINNINGS: ReadonlySet<MessageType> = new Set([
 export interface BirthsOptions extends RaftCoreOptions {
   readonly config: NodeConfig
   readonly self: NodeId
-  /** The identity of the data directory. */
+  /** The id of the data directory. */
   readonly identity: string
   readonly monotonic: Clock
   readonly scheduler: Scheduler
@@ -95,11 +92,11 @@ export class Births {
   private readonly environment: ReplicaEnvironment
   private readonly caches: HeadCacheBudget
   private readonly removal: ReplicaRemoval
-  /** Messages for replicas that are not here yet. */
+  /** Messages for replicas that do not exist yet. */
   private readonly early: EarlyMessages
-  /** Replicas that are about to begin, with the tokens that each will own. */
+  /** Replicas that are being created, with the token range that each will own. */
   private readonly creating = new Map<ShardId, TokenRange>()
-  /** Replicas without a state, which the log has told of. */
+  /** Replicas that were found to have a log but no state. */
   private readonly lost = new Map<ShardId, ReplicaId>()
   private nextSegment = 1
   private closed = false
@@ -123,14 +120,14 @@ export class Births {
     return segment(this.nextSegment++)
   }
 
-  /** The node stops: nothing begins any more. */
+  /** Stops creating replicas, because the node is shutting down. */
   close(): void {
     this.closed = true
   }
 
-  // ---- replicas that were here
+  // ---- restoring at startup
 
-  /** Brings back every replica of which the engine has a `meta` row. */
+  /** Restores every replica that has a `meta` row in the engine. */
   async restore(metas: readonly Buffer[]): Promise<void> {
     const { engine } = this.options
     const stored = metas.map((meta) => {
@@ -139,7 +136,7 @@ export class Births {
     })
     const live = new Set(stored.map(({ own }) => own))
     this.nextSegment = Math.max(...live, await sweepSegments(engine, live)) + 1
-    // The order is that of their rows: so each table is read once, from end to end.
+    // Sorted in key order, so that each table is read in one sequential scan.
     stored.sort((a, b) => a.own - b.own || a.descriptor.shard - b.descriptor.shard)
     const tables = ShardMachine.loadTables().map((bounds) => new TableReader(engine, bounds))
     for (const { own, descriptor, meta } of stored) {
@@ -149,7 +146,10 @@ export class Births {
     await this.dropLostLogs()
   }
 
-  /** A crash may have come between the rows of an heir and the end of the lost shard's log. */
+  /**
+   * Finishes a replacement that crashed after writing its rows, before dropping the lost shard's
+   * log.
+   */
   private async dropLostLogs(): Promise<void> {
     const { raftLog } = this.options
     for (const { machine } of this.replicas.replicas()) {
@@ -169,8 +169,8 @@ export class Births {
     const { shard } = descriptor
     const { raftLog, self } = this.options
     const log = raftLog.findShard(shard)
-    // A replica runs under the id that its log names until it is destroyed, also when its
-    // descriptor does not name it any more: others may still need its vote.
+    // A replica runs under the id in its log until it is destroyed, even if its descriptor no
+    // longer lists it: other members may still need its vote.
     const id = log?.replica ?? replicaOn(descriptor, self)?.replica
     if (id === undefined || raftLog.smallestAcceptable(shard) > id) {
       await this.removal.deleteRows(meta)
@@ -185,19 +185,19 @@ export class Births {
       if (isFounding(descriptor) && appliedIndex > FOUNDING_POSITION.index) {
         throw logOfShardMissing(raftLog, shard, appliedIndex)
       }
-      // Its first rows were written, and then the power failed: it has never acted.
+      // The node crashed between writing the first rows and creating the log, so the replica never
+      // acted.
       await this.startLog(machine, id)
     }
     this.start(machine, id, true)
   }
 
-  // ---- founding replicas
+  // ---- initial replicas
 
-  /** Makes the founding replicas that the map says belong here and that are missing. */
+  /** Creates the missing replicas of initial shards that the map assigns to this node. */
   async createMissing(): Promise<void> {
     const { cluster, self, identity, engine, raftLog } = this.options
-    // A wiped node has lost the votes of its replicas: it must never hold them again under the old
-    // ids.
+    // A wiped node has lost its replicas' votes, so it must never recreate them under the old ids.
     if (cluster.view.node(self)?.identity !== identity) return
     const { shards } = cluster.view
     const machines: ShardMachine[] = []
@@ -206,10 +206,10 @@ export class Births {
       if (this.isHere(shard)) continue
       const descriptor = shards.descriptorAt(slot)
       const place = replicaOn(descriptor, self)
-      // Replicas of later states of a shard begin empty and get a snapshot.
+      // Once a shard has changed, its new replicas start uninitialized and get a snapshot.
       if (place === undefined || !isFounding(descriptor)) continue
       if (raftLog.smallestAcceptable(shard) > place.replica) continue
-      // Its rows were durable before its log was.
+      // Rows are durable before the log is, so a log without rows means that data was lost.
       if (raftLog.findShard(shard) !== undefined) throw rowsOfShardMissing(raftLog, shard)
       this.creating.set(shard, descriptor.range)
       machines.push(this.emptyMachine(descriptor, confStateOf(descriptor), FOUNDING_POSITION))
@@ -229,15 +229,15 @@ export class Births {
     const { shard, descriptor } = machine
     this.creating.delete(shard)
     const replica = this.start(machine, this.ownReplica(machine), false)
-    // The preferred leader asks first, so that leaders are spread from the start.
+    // The preferred leader campaigns first, so that leaders are balanced from the start.
     if (descriptor.replicas[0]?.node === self) this.campaign(replica)
   }
 
-  // ---- the other half of a split
+  // ---- the right-hand shard of a split
 
   /**
-   * A shard has split: its other half begins here with what was made of it, unless there is a
-   * replica already, or was one. Returns whether it does.
+   * Creates the right-hand replica of a split from `machine`, unless this node has or had a replica
+   * of that shard. Returns whether it is being created.
    */
   splitOff(parent: ShardMachine, machine: ShardMachine, isLed: boolean): boolean {
     const { self, raftLog, fatal } = this.options
@@ -260,78 +260,85 @@ export class Births {
     this.creating.set(shard, descriptor.range)
     this.keepLists(machine)
     this.begin(machine, place.replica, isLed).catch((error: unknown) => {
-      // What was under way when the node began to stop.
+      // Errors are expected from work that was in flight when the shutdown started.
       if (!this.closed) fatal(error)
     })
     return true
   }
 
   /**
-   * A log without its state could not be mended here: after a crash the parent may get a snapshot
-   * instead of coming to the split once more.
+   * Makes the rows durable before it creates the log. A log without its state could not be
+   * repaired: after a crash, the parent may receive a snapshot instead of applying the split again.
    */
   private async begin(machine: ShardMachine, id: ReplicaId, isLed: boolean): Promise<void> {
     const { engine, driver, scheduler } = this.options
     const { shard } = machine
-    // The entry of the split must be applied to its end.
+    // Let the parent finish applying the split entry.
     await new Promise<void>((resolve) => scheduler.endOfTurn(resolve))
     await driver.pump.caughtUp()
     await engine.flush()
-    // Meanwhile the node may have begun to stop: its log takes nothing any more.
+    // The shutdown may have started meanwhile, and the log then accepts no writes.
     if (this.closed) return
     await this.startLog(machine, id)
     this.creating.delete(shard)
     const replica = this.start(machine, id, false)
     driver.unsealed(shard)
-    // The leader of the parent campaigns at once: its peers are known to be alive.
+    // The parent's leader campaigns at once: its peers are known to be live.
     if (isLed) this.campaign(replica)
   }
 
-  // ---- the heir of a lost shard
+  // ---- the replacement of a lost shard
 
   /**
-   * The heir begins with everything that the replica has applied, which is its whole log. The
-   * replica is destroyed.
+   * Creates the replacement shard from the state of `lost`, which has applied its whole log, and
+   * destroys `lost`.
    */
   async inherit(lost: KvReplica, heir: Descriptor, at: Timestamp): Promise<void> {
     const { shard, replica, node, appliedIndex } = lost
     const { driver, engine, raftLog, log } = this.options
-    assert(node.isRetired, () => `shard ${shard} has an heir, and its replica has not retired`)
+    assert(
+      node.isRetired,
+      () => `the replica of shard ${shard} must retire before its shard is replaced`,
+    )
     this.creating.set(heir.shard, heir.range)
     await driver.pump.caughtUp()
     if (this.closed) return
     driver.remove(shard)
     this.replicas.beginLeaving(shard)
-    // A batch with some of its rows may be under way.
+    // An engine batch with some of its rows may be in flight.
     await driver.pump.caughtUp()
     const meta = await handDown(engine, shard, heir, at)
     const bounds = ShardMachine.loadBounds(heir.shard, decodeMeta(meta).segment)
     const tables = await Promise.all(bounds.map((range) => engine.iterate(range)))
     const machine = ShardMachine.load(meta, tables, this.caches)
-    assert(machine.appliedIndex === appliedIndex, () => `shard ${shard} was not handed down whole`)
+    assert(
+      machine.appliedIndex === appliedIndex,
+      () => `the replacement of shard ${shard} lacks applied entries`,
+    )
     const id = this.ownReplica(machine)
     await this.startLog(machine, id)
     await raftLog.drop(shard, replicaId(replica + 1))
     this.replicas.left(shard)
     this.creating.delete(heir.shard)
-    log(`shard ${heir.shard} takes the place of shard ${shard}, which lost its majority`, {
+    log(`shard ${heir.shard} replaces shard ${shard}, which lost its quorum`, {
       shard: heir.shard,
       replaces: shard,
     })
     this.campaign(this.start(machine, id, false))
   }
 
-  // ---- replicas that begin empty
+  // ---- uninitialized replicas
 
   /**
-   * A message for a replica that is not here. It waits for a moment, as the replica may be about to
-   * come: by a split, which its sender has applied sooner. If it never comes that way, since the
-   * parent came here by a snapshot that had shrunk already, it begins empty and gets a snapshot. It
-   * must not as long as a replica here owns some of its tokens: that one will split.
+   * Handles a message for a replica that this node does not have. The message is buffered briefly,
+   * because a split that its sender has already applied may be about to create the replica. If the
+   * parent arrived by a snapshot taken after the split, that never happens; the replica then starts
+   * uninitialized and gets a snapshot of its own. It must not start while a local replica owns some
+   * of its tokens, because that one is still going to split.
    *
-   * A vote request lets it begin, too. A replica that never was here has promised nothing and holds
-   * nothing, so it may vote as any that is far behind; and where another one is gone for good there
-   * is no leader without its vote.
+   * A vote request also creates the replica. It has made no promises and has no entries, so it may
+   * vote like any lagging replica. If another member is permanently lost, no leader can be elected
+   * without that vote.
    */
   unknownReplica(envelope: RaftEnvelope): void {
     const { shard, message } = envelope
@@ -349,24 +356,26 @@ export class Births {
   }
 
   /**
-   * Whether the log of the replica is here and the state in which it begins is not: a crash came
-   * while a snapshot took the parent beyond a split that the engine did not have yet. What was
-   * acknowledged from that log and voted under its id stands, so it can neither begin anew nor go
-   * on.
+   * Whether the replica has a log but not the state that the log starts from. This follows a crash
+   * while a snapshot moved the parent past a split that the engine had not stored yet. The votes
+   * and acknowledgments under its id remain binding, so it can neither start empty nor continue.
    */
   private isLost(shard: ShardId, replica: ReplicaId): boolean {
     const { raftLog, log } = this.options
     const known = raftLog.findShard(shard)
-    // An earlier replica is gone from the shard, and what it promised with it.
+    // A log of an earlier replica does not count: that one has been removed from the shard.
     if (known?.replica !== replica || known.firstIndex() === 1) return false
     if (this.lost.get(shard) !== replica) {
       this.lost.set(shard, replica)
-      log('a replica has its log and no state: placement replaces it', { shard, replica })
+      log('a replica has a log but no state; placement will replace it', { shard, replica })
     }
     return true
   }
 
-  /** Replicas that are in their shards and cannot work here; placement replaces them. */
+  /**
+   * Alarms for replicas that are members of their shards but have lost their state. Placement
+   * replaces them.
+   */
   alarms(): ReplicaAlarm[] {
     const { cluster, self } = this.options
     return [...this.lost]
@@ -381,8 +390,8 @@ export class Births {
   }
 
   /**
-   * Whether a replica here owns some of these tokens, or will when it is made: a child that waits
-   * for the engine may have splits of its own ahead of it.
+   * Whether a local replica owns some of these tokens. Replicas that are being created count too: a
+   * right-hand shard that waits for the engine may have further splits to apply.
    */
   private owns(range: TokenRange): boolean {
     for (const { descriptor } of this.replicas.replicas()) {
@@ -397,7 +406,7 @@ export class Births {
     const { shard } = descriptor
     const known = raftLog.findShard(shard)?.replica
     const existed = known === replica
-    // An earlier one never had a state, so it never had a vote that counted.
+    // An earlier replica here was never initialized, so none of its votes counted.
     if (known !== undefined && !existed) await raftLog.drop(shard, replica)
     if (!existed) {
       const hardState = { term: 0, vote: NONE, commit: 0 }
@@ -405,13 +414,16 @@ export class Births {
     }
     this.creating.delete(shard)
     const machine = this.emptyMachine(descriptor, NO_MEMBERS, { index: 0, term: 0 })
-    log('a replica begins empty', { shard, replica })
+    log('created an empty replica, which waits for a snapshot', { shard, replica })
     this.start(machine, replica, existed)
   }
 
   // ---- snapshots
 
-  /** The rows under `meta` are the state of the replica from now on. */
+  /**
+   * Creates a replica from the installed snapshot that `meta` describes, with the existing Raft
+   * core.
+   */
   async install(core: RawNode, meta: Buffer): Promise<KvReplica> {
     const { descriptor, segment: own } = decodeMeta(meta)
     const bounds = ShardMachine.loadBounds(descriptor.shard, own)
@@ -419,7 +431,10 @@ export class Births {
     return this.newReplica(core, ShardMachine.load(meta, tables, this.caches))
   }
 
-  /** A snapshot takes the machine's place, with lists of garbage of its own. */
+  /**
+   * Lets the parents delete their garbage lists: this state machine is going away and will not copy
+   * them.
+   */
   releaseLists({ shard, inherits }: ShardMachine): void {
     for (const parent of inherits) {
       this.replicas.replica(parent)?.machine.garbage.listsCopied(shard)
@@ -427,8 +442,7 @@ export class Births {
   }
 
   /**
-   * Lists of garbage stay where they are until the shards that were split off have copied their
-   * parts.
+   * Makes the parents retain their garbage lists until this right-hand shard has copied its part.
    */
   private keepLists({ shard, segment: own, inherits }: ShardMachine): void {
     for (const parent of inherits) {
@@ -437,7 +451,7 @@ export class Births {
     }
   }
 
-  // ---- what they have in common
+  // ---- shared helpers
 
   private isHere(shard: ShardId): boolean {
     const { replicas } = this
@@ -459,7 +473,7 @@ export class Births {
 
   private ownReplica({ descriptor }: ShardMachine): ReplicaId {
     const place = replicaOn(descriptor, this.options.self)
-    assert(place !== undefined, () => `shard ${descriptor.shard} has no replica here`)
+    assert(place !== undefined, () => `shard ${descriptor.shard} has no replica on this node`)
     return place.replica
   }
 
@@ -467,7 +481,7 @@ export class Births {
     return this.options.raftLog.append([logStart(machine, replica)])
   }
 
-  /** @param existed the replica may have voted in an earlier life of the process */
+  /** @param existed whether the replica may have voted in an earlier process run */
   private start(machine: ShardMachine, id: ReplicaId, existed: boolean): KvReplica {
     const { raftLog, driver } = this.options
     const { shard, appliedIndex: applied, appliedTerm: term } = machine
@@ -495,13 +509,16 @@ export class Births {
   }
 }
 
-/** A replica that begins with a state has a log behind the entry that made the state. */
+/** The first log record of a replica with a state: its log starts after the last applied entry. */
 function logStart(machine: ShardMachine, replica: ReplicaId): LogItem {
   const { shard, appliedIndex: index, appliedTerm: term } = machine
   return { shard, start: { index, term, replica }, hardState: { term, vote: NONE, commit: index } }
 }
 
-/** Whether the shard is as the cluster was founded with it: its replicas begin empty. */
+/**
+ * Whether the shard is unchanged since bootstrap, so that its replicas can start without a
+ * snapshot.
+ */
 function isFounding({ epoch }: Descriptor): boolean {
   return epoch.config === 1 && epoch.range === 1
 }

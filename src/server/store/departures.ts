@@ -1,7 +1,7 @@
 /**
- * Finds replicas on this node that are gone from their shards, and has them destroyed
- * (replica-removal.ts). It looks at a replica when the map changes at its shard, and again each
- * second until the replica may go.
+ * Replica GC: finds the local replicas that have been removed from their shards, and has them
+ * destroyed (replica-removal.ts). A replica is checked when its shard changes in the cluster map,
+ * and then once a second until it can be destroyed.
  */
 import { PLACEMENT_SHARD, type NodeId, type ShardId } from '../../base/ids.ts'
 import type { MapDelta } from '../../placement/view.ts'
@@ -16,22 +16,22 @@ type HeldReplica = KvReplica | PlacementReplica
 export interface DeparturesOptions {
   readonly self: NodeId
   readonly cluster: Pick<ClusterState, 'view'>
-  /** Of any shard, the placement group included. */
+  /** Looks up the local replica of any shard, including the placement group. */
   readonly replica: (shard: ShardId) => HeldReplica | undefined
-  /** Destroys the replica if nothing here still needs it; else false. */
+  /** Destroys the replica. Returns false, and does nothing, if it is still needed locally. */
   readonly remove: (replica: HeldReplica) => boolean
 }
 
 export class Departures {
   private readonly options: DeparturesOptions
-  /** Shards whose replica here is not in the map. */
+  /** Shards whose local replica the map no longer lists. */
   private readonly due = new Set<ShardId>()
 
   constructor(options: DeparturesOptions) {
     this.options = options
   }
 
-  /** How many replicas here are gone from their shards, and not destroyed yet. */
+  /** Number of removed replicas that have not been destroyed yet. */
   get count(): number {
     return this.due.size
   }

@@ -1,8 +1,9 @@
 /**
- * Tells placement of shards that have split here (docs/design/06-placement.md "Liveness and
- * routing"). Both halves go in one command, so that every token has an owner on every map. This
- * node's gateway learns of them at once. Until placement's map has them, every node with a replica
- * repeats the command, since the node that led the shard may be gone.
+ * Reports the splits and membership changes that local replicas have applied to the placement
+ * group. Both halves of a split go in one command, so that every token has an owner in every
+ * version of the map. The local map is updated at once, for this node's gateway. Every node with a
+ * replica retries the command until placement's map has the change, because the shard's leader may
+ * have failed.
  */
 import type { NodeId, ShardId } from '../../base/ids.ts'
 import type { PlacementCommand } from '../../placement/command.ts'
@@ -13,9 +14,9 @@ import type { ClusterState } from '../cluster/cluster-state.ts'
 export interface DescriptorNewsOptions {
   readonly self: NodeId
   readonly cluster: ClusterState
-  /** Rejects where placement cannot be reached. */
+  /** Proposes a command to the placement group; rejects if the group is unreachable. */
   readonly propose: (command: PlacementCommand) => Promise<unknown>
-  /** The replicas here. */
+  /** The local replicas. */
   readonly replicas: () => Iterable<{ readonly descriptor: Descriptor }>
 }
 
@@ -23,7 +24,7 @@ export class DescriptorNews {
   private readonly options: DescriptorNewsOptions
   /** Descriptors that placement's map does not have yet, as far as this node knows. */
   private readonly news = new Map<ShardId, Descriptor>()
-  /** The halves that this node has put on its own map, in order. */
+  /** The splits that this node has applied to its local map, in order. */
   private learnt: (readonly Descriptor[])[] = []
   private telling = false
   private compared = false
@@ -33,8 +34,8 @@ export class DescriptorNews {
   }
 
   /**
-   * A shard has split here. The leader is `urgent` and tells placement at once. A follower does so
-   * at the next tick, unless the map has the halves by then.
+   * Records a local split. The leader passes `urgent` and reports at once. A follower reports at
+   * the next tick, unless the map has both halves by then.
    */
   split(halves: readonly Descriptor[], urgent: boolean): void {
     for (const half of halves) this.note(half)
@@ -43,19 +44,21 @@ export class DescriptorNews {
     if (urgent) this.tell()
   }
 
-  /** The members of a shard have changed, or are settled. The leader is urgent, as in a split. */
+  /**
+   * Records that a shard's membership has changed or been finalized. `urgent` is as for `split`.
+   */
   membersChanged(descriptor: Descriptor, urgent: boolean): void {
     this.note(descriptor)
     this.options.cluster.learn([descriptor])
     if (urgent) this.tell()
   }
 
-  /** Placement's map has changed. */
+  /** Drops the pending descriptors that placement's map now has. */
   mapChanged({ version, full, descriptors, lostShards }: MapDelta): void {
     if (version === 0) return
-    // A map that comes whole may be older than what the last one had: placement may have lost that.
+    // A full map may lack changes that the previous one had, if placement has lost state.
     if (full) this.compared = false
-    // The halves of a split may have moved apart since, so that no node has replicas of both.
+    // The halves of a split may since have moved apart, so that no node has replicas of both.
     for (const descriptor of this.options.cluster.formerShards) this.compare(descriptor)
     for (const { shard, isReplaced } of lostShards ?? []) if (isReplaced) this.news.delete(shard)
     for (const { shard, epoch } of descriptors) {
@@ -68,12 +71,12 @@ export class DescriptorNews {
   tick(): void {
     const { cluster, replicas } = this.options
     if (!this.compared && cluster.view.version > 0) {
-      // An earlier life of this process may have ended before it told placement.
+      // An earlier process run may have ended before it reported a change.
       this.compared = true
       for (const { descriptor } of replicas()) this.note(descriptor)
     }
     if (this.news.size === 0) return
-    // A map that came whole has replaced the halves that were put on it here.
+    // A full map overwrites the splits that were applied locally, so apply them again.
     this.learnt = this.learnt.filter((halves) => halves.some(({ shard }) => this.news.has(shard)))
     for (const halves of this.learnt) cluster.learn(halves)
     this.tell()

@@ -1,8 +1,8 @@
 /**
- * Messages for replicas that are not here yet. One node splits a shard a little sooner than
- * another. If the first vote request of the child were lost on the slower node, the child would
- * have no leader for an election timeout. Only a few small messages are kept, for a moment: Raft
- * repeats what matters.
+ * Buffers Raft messages for replicas that do not exist yet. Nodes apply a split at slightly
+ * different times. If a slower node dropped the right-hand shard's first vote request, that shard
+ * would have no leader for an election timeout. The buffer holds only a few small messages,
+ * briefly, because Raft retransmits what matters.
  */
 import type { Clock } from '../../base/clock.ts'
 import type { ReplicaId, ShardId } from '../../base/ids.ts'
@@ -12,7 +12,7 @@ import type { Message } from '../../raft/index.ts'
 const SHARDS_MAX = 64
 const MESSAGES_MAX = 8
 const KEPT_MS = 1_000
-/** The largest message that is kept, by the data of its entries. */
+/** Maximum total size of a buffered message's entries, in bytes. */
 const BYTES_MAX = 4_096
 
 interface Kept {
@@ -41,7 +41,7 @@ export class EarlyMessages {
     if (kept.length > MESSAGES_MAX) kept.shift()
   }
 
-  /** Hands out the messages for this replica, which is here now. */
+  /** Removes and returns the buffered messages for a replica that has now been created. */
   take(shard: ShardId, replica: ReplicaId): readonly Message[] {
     const kept = this.byShard.get(shard) ?? []
     this.byShard.delete(shard)

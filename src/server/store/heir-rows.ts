@@ -1,7 +1,7 @@
 /**
- * Makes the rows of a lost shard's replica those of its heir (shard/heir.ts). All that the engine
- * reads at a start changes in one batch, the last one. After a crash before it the lost shard is
- * here as it was, and this is done again from the beginning.
+ * Converts the rows of a lost shard's replica into those of its replacement shard
+ * (shard/replacement-shard.ts). The last batch is the commit point: it changes everything that
+ * startup reads. After a crash before it, the lost shard is intact, and the conversion starts over.
  */
 import { assert } from '../../base/assert.ts'
 import type { ShardId, Timestamp } from '../../base/ids.ts'
@@ -15,8 +15,8 @@ import { WriteBatch } from '../../storage/write-batch.ts'
 const PAGE = { limit: 1000, maxBytes: 2 ** 20 }
 
 /**
- * The engine must hold everything that the replica has applied, and nothing may write to it any
- * more. Returns the heir's `meta` row, which is durable.
+ * The engine must hold everything that the replica has applied, and nothing may write to the shard
+ * any more. Returns the replacement's `meta` row, once it is durable.
  */
 export async function handDown(
   engine: Engine,
@@ -25,9 +25,9 @@ export async function handDown(
   at: Timestamp,
 ): Promise<Buffer> {
   const stored = await engine.get(metaKey(lost))
-  assert(stored !== undefined, () => `shard ${lost} has no rows here`)
+  assert(stored !== undefined, () => `shard ${lost} has no rows on this node`)
   const before = decodeMeta(stored)
-  // An earlier attempt may have copied rows that are gone since.
+  // An earlier attempt may have copied rows that have since been deleted.
   const begin = new WriteBatch()
   for (const { gte, lt } of ownRowsOf(before, heir.shard)) begin.deleteRange(gte, lt)
   await engine.write(begin)

@@ -1,9 +1,9 @@
 /**
- * What this node does about shards that were given up because their majority is lost
- * (docs/design/06-placement.md "Lost majority"). Its replicas of them retire as soon as the map
- * says so. The one that placement chose applies its whole log. Then placement lets the heir take
- * the tokens, and the heir begins here with what the replica has. All other replicas are kept until
- * the heir serves, and are destroyed then.
+ * This node's part in the unsafe recovery of a shard that has permanently lost its quorum. As soon
+ * as the map declares the shard lost, its local replica retires from Raft. The survivor that
+ * placement chose applies its whole log, committed or not. Placement then assigns the tokens to a
+ * replacement shard, which starts on that node from the survivor's state. The other replicas are
+ * retained until the replacement serves, and are then destroyed.
  */
 import type { NodeId, ShardId, Timestamp } from '../../base/ids.ts'
 import type { HybridClock } from '../../base/hybrid-clock.ts'
@@ -17,7 +17,7 @@ import type { ShardMachine } from '../../shard/machine.ts'
 import type { ClusterState } from '../cluster/cluster-state.ts'
 import type { KvReplica } from '../replica/kv-replica.ts'
 
-/** Of an undecided transaction: enough to recognise it. */
+/** Number of keys listed per undecided transaction: enough to recognize it. */
 const KEYS_SHOWN = 8
 
 export interface LostShardsOptions {
@@ -25,20 +25,23 @@ export interface LostShardsOptions {
   readonly clock: HybridClock
   readonly cluster: Pick<ClusterState, 'view'>
   readonly replica: (shard: ShardId) => KvReplica | undefined
-  /** Something has happened to the replica's core. */
+  /** Tells the driver that the replica's Raft core has work. */
   readonly touch: (shard: ShardId) => void
   readonly propose: (command: PlacementCommand) => Promise<unknown>
-  /** The heir begins with what the replica has. False: not yet, ask again. */
+  /**
+   * Creates the replacement shard from the replica's state. Returns false if the caller must retry
+   * later.
+   */
   readonly inherit: (replica: KvReplica, heir: Descriptor, at: Timestamp) => boolean
-  /** Destroys the replica. False: not yet, ask again. */
+  /** Destroys the replica. Returns false if the caller must retry later. */
   readonly remove: (replica: KvReplica) => boolean
 }
 
 export class LostShards {
   private readonly options: LostShardsOptions
-  /** Shards about which placement has not answered yet. */
+  /** Shards with a `replace-lost-shard` command in flight. */
   private readonly telling = new Set<ShardId>()
-  /** Replicas whose heir is being made. */
+  /** Replicas whose replacement shard is being created. */
   private readonly inheriting = new Set<KvReplica>()
 
   constructor(options: LostShardsOptions) {
@@ -71,7 +74,7 @@ export class LostShards {
     } else if (lost.isReplaced && (heir === undefined || heir.epoch.config > 1)) remove(replica)
   }
 
-  /** The replica applies its whole log, and placement hears when it has. */
+  /** Makes the replica apply its whole log, and then reports that to placement. */
   private finish(replica: KvReplica): void {
     const { clock, touch, propose } = this.options
     const { node, shard, machine } = replica
@@ -96,7 +99,10 @@ export class LostShards {
   }
 }
 
-/** What the replica has, for people who decide whether to give its shard up. */
+/**
+ * Describes the replica's state, for an administrator who decides whether to declare its shard
+ * lost.
+ */
 export function survivorOf(survivor: KvReplica): Survivor {
   const { node, replica, machine, environment } = survivor
   const { closedUpTo: completeUpTo, appliedIndex: applied, descriptor } = machine

@@ -1,13 +1,14 @@
 /**
- * How the replica of the placement group, shard 0, begins on this node:
+ * Creates the local replica of the placement group (shard 0). It can start in these ways:
  *
- * - `restore`: it was here before the process started;
- * - `found`: the cluster begins, and this is one of its founders (founding.ts says when);
- * - `unknownReplica`: the group has taken this node in. The replica begins empty, and a snapshot
- *   inside a message brings it the state;
- * - `install`: a snapshot takes the place of its state.
+ * - `restore`: it existed before the process started;
+ * - `bootstrap`: the cluster is new, and this node is an initial member (membership/bootstrapper.ts
+ *   decides when that is safe);
+ * - `unknownReplica`: the group has added this node. The replica starts uninitialized, and gets its
+ *   state from a snapshot that is sent inline in a Raft message;
+ * - `install`: a snapshot replaces its state.
  *
- * It leaves as any other replica does (replica-removal.ts).
+ * It is destroyed like any other replica (replica-removal.ts).
  */
 import { assert } from '../../base/assert.ts'
 import type { Clock } from '../../base/clock.ts'
@@ -45,7 +46,7 @@ const EMPTY_POSITION: LogPosition = { index: 0, term: 0 }
 export interface PlacementHostOptions extends RaftCoreOptions {
   readonly config: NodeConfig
   readonly self: NodeId
-  /** The identity of the data directory. */
+  /** The id of the data directory. */
   readonly identity: string
   readonly monotonic: Clock
   readonly engine: Engine
@@ -54,7 +55,7 @@ export interface PlacementHostOptions extends RaftCoreOptions {
   readonly cluster: ClusterState
   readonly conditions: Pick<Conditions, 'isTimeKnown' | 'lives' | 'mayLead'>
   readonly placementChanged: (delta: MapDelta) => void
-  /** What this software speaks. */
+  /** This software's release, with the cluster versions that it supports. */
   readonly release: Release
   readonly log: (message: string, fields: Record<string, unknown>) => void
   readonly fatal: (error: unknown) => void
@@ -65,9 +66,9 @@ export class PlacementHost {
   private readonly replicas: Replicas
   private readonly keeper: LogKeeper
   private readonly removal: ReplicaRemoval
-  /** Messages for a replica that is not here yet. */
+  /** Messages for a replica that does not exist yet. */
   private readonly early: EarlyMessages
-  /** A replica is about to begin. */
+  /** True while a replica is being created. */
   private isBeginning = false
 
   constructor(
@@ -83,19 +84,25 @@ export class PlacementHost {
     this.early = new EarlyMessages(options.monotonic)
   }
 
-  /** Whether a placement replica was here and is gone for good: this node never founds again. */
+  /**
+   * Whether this node had a placement replica that was destroyed. If so, it must never bootstrap
+   * again.
+   */
   get hasLeft(): boolean {
     return this.options.raftLog.smallestAcceptable(PLACEMENT_SHARD) > 0
   }
 
-  /** Brings the replica back if it was here. `stored`: what the engine has of it. */
+  /**
+   * Restores the replica, if this node has one.
+   * @param stored its row in the engine
+   */
   async restore(stored: Buffer | undefined): Promise<void> {
     const { raftLog } = this.options
     const log = raftLog.findShard(PLACEMENT_SHARD)
     const row = stored === undefined ? undefined : decodePlacementRow(stored)
     if (log !== undefined) {
       if (row !== undefined) await this.followEra(row, log)
-      // One that began empty and has no state yet begins again when it hears of the others.
+      // An uninitialized replica is not restored; the next message from the group creates it again.
       if (row !== undefined || log.firstIndex() > EMPTY_POSITION.index + 1) this.start(row, true)
     } else if (row !== undefined) {
       if (this.isOfPresentReplica(row)) {
@@ -105,19 +112,25 @@ export class PlacementHost {
     }
   }
 
-  /** Placement was begun anew here while the node did not run: the log still has the old era. */
+  /**
+   * Completes an offline `kvd placement-recover`: the state is of a new recovery epoch, but the log
+   * is still of the old one.
+   */
   private async followEra({ snapshot, ...applied }: PlacementRow, log: ShardLog): Promise<void> {
     const { self, raftLog, log: tell } = this.options
     const replica = replicaOfNewEra(PlacementMachine.fromSnapshot(snapshot), self, log)
     if (replica === undefined) return
     const { appliedIndex: index, appliedTerm: term } = applied
-    tell('placement begins anew with what this node has', { replica })
+    tell('the placement group restarts from the recovered state of this node', { replica })
     const start = { index, term, replica, replaces: true }
     const hardState = { term, vote: NONE, commit: index }
     await raftLog.append([{ shard: PLACEMENT_SHARD, start, hardState }])
   }
 
-  /** Whether the row is not just what a crash left of a replica that is gone. */
+  /**
+   * Whether the row belongs to a current replica, and is not left over from a crash during a
+   * removal.
+   */
   private isOfPresentReplica({ snapshot }: PlacementRow): boolean {
     const { self, raftLog } = this.options
     const group = PlacementMachine.fromSnapshot(snapshot).view.placement ?? this.foundingGroup()
@@ -125,23 +138,33 @@ export class PlacementHost {
     return place !== undefined && raftLog.smallestAcceptable(PLACEMENT_SHARD) <= place.replica
   }
 
-  /** Makes a founder's first replica: see founding.ts for when that is right. */
+  /**
+   * Creates an initial member's first replica. membership/bootstrapper.ts decides when that is
+   * safe.
+   */
   async found(): Promise<void> {
     const place = replicaOn(this.foundingGroup(), this.options.self)
     if (place === undefined || this.isHere) return
-    assert(!this.hasLeft, 'a founder that has left the placement group founds it again')
+    assert(
+      !this.hasLeft,
+      'an initial member that has left the placement group must not bootstrap it again',
+    )
     this.isBeginning = true
     await this.startLog(place.replica, FOUNDING_POSITION)
     this.isBeginning = false
     const { node } = this.start(undefined, false)
     const { driver, monotonic, self } = this.options
-    // One founder asks first, so that they do not wait for an election timeout.
+    // One initial member campaigns at once, so that the group does not wait for an election
+    // timeout.
     if (this.foundingGroup().replicas[0]?.node !== self) return
     node.campaign(monotonic.monotonicMs())
     driver.touch(PLACEMENT_SHARD)
   }
 
-  /** A message for a replica that is not here. It begins if the map says that it belongs here. */
+  /**
+   * Handles a message for a missing replica, and creates the replica if the map assigns it to this
+   * node.
+   */
   unknownReplica(envelope: RaftEnvelope): void {
     const { message } = envelope
     if (message.type !== 'MsgSnap') this.early.keep(envelope)
@@ -149,11 +172,11 @@ export class PlacementHost {
     const group = cluster.view.placement
     const replica = group && replicaOn(group, self)?.replica
     if (!BEGINNINGS.has(message.type) || replica !== message.to || this.isHere) return
-    // A founder's first replica has a state to begin with.
+    // An initial member's first replica is created only by `bootstrap`.
     if (replica === replicaOn(this.foundingGroup(), self)?.replica) return
     if (cluster.view.node(self)?.identity !== identity) return
     if (raftLog.smallestAcceptable(PLACEMENT_SHARD) > replica) return
-    log('a placement replica begins empty', { replica })
+    log('created an empty placement replica, which waits for a snapshot', { replica })
     this.beginEmpty(replica).catch(fatal)
   }
 
@@ -161,7 +184,7 @@ export class PlacementHost {
     const { raftLog } = this.options
     const known = raftLog.findShard(PLACEMENT_SHARD)?.replica
     this.isBeginning = true
-    // An earlier one never had a state, so it never had a vote that counted.
+    // An earlier replica here was never initialized, so none of its votes counted.
     if (known !== undefined && known !== replica) await raftLog.drop(PLACEMENT_SHARD, replica)
     if (known !== replica) await this.startLog(replica, EMPTY_POSITION)
     this.isBeginning = false
@@ -169,8 +192,8 @@ export class PlacementHost {
   }
 
   /**
-   * Another node knows of this era. If it is a later one, the replica here belongs to a group that
-   * was given up: it takes part in nothing any more, and is destroyed when the new map is here.
+   * Handles the recovery epoch that a peer reports. If it is newer, the local replica belongs to an
+   * abandoned group: it retires from Raft, and is destroyed once the new map arrives.
    */
   eraHeard(era: number): void {
     const { placement } = this.replicas
@@ -178,10 +201,13 @@ export class PlacementHost {
     if (placement.node.isRetired) return
     placement.node.retire()
     this.options.driver.touch(PLACEMENT_SHARD)
-    this.options.log('placement was begun anew elsewhere: the replica here retires', { era })
+    this.options.log(
+      'the placement group was recovered on another node; the local replica retires',
+      { era },
+    )
   }
 
-  /** A snapshot is the state of the replica from now on. */
+  /** Creates a replica from an installed snapshot, with the existing Raft core. */
   install(core: RawNode, row: PlacementRow): PlacementReplica {
     const machine = PlacementMachine.fromSnapshot(row.snapshot)
     this.options.placementChanged(machine.deltaSince(0))
@@ -201,7 +227,7 @@ export class PlacementHost {
     return this.options.raftLog.append([{ shard: PLACEMENT_SHARD, start, hardState }])
   }
 
-  /** @param existed the replica may have voted in an earlier life of the process */
+  /** @param existed whether the replica may have voted in an earlier process run */
   private start(row: PlacementRow | undefined, existed: boolean): PlacementReplica {
     const { raftLog, driver } = this.options
     const log = raftLog.shard(PLACEMENT_SHARD)
@@ -253,7 +279,7 @@ export class PlacementHost {
   }
 }
 
-/** The nodes that begin the placement group of a new cluster; empty on a node that joined. */
+/** The initial members of a new cluster's placement group; empty on a node that joined later. */
 export function foundingNodes({ members }: Pick<NodeConfig, 'members'>): readonly NodeId[] {
   return foundersOf(members).map(({ node }) => nodeId(node))
 }

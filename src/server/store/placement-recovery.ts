@@ -1,8 +1,8 @@
 /**
- * Lets the placement group begin anew with what one member has, while the node of that member does
- * not run (docs/design/06-placement.md "Lost majority"). Everything happens in one batch of the
- * engine. The Raft log follows at the next start of the node: placement-host.ts sees that the state
- * belongs to a later replica than the log.
+ * Offline recovery of a placement group that has permanently lost its quorum, like etcd's
+ * `--force-new-cluster`: one surviving member becomes the only member, with the state that it has.
+ * The change is a single engine batch. The Raft log is updated at the node's next start, when
+ * placement-lifecycle.ts sees that the state belongs to a newer replica than the log.
  */
 import { assert } from '../../base/assert.ts'
 import { FatalError } from '../../base/errors.ts'
@@ -27,19 +27,19 @@ import {
   PLACEMENT_ROW_KEY,
 } from '../control/placement-row.ts'
 
-/** Bytes of entries that are read at once. */
+/** Bytes of log entries read at a time. */
 const PAGE_BYTES = 2 ** 20
 
-/** What is left of placement on one node, its whole log applied. */
+/** The placement state that survives on one node, with its whole log applied. */
 export interface PlacementLeft {
   readonly node: NodeId
   readonly clusterId: string
-  /** All that hold the placement group, this node included. */
+  /** The nodes of the placement group, including this one. */
   readonly members: readonly NodeId[]
   readonly view: ClusterView
   readonly lastTerm: number
   readonly lastIndex: number
-  /** Known to be committed; later entries may be, too. */
+  /** The last index known to be committed. Later entries may be committed too. */
   readonly committed: number
   /** The recovery epoch that a recovery on this node starts. */
   readonly epoch: number
@@ -51,10 +51,10 @@ type Remains = Pick<PlacementLeft, 'lastTerm' | 'lastIndex' | 'committed'> & {
 }
 
 /**
- * Says what the directory has of placement. With `apply` its node becomes the only member, from its
- * next start on, and what it has stands, committed or not.
- * @param path of the directory, for messages
- * @throws FatalError if there is nothing to begin with, or no need to
+ * Returns the placement state that the directory holds. With `apply`, its node becomes the only
+ * member at its next start, and all its log entries count as committed.
+ * @param path the directory's path, for messages
+ * @throws FatalError if the directory holds no placement state, or no recovery is needed
  */
 export async function recoverPlacementIn(
   directory: DataDirectory,
@@ -67,14 +67,14 @@ export async function recoverPlacementIn(
   const remains = membership && (await placementRemains(directory, founding))
   if (membership === undefined || remains === undefined) {
     const members = contacts.placement.length === 0 ? '' : `: ${contacts.placement.join(', ')}`
-    const message = `${path} has nothing of placement: take the directory of a node that holds it${members}`
+    const message = `${path} holds no placement state: use the data directory of a member of the placement group${members}`
     throw new FatalError('data-directory-unusable', message)
   }
   const { group, machine, ...log } = remains
   const { nodeId: node, clusterId } = membership
   const members = placementNodesOf(group)
   if (members.length === 1) {
-    const message = `node ${members[0]!} alone holds placement already, so placement needs no recovery: start the node, then ask kvctl doctor`
+    const message = `node ${members[0]!} is already the only member of the placement group, so no recovery is needed: start the node, then run kvctl doctor`
     throw new FatalError('bad-configuration', message)
   }
   const epoch = nextEpoch(machine.view, node)
@@ -86,7 +86,7 @@ export async function recoverPlacementIn(
   return { ...log, node, clusterId, members, epoch, view: machine.view }
 }
 
-/** Undefined: no replica of the placement group is here, or it has no state. */
+/** Returns undefined if the directory has no placement replica, or an uninitialized one. */
 async function placementRemains(
   { engine, raftLog }: Pick<DataDirectory, 'engine' | 'raftLog'>,
   founding: Descriptor,
@@ -107,7 +107,7 @@ async function placementRemains(
   }
 }
 
-/** Durable when it resolves. */
+/** Starts a new recovery epoch with `node` as the only member. Resolves when that is durable. */
 async function beginAnew(
   engine: Engine,
   node: NodeId,
@@ -139,7 +139,7 @@ async function storedMachine(
     staged.appliedIndex > (stored?.appliedIndex ?? 0)
   const row = isNewer ? staged : stored
   if (row !== undefined) return PlacementMachine.fromSnapshot(row.snapshot)
-  // A founder that never made a checkpoint has its whole log.
+  // An initial member that has never made a checkpoint still has its whole log.
   return log !== undefined && log.firstIndex() > 1 ? new PlacementMachine() : undefined
 }
 
@@ -152,7 +152,10 @@ async function applyRest(
   let next = Math.max(machine.appliedIndex + 1, log.firstIndex())
   while (next <= last) {
     const entries = await log.load(next, last + 1, PAGE_BYTES)
-    assert(typeof entries === 'object', () => `entry ${next} of placement is ${entries as string}`)
+    assert(
+      typeof entries === 'object',
+      () => `cannot load entry ${next} of the placement log: ${entries as string}`,
+    )
     for (const entry of entries) applyEntry(machine, entry, founding)
     next += entries.length
   }
@@ -168,7 +171,10 @@ function applyEntry(machine: PlacementMachine, entry: Entry, founding: Descripto
   if (changed !== undefined) machine.changeMembers(entry.index, changed)
 }
 
-/** The replica of the state, if it is a later one than that of the log: an era has begun. */
+/**
+ * This node's replica id in the state, if it is newer than the one in the log. That is the case
+ * after a recovery.
+ */
 export function replicaOfNewEra(
   { view: { placement } }: PlacementMachine,
   node: NodeId,

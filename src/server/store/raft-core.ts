@@ -1,4 +1,4 @@
-/** The Raft core of a replica, by the settings of this node. */
+/** Creates the Raft core of a replica from this node's configuration. */
 import type { ReplicaId } from '../../base/ids.ts'
 import type { SeededRandom } from '../../base/random.ts'
 import type { TraceSink } from '../../base/trace.ts'
@@ -6,7 +6,7 @@ import type { Config } from '../../config/config.ts'
 import { RawNode, type LogStorage } from '../../raft/index.ts'
 import { raftTicks } from '../context/raft-ticks.ts'
 
-/** Two elections, each a pre-vote and a vote. */
+/** Number of campaigns with a shortened timeout: two elections, each with a pre-vote and a vote. */
 const SHORT_CAMPAIGNS = 4
 
 export interface RaftCoreOptions {
@@ -20,7 +20,7 @@ export interface CoreParts {
   readonly log: LogStorage
   /** Index of the last entry that its state machine has applied. */
   readonly applied: number
-  /** It may have voted in an earlier life of the process. */
+  /** Whether the replica may have voted in an earlier process run. */
   readonly existed: boolean
 }
 

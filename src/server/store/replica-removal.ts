@@ -1,14 +1,13 @@
 /**
- * How a replica leaves this node (docs/design/06-placement.md "Replacing a replica"). It is gone
- * from its shard's membership, and others have taken its place.
+ * Destroys a local replica that has been removed from its shard.
  *
- * It may go only when the map shows a settled membership without it, which is at least as new as
- * what the replica has applied itself. Never because a peer says so, and never because of silence:
- * an earlier membership that somebody still believes in may need its vote.
+ * A replica may be destroyed only when the cluster map shows a finalized membership without it, at
+ * least as new as the one that the replica has applied. A peer's claim or a long silence is never
+ * enough: a member that still uses an older membership may need this replica's vote.
  *
- * The log first records that the replica is gone, so that it never comes back under its old id. Its
- * rows are deleted after that. A crash in between leaves rows without a log, and the next start
- * deletes them.
+ * First a tombstone is written to the Raft log, so that the replica can never return under its old
+ * id. Then its rows are deleted. A crash in between leaves rows without a log, which the next start
+ * deletes.
  */
 import { PLACEMENT_SHARD, replicaId } from '../../base/ids.ts'
 import type { Descriptor } from '../../shard/descriptor.ts'
@@ -41,14 +40,14 @@ export class ReplicaRemoval {
   }
 
   /**
-   * Destroys the replica. Nothing may be owed to a shard that was split off from it, and nothing
-   * may come in for it: see `mayGo`.
+   * Destroys the replica. The caller must check `mayDestroy`, and that neither a right-hand shard
+   * nor an incoming snapshot still needs the replica.
    */
   remove(replica: KvReplica): Promise<void> {
     return this.destroy(replica, () => this.deleteRows(replica.machine.metaBytes()))
   }
 
-  /** Destroys the replica of the placement group, when nothing comes in for it. */
+  /** Destroys the placement replica. No snapshot may be incoming for it. */
   removePlacement(replica: PlacementReplica): Promise<void> {
     return this.destroy(replica, () => this.deletePlacementRows())
   }
@@ -58,17 +57,17 @@ export class ReplicaRemoval {
     deleteRows: () => Promise<void>,
   ): Promise<void> {
     const { driver, raftLog, log } = this.options
-    log('a replica leaves this node', { shard, replica })
+    log('destroying a replica that was removed from its shard', { shard, replica })
     driver.remove(shard)
     this.replicas.beginLeaving(shard)
     await raftLog.drop(shard, replicaId(replica + 1))
-    // A batch with some of its rows may be under way.
+    // An engine batch with some of its rows may be in flight.
     await driver.pump.caughtUp()
     await deleteRows()
     this.replicas.left(shard)
   }
 
-  /** Deletes the rows of a replica that is gone. `meta`: what the engine has of it. */
+  /** Deletes the rows of a destroyed replica, given its `meta` row. */
   async deleteRows(meta: Buffer): Promise<void> {
     const row = decodeMeta(meta)
     const { shard } = row.descriptor
@@ -83,7 +82,7 @@ export class ReplicaRemoval {
   }
 }
 
-/** Whether the map allows that a replica goes which it does not name. */
+/** Whether the map's descriptor proves that the replica has been removed permanently. */
 export function mayGo(
   { replica, descriptor }: Pick<KvReplica, 'replica' | 'descriptor'>,
   onMap: Descriptor,

@@ -1,4 +1,4 @@
-/** The replicas that live on this node, and the door by which requests come to them. */
+/** The registry of this node's replicas. It also dispatches the router's requests to them. */
 import { PLACEMENT_SHARD, timestamp, type ShardId, type Timestamp } from '../../base/ids.ts'
 import { refused, type CommandCall, type ReadCall, type Refused } from '../calls/calls.ts'
 import { NONE } from '../../raft/index.ts'
@@ -22,7 +22,7 @@ export class Replicas implements LocalShards {
     this.driver = driver
   }
 
-  /** Takes a new replica, or a new object for one whose state a snapshot has replaced. */
+  /** Registers a new replica, or the new object of one whose state a snapshot has replaced. */
   set(replica: KvReplica): void {
     this.shards.set(replica.shard, replica)
   }
@@ -39,7 +39,7 @@ export class Replicas implements LocalShards {
     return this.shards.size
   }
 
-  /** Replicas that know no leader. */
+  /** Number of replicas that know no leader. */
   get leaderlessCount(): number {
     let count = 0
     for (const { node } of this.shards.values()) {
@@ -48,7 +48,10 @@ export class Replicas implements LocalShards {
     return count
   }
 
-  /** The replica leaves this node for good, and no other one of its shard begins here meanwhile. */
+  /**
+   * Unregisters a replica that is being destroyed. No replica of its shard may be created until
+   * `endRemoval`.
+   */
   beginLeaving(shard: ShardId): void {
     if (shard === PLACEMENT_SHARD) this.placement = undefined
     else this.shards.delete(shard)
@@ -63,13 +66,16 @@ export class Replicas implements LocalShards {
     return this.leaving.has(shard)
   }
 
-  /** What the replica of a shard here has; undefined = there is none, or it has nothing. */
+  /**
+   * Describes the local replica for the recovery of a lost shard; undefined if there is none, or it
+   * is empty.
+   */
   survivor(shard: ShardId): Survivor | undefined {
     const replica = this.shards.get(shard)
     return replica === undefined || replica.node.lastIndex === 0 ? undefined : survivorOf(replica)
   }
 
-  /** One step of a change of a shard's members, for its leader. */
+  /** Executes one step of a membership change, if the local replica is the leader. */
   changeMembers(request: MembersRequest): MembersAnswer {
     const { shard } = request
     const replica = shard === PLACEMENT_SHARD ? this.placement : this.shards.get(shard)

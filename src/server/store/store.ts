@@ -165,32 +165,32 @@ export class Store extends Replicas implements ReplicaOwner {
     }
   }
 
-  /** Replicas here that cannot work, for placement. */
+  /** Alarms for local replicas that have lost their state. */
   alarms(): ReplicaAlarm[] {
     return this.births.alarms()
   }
 
-  /** Makes the founding replicas that the map says belong here and that are missing. */
+  /** Creates the missing replicas of initial shards that the map assigns to this node. */
   createMissing(): void {
     this.births.createMissing().catch(this.options.fatal)
   }
 
-  /** Makes a founder's first replica of the placement group. */
+  /** Creates an initial member's first replica of the placement group. */
   foundPlacement(): Promise<void> {
     return this.placementHost.found()
   }
 
-  /** Whether a placement replica was here and is gone for good. */
+  /** Whether this node had a placement replica that was destroyed. */
   get hasLeftPlacement(): boolean {
     return this.placementHost.hasLeft
   }
 
-  /** Another node knows this era of placement. */
+  /** Handles the placement group's recovery epoch, as a peer reports it. */
   eraHeard(era: number): void {
     this.placementHost.eraHeard(era)
   }
 
-  /** A message for a replica that is not here. */
+  /** Handles a message for a replica that this node does not have. */
   unknownReplica(envelope: RaftEnvelope): void {
     if (!this.restored || this.closed) return
     if (envelope.shard === PLACEMENT_SHARD) this.placementHost.unknownReplica(envelope)
@@ -198,14 +198,14 @@ export class Store extends Replicas implements ReplicaOwner {
   }
 
   /**
-   * Destroys a replica that is gone from its shard. Returns false if something here still needs it:
-   * a shard that was split off from it, or a snapshot that comes in for it.
+   * Destroys a replica that was removed from its shard. Returns false, and does nothing, while a
+   * right-hand shard or an incoming snapshot still needs it.
    */
   remove(replica: KvReplica | PlacementReplica): boolean {
     if (this.closed || this.receiver.isBusy(replica.shard)) return false
     if (replica instanceof KvReplica) {
       if (replica.owesRows || replica.machine.garbage.isKept) return false
-      // Its own lists of garbage are not copied any more.
+      // It will never copy its parents' garbage lists now.
       this.births.releaseLists(replica.machine)
     }
     const removed =
@@ -219,8 +219,8 @@ export class Store extends Replicas implements ReplicaOwner {
   }
 
   /**
-   * The heir of a lost shard begins here with what the replica has. Returns false if that cannot be
-   * yet: see `remove`.
+   * Creates the replacement of a lost shard from the replica's state. Returns false while the
+   * replica is still needed, as in `remove`.
    */
   inherit(replica: KvReplica, heir: Descriptor, at: Timestamp): boolean {
     const { machine, shard } = replica
@@ -232,7 +232,7 @@ export class Store extends Replicas implements ReplicaOwner {
     return true
   }
 
-  /** The node stops: nothing begins any more. */
+  /** Stops creating and destroying replicas, because the node is shutting down. */
   stop(): void {
     this.closed = true
     this.births.close()
@@ -240,29 +240,29 @@ export class Store extends Replicas implements ReplicaOwner {
 
   // ---- housekeeping
 
-  /** Whether anybody watches a shard that is led here. */
+  /** Whether any shard that this node leads has a watch. */
   get hasWatchers(): boolean {
     return !this.watched.isEmpty
   }
 
-  /** A few times a second: watchers of shards that are led here. */
+  /** Advances the watches of the shards that this node leads. Call a few times a second. */
   tickWatches(): void {
     this.watched.tick(this.options.monotonic.monotonicMs())
   }
 
-  /** The heads caches may hold `share` of their budget; what is beyond goes at the next trim. */
+  /** Limits the head caches to `share` of their budget. The next `trimCaches` evicts the excess. */
   limitCachesTo(share: number): void {
     this.caches.limitTo(share)
   }
 
-  /** What reads brought in beyond the bound goes again. */
+  /** Evicts the cache entries that exceed the budget. */
   trimCaches(): void {
     this.caches.enforce()
   }
 
   // ---- snapshots
 
-  /** A leader offers a snapshot to a replica here. */
+  /** Handles a leader's offer of a snapshot to a local replica. */
   snapshotOffered(from: NodeId, replica: Replica, message: Message): void {
     this.receiver.offered(from, replica, message)
   }
@@ -275,7 +275,7 @@ export class Store extends Replicas implements ReplicaOwner {
     return this.receiver.segmentOf(shard, snapshot)
   }
 
-  /** The snapshot's mark is durable: returns the replica with its state. */
+  /** Activates a snapshot whose mark is durable, and returns a replica with its state. */
   async installSnapshot(replica: Replica, snapshot: Snapshot): Promise<Replica> {
     const { shard, node } = replica
     const before = replica instanceof KvReplica ? replica.machine : undefined

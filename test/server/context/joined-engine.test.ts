@@ -29,7 +29,7 @@ function pointing(name: string, at: number): WriteBatch {
 
 describeEngine('joined', async () => joinedEngine(await open()))
 
-describe('rows that point to large ones', () => {
+describe('the joined engine, for rows with large values', () => {
   let stored: Engine
   let engine: Engine
 
@@ -39,7 +39,7 @@ describe('rows that point to large ones', () => {
   })
   afterEach(() => engine.close())
 
-  it('come in pages of so many joined bytes, and no more are read', async () => {
+  it('limits a page by the joined size, and reads no further large rows', async () => {
     for (let at = 1; at <= 5; at++) await engine.write(pointing(`k${at}`, at))
     const gets = sinon.spy(stored, 'multiGet')
     const pages: Buffer[][] = []
@@ -56,7 +56,7 @@ describe('rows that point to large ones', () => {
     )
   })
 
-  it('are neither read nor counted for a page where their values are not needed', async () => {
+  it('neither reads nor counts a large value that the scan does not need', async () => {
     for (let at = 1; at <= 5; at++) await engine.write(pointing(`k${at}`, at))
     const gets = sinon.spy(stored, 'multiGet')
     const needsValue = (key: Buffer): boolean => key.equals(keyOf('k4'))
@@ -77,7 +77,7 @@ describe('rows that point to large ones', () => {
   })) {
     const first = largeKeyFor(keyOf('k'), timestamp(1))
 
-    it(`are read again by a ${name} if the large row goes between its two trips`, async () => {
+    it(`retries a ${name} if the large row is deleted between its two reads`, async () => {
       await engine.write(pointing('k', 1))
       const multiGet = stored.multiGet.bind(stored)
       stored.multiGet = async (keys) => {
@@ -87,7 +87,7 @@ describe('rows that point to large ones', () => {
       assert.deepEqual(await read(), valueAt(2))
     })
 
-    it(`are damaged for a ${name}, and not absent, if the large row is lost`, async () => {
+    it(`returns a corrupt row from a ${name}, not a missing one, if the large row is lost`, async () => {
       await engine.write(pointing('k', 1).delete(first))
       const value = await read()
       assert.throws(() => decodeHead(value!, ''), MalformedBytes)

@@ -4,10 +4,10 @@ import { FakeTime } from '../../client/fake-time.ts'
 
 const TICK_MS = 50
 
-describe('the ticks of a node', () => {
+describe('the ticker', () => {
   let time: FakeTime
   let isCalm: boolean
-  /** How many ticks each wake has counted. */
+  /** The number of ticks delivered at each wakeup. */
   let counts: number[]
   let late: number[]
   let ticker: Ticker
@@ -27,19 +27,19 @@ describe('the ticks of a node', () => {
 
   afterEach(() => ticker.stop())
 
-  it('come one by one while something goes on', async () => {
+  it('delivers ticks one at a time while the node is active', async () => {
     isCalm = false
     await time.pass(4 * TICK_MS)
     assert.deepEqual(counts, [1, 1, 1, 1])
   })
 
-  it('are counted some at a time while all is calm', async () => {
+  it('coalesces ticks while the node is idle', async () => {
     await time.pass(13 * TICK_MS)
     assert.deepEqual(counts, [1, 6, 6])
     assert.deepEqual(late, [0, 0, 0])
   })
 
-  it('are counted before what comes from outside, as far as they were due', async () => {
+  it('delivers the ticks that are due before an external event', async () => {
     await time.pass(TICK_MS)
     await time.pass(2.5 * TICK_MS)
     ticker.catchUp()
@@ -50,7 +50,7 @@ describe('the ticks of a node', () => {
     assert.deepEqual(counts, [1, 2, 6], 'the next ones count from the last tick on')
   })
 
-  it('come one by one again as soon as something is awake', async () => {
+  it('stops coalescing as soon as the node becomes active', async () => {
     await time.pass(2 * TICK_MS)
     ticker.catchUp()
     isCalm = false
@@ -59,7 +59,7 @@ describe('the ticks of a node', () => {
     assert.deepEqual(counts, [1, 1, 1, 1])
   })
 
-  it('are awaited for longer as soon as all is calm', async () => {
+  it('extends the wait as soon as the node becomes idle', async () => {
     isCalm = false
     await time.pass(2.5 * TICK_MS)
     isCalm = true
@@ -68,7 +68,7 @@ describe('the ticks of a node', () => {
     assert.deepEqual(counts, [1, 1, 6])
   })
 
-  it('are not lost when a long wait ends', async () => {
+  it('loses no ticks when a long wait is cut short', async () => {
     await time.pass(TICK_MS)
     await time.pass(3.5 * TICK_MS)
     isCalm = false
@@ -77,7 +77,7 @@ describe('the ticks of a node', () => {
     assert.deepEqual(counts, [1, 4, 1])
   })
 
-  it('may say themselves that it is calm no more', async () => {
+  it('stops coalescing if a tick itself makes the node active', async () => {
     ticker.stop()
     ticker.start((count) => {
       counts.push(count)
@@ -89,7 +89,7 @@ describe('the ticks of a node', () => {
     assert.deepEqual(counts, [1, 1, 1])
   })
 
-  it('in which the process stood still count little', async () => {
+  it('counts only a few ticks for a pause of the process', async () => {
     await time.pass(TICK_MS)
     time.stall(30_000)
     ticker.catchUp()
@@ -97,13 +97,13 @@ describe('the ticks of a node', () => {
     assert.deepEqual(counts, [1, 6])
   })
 
-  it('say how late they are', async () => {
+  it('reports the event loop lag', async () => {
     time.stall(TICK_MS + 20)
     await time.pass(0)
     assert.deepEqual(late, [20])
   })
 
-  it('end with the node, also where it ends in one of them', async () => {
+  it('delivers no ticks after stop, even if stopped during a tick', async () => {
     ticker.stop()
     ticker.start((count) => {
       counts.push(count)

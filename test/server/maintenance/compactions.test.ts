@@ -50,7 +50,7 @@ describe('compactions', () => {
     }
   }
 
-  it('give back once what was collected, when no more comes', async () => {
+  it('compact a shard once, after garbage collection has finished', async () => {
     shards = [shard(7, 20 * MIB, 30 * MIB)]
     await minutes(1)
     shards[0]!.collectedBytes += MIB
@@ -64,7 +64,7 @@ describe('compactions', () => {
     assert.deepEqual(compacted, [7, 7, 7, 7, 7, 7])
   })
 
-  it('wait until the rows of what was collected are deleted', async () => {
+  it('wait until the collected rows are deleted', async () => {
     shards = [shard(7, 20 * MIB, 0)]
     shards[0]!.garbage.isDue = true
     await minutes(5)
@@ -74,13 +74,13 @@ describe('compactions', () => {
     assert.deepEqual(compacted, [7, 7, 7])
   })
 
-  it('leave a shard alone that has much more than was collected', async () => {
+  it('skip a shard whose remaining data is much larger than what was collected', async () => {
     shards = [shard(1, 20 * MIB, 100 * MIB), shard(2, 20 * MIB, 0)]
     await minutes(5)
     assert.deepEqual(compacted, [2, 2, 2])
   })
 
-  it('wait until all shards together have enough to give back', async () => {
+  it('wait until enough bytes can be reclaimed over all shards', async () => {
     shards = [1, 2, 3].map((each) => shard(each, 2 * MIB, 0))
     await minutes(5)
     assert.deepEqual(compacted, [])

@@ -59,7 +59,7 @@ describe('shard sizes', () => {
 
   const news = (): number[] => sizes.takeNews().map(({ shard }) => shard)
 
-  it('of empty shards cost the engine nothing', async () => {
+  it('need no engine call for an empty shard', async () => {
     keys = bytes = 0
     for (let shard = 1; shard <= 100; shard++) note(shard)
     await sizes.look()
@@ -72,8 +72,8 @@ describe('shard sizes', () => {
     assert.deepEqual(news(), [1])
   })
 
-  it('of large shards have a middle', async () => {
-    // All bytes lie evenly between two tokens.
+  it('include a split token for a large shard', async () => {
+    // The bytes are distributed evenly between two tokens.
     const [from, to] = [2 ** 30, 2 ** 31]
     const tokenIn = (bound: Buffer): number => bound.readUInt32BE(bound.length - 4)
     const large = new ShardSizes(
@@ -99,7 +99,7 @@ describe('shard sizes', () => {
     )
   })
 
-  it('count values that the engine leaves out, and take them to lie evenly', async () => {
+  it('include large values that the engine omits, assuming an even distribution', async () => {
     const ofRows = new ShardSizes({ iterate, approximateSize: () => Promise.resolve(MIB) }, replica)
     bytes = 900 * MIB
     serving.set(1, true)
@@ -112,7 +112,7 @@ describe('shard sizes', () => {
     assert.equal(ofRows.middleOf(shardId(1)), 2 ** 30, 'after a split that left it the counts')
   })
 
-  it('are measured where something happened, once each, and told once', async () => {
+  it('are measured once per active shard, and reported once', async () => {
     note(1)
     note(1)
     await sizes.look()
@@ -122,7 +122,7 @@ describe('shard sizes', () => {
     assert.deepEqual([asked, news()], [3, []])
   })
 
-  it('are no news when they changed little', async () => {
+  it('are not reported after a small change', async () => {
     note(1)
     await sizes.look()
     news()
@@ -136,7 +136,7 @@ describe('shard sizes', () => {
     assert.deepEqual(news(), [1])
   })
 
-  it('are asked for a few at a time, until all had their turn', async () => {
+  it('are measured a few per round, until all shards are done', async () => {
     for (let shard = 1; shard <= 40; shard++) note(shard)
     const rounds: number[] = []
     for (let round = 0; round < 4; round++) {
@@ -146,7 +146,7 @@ describe('shard sizes', () => {
     assert.deepEqual(rounds, [16, 16, 8, 0])
   })
 
-  it('are the leader’s business only, and forgotten with the replica', async () => {
+  it('are measured only on the leader, and dropped with the replica', async () => {
     note(1)
     await sizes.look()
     note(2, false)
@@ -158,7 +158,7 @@ describe('shard sizes', () => {
     assert.equal(sizes.bytesOf(shardId(1)), 0)
   })
 
-  it('do not fail with the engine', async () => {
+  it('do not throw when the engine fails', async () => {
     const failing = new ShardSizes(
       { iterate, approximateSize: () => Promise.reject(new Error('closed')) },
       replica,
@@ -170,8 +170,8 @@ describe('shard sizes', () => {
   })
 })
 
-describe('what nodes and shards report', () => {
-  it('has no bytes any more for a shard that was emptied', async () => {
+describe('node and shard reports', () => {
+  it('show zero bytes for a shard that was emptied', async () => {
     const cluster = await RigCluster.started({ nodes: 3 })
     const [{ node }, client, name] = [cluster.node(1), cluster.client(1), 'files']
     const total = async (): Promise<number> => {
@@ -187,7 +187,7 @@ describe('what nodes and shards report', () => {
     assert.equal(await total(), 0)
   })
 
-  it('is known at every node, whoever leads placement', async () => {
+  it('are available at every node, whichever node leads placement', async () => {
     const cluster = await RigCluster.started({ nodes: 4, settings: { replicas: 3 } })
     const client = cluster.client(4)
     for (let i = 0; i < 100; i++) await cluster.settled(client.put(`key-${i}`, 'x'.repeat(5_000)))

@@ -4,7 +4,7 @@ import { MapTrust } from '../../../src/server/membership/map-trust.ts'
 const DOWN_AFTER_MS = 300_000
 const NOW_MS = 1_700_000_000_000
 
-describe('trust in the map', () => {
+describe('map freshness', () => {
   let nowMs: number
   let changes: boolean[]
   let kept: number[]
@@ -15,14 +15,14 @@ describe('trust in the map', () => {
     kept = []
   })
 
-  /** A process that begins so long after the map was last known to be current. */
+  /** A process that starts `awayMs` after the map was last known to be current. */
   function begun(awayMs: number | undefined): MapTrust {
     const trust = started(awayMs)
     trust.begin()
     return trust
   }
 
-  /** The same, without replicas from before. */
+  /** The same, for a node without replicas from an earlier run. */
   function started(awayMs: number | undefined): MapTrust {
     return new MapTrust({
       clock: {
@@ -36,7 +36,7 @@ describe('trust in the map', () => {
     })
   }
 
-  it('is there at a first start, when placement has news again and again', () => {
+  it('holds at a first start, even while placement keeps having a newer map', () => {
     const trust = started(undefined)
     trust.heard(false, 0)
     assert.deepEqual(changes, [])
@@ -45,7 +45,7 @@ describe('trust in the map', () => {
     assert.deepEqual(changes, [false])
   })
 
-  it('outlives a short absence, without placement', () => {
+  it('holds after a short absence, without a response from placement', () => {
     const trust = begun(DOWN_AFTER_MS - 1)
     trust.tick()
     assert.deepEqual(changes, [])
@@ -53,10 +53,10 @@ describe('trust in the map', () => {
 
   for (const [what, awayMs] of [
     ['a long absence', DOWN_AFTER_MS],
-    ['an absence that nobody measured', undefined],
+    ['an absence of unknown length', undefined],
     ['one that a wrong clock measured', -1],
   ] as const) {
-    it(`ends with ${what}, until the map is current`, () => {
+    it(`is lost after ${what}, until the map is current`, () => {
       const trust = begun(awayMs)
       assert.deepEqual(changes, [false])
       trust.heard(false, 0)
@@ -66,7 +66,7 @@ describe('trust in the map', () => {
     })
   }
 
-  it('does not come back with an answer from before a long pause', () => {
+  it('is not restored by a response from before a long pause', () => {
     const trust = begun(0)
     nowMs += DOWN_AFTER_MS
     trust.tick()
@@ -76,10 +76,10 @@ describe('trust in the map', () => {
     assert.deepEqual(changes, [false, true])
   })
 
-  it('ends with a pause that others may count as longer than it was', () => {
+  it('is lost after a pause that other nodes may count as longer than it was', () => {
     const trust = begun(0)
     trust.heard(true, 0)
-    // The next heartbeat was due soon: others count from the last one.
+    // The next status report was almost due, and other nodes count from the previous one.
     nowMs += 900
     trust.tick()
     nowMs += DOWN_AFTER_MS - 500
@@ -87,7 +87,7 @@ describe('trust in the map', () => {
     assert.deepEqual(changes, [false])
   })
 
-  it('is kept now and then, as of the question and not of the answer', () => {
+  it('is persisted periodically, with the time of the request and not of the response', () => {
     const trust = begun(0)
     trust.heard(true, 7)
     nowMs += 1_000
@@ -97,7 +97,7 @@ describe('trust in the map', () => {
     assert.deepEqual(kept, [NOW_MS + 1_000 - 7, NOW_MS + 62_000 - 9])
   })
 
-  it('lasts while placement is silent, and ends when it answers with news after long', () => {
+  it('holds while placement is silent, and is lost when a much later response shows a newer map', () => {
     const trust = begun(0)
     for (let seconds = 0; seconds < 900; seconds++) {
       nowMs += 1_000

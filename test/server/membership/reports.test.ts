@@ -49,7 +49,7 @@ const replicaOf = ({ shard, serving, term, keys }: Shown): KvReplica =>
     },
   }) as unknown as KvReplica
 
-describe('what a node tells placement', () => {
+describe('the status reporter', () => {
   let time: FakeTime
   let shown: Shown[]
   let changed: Shown[]
@@ -60,7 +60,7 @@ describe('what a node tells placement', () => {
   /** Shards that had a load. */
   let busy: ShardId[]
   let probes: number
-  /** The leader, as the placement replica of this node knows it. */
+  /** The leader according to the local placement replica. */
   let known: NodeId | undefined
   let isFounded: boolean
 
@@ -117,7 +117,7 @@ describe('what a node tells placement', () => {
   const told = (): number[][] =>
     sent.map(({ heartbeat }) => heartbeat.shards.map(({ shard }) => shard))
 
-  it('is everything at first, and then what changed', async () => {
+  it('reports all shards at first, and then only changes', async () => {
     heartbeats.start()
     await time.settle()
     assert.deepEqual(told(), [[1, 2, 3]])
@@ -125,11 +125,11 @@ describe('what a node tells placement', () => {
     shown[1]!.term = 2
     changed.push(shown[1]!, shown[2]!)
     await time.pass(2_000)
-    assert.deepEqual(told().slice(1), [[2], []], 'shard 3 was looked at and is as it was')
+    assert.deepEqual(told().slice(1), [[2], []], 'shard 3 was checked and is unchanged')
     assert.equal(sent[1]!.heartbeat.full, false)
   })
 
-  it('is nothing of many shards while the leader is looked for, and then everything', async () => {
+  it('omits a large number of shards until it finds the leader, and then reports all', async () => {
     shown = Array.from({ length: 300 }, (_, shard) => ({ shard, serving: true, term: 1, keys: 0 }))
     answer = () => Promise.reject(new Error('away'))
     heartbeats.start()
@@ -142,7 +142,7 @@ describe('what a node tells placement', () => {
     )
   })
 
-  it('brings back why it is not taken: by placement, or by a node of another cluster', async () => {
+  it('passes on a rejection by placement, or by a node of another cluster', async () => {
     answer = () =>
       Promise.resolve({ ...KNOWN, refusal: { error: 'NOT_FOUND', message: 'there is no node 9' } })
     heartbeats.start()
@@ -153,12 +153,12 @@ describe('what a node tells placement', () => {
     await time.pass(1_000)
     assert.deepEqual(refusals.slice(0, 3), [
       'there is no node 9',
-      'another node answers: this node belongs to cluster b, not to a',
+      'a peer rejected the connection: this node belongs to cluster b, not to a',
       undefined,
     ])
   })
 
-  it('reaches the leader if the placement replica knows one from long ago', async () => {
+  it('finds the leader if the local placement replica knows a stale one', async () => {
     known = nodeId(3)
     answer = (to) =>
       Promise.resolve(to === 1 ? KNOWN : { ...KNOWN, notLeader: true, leader: nodeId(1) })
@@ -170,7 +170,7 @@ describe('what a node tells placement', () => {
     )
   })
 
-  it('reaches the leader if the one that the placement replica knows is gone', async () => {
+  it('finds the leader if the one known to the local placement replica is down', async () => {
     known = nodeId(3)
     answer = (to) => (to === 2 ? Promise.resolve(KNOWN) : Promise.reject(new Error('away')))
     heartbeats.start()
@@ -182,10 +182,10 @@ describe('what a node tells placement', () => {
     known = nodeId(1)
     answer = () => Promise.resolve(KNOWN)
     await time.pass(1_000)
-    assert.equal(sent.at(-1)!.to, 1, 'a leader that it hears of later is asked again')
+    assert.equal(sent.at(-1)!.to, 1, 'a leader that the replica learns of later is tried again')
   })
 
-  it('is everything again after a heartbeat that did not arrive, whose changes are not lost', async () => {
+  it('reports all shards after a lost report, so that no change is lost', async () => {
     heartbeats.start()
     await time.settle()
     answer = () => Promise.reject(new Error('away'))
@@ -203,7 +203,7 @@ describe('what a node tells placement', () => {
     assert.equal(again!.heartbeat.full, true)
   })
 
-  it('is what each keyspace has in the shards that it leads, when that changes', async () => {
+  it('reports the usage per keyspace of the shards that it leads, when that changes', async () => {
     shown[0]!.serving = true
     heartbeats.start()
     await time.settle()
@@ -218,7 +218,7 @@ describe('what a node tells placement', () => {
     assert.equal(usage()[0]![0]!.keys, 9)
   })
 
-  it('is everything for a leader that wants it, and for a new one', async () => {
+  it('reports all shards to a leader that requests it, and to a new leader', async () => {
     answer = () => Promise.resolve({ ...KNOWN, wantFull: true })
     heartbeats.start()
     await time.settle()
@@ -234,7 +234,7 @@ describe('what a node tells placement', () => {
     assert.equal(sent[2]!.to, 2)
   })
 
-  it('is sent every second while a report hangs, and then repeats what that one carried', async () => {
+  it('keeps reporting every second while a report hangs, and then repeats its content', async () => {
     let fail = (): void => undefined
     answer = () => new Promise((_, reject) => (fail = () => reject(new Error('timeout'))))
     known = nodeId(1)
@@ -267,7 +267,7 @@ describe('what a node tells placement', () => {
     assert.equal(heartbeats.confirmedLeader, 1)
   })
 
-  it('comes soon where others wait: for the first shards, and for who leads one now', async () => {
+  it('reports early while placement waits for the first shards or for a new shard leader', async () => {
     isFounded = false
     heartbeats.start()
     await time.pass(450)

@@ -22,14 +22,14 @@ describe('the load of a shard', () => {
     return loads.measure({ shard, serving, load: meter } as unknown as KvReplica)
   }
 
-  it('is told in steps, so that a steady one is no news', () => {
+  it('is rounded to steps, so that a steady load does not change', () => {
     measure(0)
     const figures = [990, 1010, 1050, 2000].map((requests) => measure(requests).load)
     assert.equal(new Set(figures.slice(0, 3)).size, 1)
     assert.ok(figures[3]! > figures[0]!)
   })
 
-  it('ends when the requests do, or when another node leads', () => {
+  it('drops to zero when requests stop, or when another node leads', () => {
     measure(0)
     measure(500)
     assert.deepEqual([...loads.busy], [shard])
@@ -40,7 +40,7 @@ describe('the load of a shard', () => {
     assert.deepEqual([...loads.busy], [])
   })
 
-  it('has a middle where it could be divided', () => {
+  it('includes a split token when it is high enough', () => {
     measure(0)
     meter.samples = [1, 2, 3, 4]
     assert.equal(measure(2000).loadMiddle, 3)
@@ -48,7 +48,7 @@ describe('the load of a shard', () => {
     assert.equal(measure(2000).loadMiddle, 0)
   })
 
-  it('counts what a leader is asked, by the tokens of the keys', async () => {
+  it('counts the requests to a leader by the tokens of their keys', async () => {
     const cluster = await RigCluster.started({ nodes: 3, settings: { initialShards: 1 } })
     const client = cluster.client(1)
     for (let i = 0; i < 100; i++) await cluster.settled(client.put(`key${i}`, 'text'))

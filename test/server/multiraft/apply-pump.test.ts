@@ -23,7 +23,7 @@ describe('the apply pump', () => {
 
   afterEach(() => sinon.assert.notCalled(rig.fatal))
 
-  it('applies at once, and answers before the engine has anything', async () => {
+  it('applies at once, and replies before the engine is written', async () => {
     pump.enqueue(one, entries(1, 'a', 'b'), [])
     pump.run()
     assert.deepEqual(one.state.applied, ['1', '2'])
@@ -33,7 +33,7 @@ describe('the apply pump', () => {
     assert.equal(slow.writes.length, 1)
   })
 
-  it('lets a shard that lacks rows wait in order, and the others go on', async () => {
+  it('blocks a shard that lacks rows, in order, while the others continue', async () => {
     pump.enqueue(one, entries(1, 'a', 'needs x', 'c'), [])
     pump.enqueue(two, entries(1, 'a'), [])
     pump.run()
@@ -51,7 +51,7 @@ describe('the apply pump', () => {
     sinon.assert.calledTwice(one.handOutApplied)
   })
 
-  it('reads the rows that several shards lack in one trip, and those of the meantime in the next', async () => {
+  it('reads the missing rows of several shards in one batch, and later requests in the next', async () => {
     pump.enqueue(one, entries(1, 'needs x'), [])
     pump.run()
     pump.enqueue(two, entries(1, 'needs y'), [])
@@ -66,7 +66,7 @@ describe('the apply pump', () => {
     assert.deepEqual(slow.gets[1]?.keys.sort(), ['needs y', 'needs z'])
   })
 
-  it('fetches nothing twice for an entry whose rows are on their way', async () => {
+  it('does not read rows again that are already being prefetched', async () => {
     const needy = entries(1, 'needs x')
     pump.foresee(one, needy)
     pump.enqueue(one, needy, [])
@@ -78,7 +78,7 @@ describe('the apply pump', () => {
     assert.equal(slow.gets.length, 1)
   })
 
-  describe('where nobody waits', () => {
+  describe('when no caller waits', () => {
     const STRIDE_MS = 50
 
     beforeEach(() => {
@@ -86,7 +86,7 @@ describe('the apply pump', () => {
       two.state.mayLag = true
     })
 
-    it('lets entries gather, and applies those of all shards in order', async () => {
+    it('defers entries, and then applies those of all shards in order', async () => {
       pump.enqueue(one, entries(1, 'a'), [])
       pump.enqueue(two, entries(1, 'a'), [])
       pump.enqueue(one, entries(2, 'b'), [])
@@ -107,7 +107,7 @@ describe('the apply pump', () => {
       assert.deepEqual(one.state.applied, ['1', '2', '3'])
     })
 
-    it('applies them at once behind a change of the membership, or when somebody waits after all', () => {
+    it('applies deferred entries at once after a membership change, or when a caller starts to wait', () => {
       const [change] = entries(2, 'b')
       pump.enqueue(one, entries(1, 'a'), [])
       pump.enqueue(two, entries(1, 'a'), [])
@@ -115,14 +115,14 @@ describe('the apply pump', () => {
       pump.run()
       assert.deepEqual(one.state.applied, ['1'])
       sinon.assert.calledOnce(one.applyConfChange)
-      // It leads now.
+      // The replica becomes leader.
       two.state.mayLag = false
       pump.enqueue(two, entries(2, 'b'), [])
       pump.run()
       assert.deepEqual(two.state.applied, ['1', '2'])
     })
 
-    it('applies them when it is to hurry, and what comes in the same turn', () => {
+    it('applies deferred entries when expedited, and those that arrive in the same turn', () => {
       pump.hurry()
       sinon.assert.notCalled(wake)
       pump.enqueue(two, entries(1, 'a'), [])
@@ -139,7 +139,7 @@ describe('the apply pump', () => {
       assert.deepEqual(one.state.applied, ['1'])
     })
 
-    it('applies at once what is much, as it is where somebody catches up', () => {
+    it('applies a large backlog at once, as on a follower that is catching up', () => {
       const much = 'v'.repeat(80_000)
       pump.enqueue(one, entries(1, much), [])
       pump.run()
@@ -152,7 +152,7 @@ describe('the apply pump', () => {
       assert.deepEqual(one.state.applied, ['1', '2'])
     })
 
-    it('leaves a part of a large stride to the next turn', async () => {
+    it('leaves part of a large deferred set to the next turn', async () => {
       pump.enqueue(one, entries(1, 'v'.repeat(80_000)), [])
       pump.enqueue(two, entries(1, 'a'), [])
       await time.pass(STRIDE_MS)
@@ -165,7 +165,7 @@ describe('the apply pump', () => {
       assert.deepEqual(two.state.applied, ['1'])
     })
 
-    it('applies nothing of what a snapshot takes the place of', async () => {
+    it('applies no deferred entries of a state that a snapshot replaces', async () => {
       pump.enqueue(one, entries(1, 'a'), [])
       pump.hold(one)
       sinon.assert.calledOnce(one.handOutApplied)
@@ -181,9 +181,9 @@ describe('the apply pump', () => {
       assert.deepEqual(one.state.applied, ['8'])
     })
 
-    it('fetches what all of them lack together', async () => {
+    it('prefetches the missing rows of all deferred entries together', async () => {
       pump.enqueue(one, entries(1, 'a', 'needs x', 'b', 'needs y'), [])
-      // It leads from here on.
+      // The replica becomes leader.
       one.state.mayLag = false
       pump.enqueue(one, entries(5, 'needs z'), [])
       pump.run()
@@ -205,7 +205,7 @@ describe('the apply pump', () => {
     })
   })
 
-  it('stops applying while too much waits for a slow engine, and goes on after it', async () => {
+  it('pauses while too many bytes wait for a slow engine, and then resumes', async () => {
     pump.enqueue(one, entries(1, 'a'), [])
     pump.run()
     await rig.gathered()
@@ -237,7 +237,7 @@ describe('the apply pump', () => {
     sinon.assert.notCalled(one.state.writtenUpTo)
   })
 
-  it('tells the owner of a configuration change instead of the state machine', () => {
+  it('passes a configuration change to the owner instead of the state machine', () => {
     const change: Entry = { term: 1, index: 1, type: 'conf-change-v2', data: Buffer.alloc(0) }
     pump.enqueue(one, [change], [])
     pump.run()
@@ -245,8 +245,8 @@ describe('the apply pump', () => {
     assert.deepEqual(one.state.applied, [])
   })
 
-  describe('while a snapshot takes a state’s place', () => {
-    it('applies nothing, and acknowledges what it drops, which the core counts', async () => {
+  describe('while a snapshot replaces a state', () => {
+    it('applies nothing, and acknowledges the dropped entries to the Raft core', async () => {
       pump.enqueue(one, entries(1, 'needs x'), [])
       pump.run()
       pump.hold(one)
@@ -263,7 +263,7 @@ describe('the apply pump', () => {
       assert.deepEqual(one.state.applied, ['11'])
     })
 
-    it('writes nothing of the old state, whose rows would come over the new ones', async () => {
+    it('writes nothing of the old state, whose rows would overwrite the new ones', async () => {
       pump.enqueue(two, entries(1, 'a'), [])
       pump.run()
       await rig.gathered()
@@ -277,7 +277,7 @@ describe('the apply pump', () => {
       )
     })
 
-    it('writes what the old state owes to a shard that was split off from it', async () => {
+    it('still writes the old state if it has rows for the right-hand shard of a split', async () => {
       pump.enqueue(two, entries(1, 'a'), [])
       pump.run()
       await rig.gathered()
@@ -294,7 +294,7 @@ describe('the apply pump', () => {
       assert.equal(slow.writes[1]!.rows.length, 1)
     })
 
-    it('is caught up only when a batch with the old state is not under way any more', async () => {
+    it('is caught up only when no batch with the old state is in flight', async () => {
       pump.enqueue(one, entries(1, 'a'), [])
       pump.run()
       await rig.gathered()
@@ -309,8 +309,8 @@ describe('the apply pump', () => {
   })
 })
 
-describe('the apply pump in trouble', () => {
-  it('calls a failed engine write, read or flush fatal', async () => {
+describe('the apply pump with a failing engine', () => {
+  it('treats a failed engine write, read or flush as fatal', async () => {
     for (const operation of ['write', 'get', 'flush'] as const) {
       const fatal = sinon.fake<[unknown], unknown>()
       const failure = (at: string) => (at === operation ? 'the disk is gone' : undefined)
@@ -330,7 +330,7 @@ describe('the apply pump in trouble', () => {
       pump.run()
       await time.pass(DELAY_MS)
       await promisesSettle()
-      // The checkpoint has a batch of its own before it flushes.
+      // The checkpoint writes a batch of its own before it flushes.
       await time.pass(DELAY_MS)
       await promisesSettle()
       sinon.assert.called(fatal)

@@ -5,7 +5,7 @@ import { Campaigns, CAMPAIGNS_MAX } from '../../../src/server/multiraft/campaign
 import { ELECTION_TICKS } from '../../raft/test-replica.ts'
 import { onTheirWay, SleepyCluster } from './sleepy-node.ts'
 
-/** Replicas that have all timed out, two more than may campaign. */
+/** Replicas that have all timed out: two more than there are slots. */
 function line(hearsQuorum: (place: number) => boolean = () => true, admitted = CAMPAIGNS_MAX) {
   const groups = Array.from({ length: CAMPAIGNS_MAX + 2 }, (_, place) => {
     return { place, replica: { node: { isTimedOut: true, isCampaigning: false } } }
@@ -22,7 +22,7 @@ function line(hearsQuorum: (place: number) => boolean = () => true, admitted = C
 }
 
 describe('a campaign', () => {
-  it('begins when another has ended, or its replica has gone', () => {
+  it('starts when another one has ended, or its replica was removed', () => {
     const { groups, campaigns, admit } = line()
     assert.deepEqual(admit(), [])
     groups[0]!.replica.node.isCampaigning = false
@@ -31,13 +31,13 @@ describe('a campaign', () => {
     assert.deepEqual(admit(), [CAMPAIGNS_MAX + 1])
   })
 
-  it('that times out goes to the end of the line', () => {
+  it('that times out moves to the back of the queue', () => {
     const { groups, campaigns, admit } = line()
     for (const place of [0, 1, 2, CAMPAIGNS_MAX]) campaigns.timedOut(groups[place]!)
     assert.deepEqual(admit(), [CAMPAIGNS_MAX, CAMPAIGNS_MAX + 1, 0])
   })
 
-  it('does not wait behind those that hear no quorum', () => {
+  it('does not wait behind replicas without a live quorum', () => {
     const heard = new Set<number>()
     const { groups, campaigns, admit } = line((place) => heard.has(place), CAMPAIGNS_MAX / 2)
     heard.add(CAMPAIGNS_MAX)
@@ -45,7 +45,7 @@ describe('a campaign', () => {
     assert.deepEqual(admit(), [CAMPAIGNS_MAX])
   })
 
-  it('does not begin where a leader was heard meanwhile', () => {
+  it('does not start if the replica has learned of a leader meanwhile', () => {
     const { groups, campaigns, admit } = line()
     groups[CAMPAIGNS_MAX]!.replica.node.isTimedOut = false
     campaigns.remove(groups[0]!)
@@ -62,7 +62,7 @@ describe('a node with many shards', () => {
 
   function led(sleepAfterBeats?: number): SleepyCluster {
     const cluster = new SleepyCluster(SHARDS, sleepAfterBeats)
-    // To record so many calls would take most of the time.
+    // Recording this many calls would take most of the test's time.
     for (const id of cluster.ids) {
       for (const { replica } of cluster.node(id).groups.values()) replica.tick = () => undefined
     }
@@ -71,7 +71,7 @@ describe('a node with many shards', () => {
     return cluster
   }
 
-  it('is followed in all of them, though a round trip takes longer than a timeout', () => {
+  it('is replaced as leader of all shards, even if a round trip exceeds the election timeout', () => {
     const cluster = led(0)
     cluster.deaf.add(nodeId(1))
     for (let hop = 0; leaders(cluster, 2, 3).length < SHARDS; hop++) {
@@ -89,14 +89,14 @@ describe('a node with many shards', () => {
     assert.ok(atFirstTry.length >= 2 * CAMPAIGNS_MAX)
   })
 
-  it('is followed as soon where they are all awake, and their timeouts stretched', () => {
+  it('is replaced as quickly if all shards are awake and their timeouts are stretched', () => {
     const cluster = led(0)
     cluster.deaf.add(nodeId(1))
     cluster.run(1.5 * ELECTION_TICKS)
     assert.equal(leaders(cluster, 2, 3).length, SHARDS)
   })
 
-  it('is followed as soon where the heirs lack an entry', () => {
+  it('is replaced as quickly if the successors lack an entry', () => {
     const cluster = led(0)
     for (const group of cluster.node(1).groups.values()) {
       group.raft.node.propose(Buffer.from('last'))
@@ -108,7 +108,7 @@ describe('a node with many shards', () => {
     assert.equal(leaders(cluster, 2).length, SHARDS)
   })
 
-  it('keeps them through a pause of its peers, and gives them up when those stay silent', () => {
+  it('keeps its leaderships through a pause of its peers, and gives them up if they stay silent', () => {
     const cluster = led()
     const silence = (elections: number): void => {
       cluster.deaf.add(nodeId(2)).add(nodeId(3))

@@ -4,7 +4,7 @@ import { keysOfShards, RigCluster } from '../../cluster/rig/rig-cluster.ts'
 
 const TICKS = 5
 
-describe('a watched disk', () => {
+describe('the disk stall detector', () => {
   let disk: DiskWatch
 
   beforeEach(() => {
@@ -15,7 +15,7 @@ describe('a watched disk', () => {
     for (let i = 0; i < count; i++) disk.tick()
   }
 
-  it('is not stalled while nothing waits, nor while writes come back', () => {
+  it('reports no stall while no write is pending, or while writes complete', () => {
     tick(3 * TICKS)
     assert.equal(disk.isStalled, false)
     for (let i = 0; i < 3 * TICKS; i++) {
@@ -26,7 +26,7 @@ describe('a watched disk', () => {
     assert.equal(disk.isStalled, false)
   })
 
-  it('is stalled when a write has not come back for long, until it does', () => {
+  it('reports a stall when a write is pending for too long, until it completes', () => {
     disk.writeBegun()
     tick(TICKS - 1)
     assert.equal(disk.isStalled, false)
@@ -38,8 +38,8 @@ describe('a watched disk', () => {
   })
 })
 
-describe('a node whose disk stands still', () => {
-  it('leads nothing any more: its shards write again, and leadership does not come back to it', async () => {
+describe('a node with a stalled disk', () => {
+  it('loses all leaderships, so that its shards accept writes again, and does not regain them', async () => {
     const cluster = await RigCluster.started({ nodes: 3 })
     const keys = [...keysOfShards(cluster)]
     const [shard, key] = keys[0]!
@@ -55,7 +55,7 @@ describe('a node whose disk stands still', () => {
     for (const [, every] of keys) {
       assert.equal(await cluster.settled(cluster.client(healthy.id).get(every)), 'after')
     }
-    // What it was, it is again when its disk goes on.
+    // The node recovers when its disk does.
     cluster.crash(sick.id)
     sick.diskLatencyMs = () => 0.2
     await cluster.start(sick.id)

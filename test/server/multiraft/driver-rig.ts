@@ -1,4 +1,4 @@
-/** What the tests of the Raft driver and of its parts share. */
+/** Shared fixtures for the tests of the Raft driver and its components. */
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import {
@@ -34,7 +34,7 @@ import { deferred, type Deferred } from '../deferred.ts'
 export const SELF = replicaId(1)
 export const PEER = replicaId(2)
 
-/** A core that plays a script: each `ready` call hands out the next piece of work. */
+/** A scripted Raft core: each call of `ready` returns the next prepared Ready. */
 export class ScriptedCore {
   readonly stepped: Message[] = []
   readonly term = 1
@@ -71,7 +71,7 @@ export class ScriptedCore {
   }
 
   setReluctant(): void {
-    // It campaigns by its script.
+    // Only the script starts campaigns.
   }
 }
 
@@ -95,11 +95,11 @@ class CountingState implements ReplicatedState {
   }
 
   written(): void {
-    // It keeps nothing.
+    // This fake stores nothing.
   }
 
   beforeCheckpoint(): void {
-    // It keeps nothing.
+    // This fake stores nothing.
   }
 }
 
@@ -140,7 +140,7 @@ export const toPeer = (type: MessageType, index = 0): Message =>
 export const toSelf = (index: number): Message =>
   message('MsgStorageAppendResp', { from: APPEND_THREAD, to: SELF, term: 1, index })
 
-/** Work for the log. Term 0: no hard state. */
+/** A storage message for the log. Term 0 means that it has no hard state. */
 export function append(
   fields: Partial<Pick<Message, 'term' | 'vote' | 'commit' | 'entries' | 'snapshot'>>,
   ...responses: Message[]
@@ -148,12 +148,12 @@ export function append(
   return message('MsgStorageAppend', { from: SELF, to: APPEND_THREAD, responses, ...fields })
 }
 
-/** Entry `index` is to be applied. */
+/** A message that tells the apply thread to apply entry `index`. */
 export function applied(index: number): Message {
   return message('MsgStorageApply', { from: SELF, to: APPLY_THREAD, entries: entries(index, 1) })
 }
 
-/** A driver with one replica, whose core plays a script, over a log that the test completes. */
+/** A driver with one replica and a scripted core, over a log whose writes the test completes. */
 export class DriverRig {
   readonly shard = shardId(1)
   readonly time = new FakeTime()

@@ -20,7 +20,7 @@ describe('the writer of engine batches', () => {
 
   afterEach(() => sinon.assert.notCalled(rig.fatal))
 
-  /** Applies an entry with so many versions to each of three shards. */
+  /** Applies an entry with `versionsPerEntry` versions to each of three shards. */
   const applyToThree = (versionsPerEntry: number): void => {
     const three = new Target('three')
     pump.add(three)
@@ -52,7 +52,7 @@ describe('the writer of engine batches', () => {
     sinon.assert.notCalled(two.state.writtenUpTo)
   })
 
-  it('counts the large values that small entries send to history', () => {
+  it('counts the large values that small entries move to the history table', () => {
     for (const target of [one, two]) target.state.bytesPerVersion = 4 * 2 ** 20
     pump.enqueue(one, entries(1, 'a'), [])
     pump.run()
@@ -68,7 +68,7 @@ describe('the writer of engine batches', () => {
     assert.deepEqual(slow.writes[0]?.rows, ['one=1', 'two=1'])
   })
 
-  it('lets changes of a shard gather, until much has gathered or somebody waits for it', async () => {
+  it('delays the write of a shard until a size limit is reached or a caller waits', async () => {
     for (const index of [1, 2, 3]) {
       pump.enqueue(one, entries(index, 'b'), [])
       pump.run()
@@ -88,10 +88,10 @@ describe('the writer of engine batches', () => {
     pump.run()
     assert.equal(slow.writes.length, 2)
     void pump.caughtUp()
-    assert.deepEqual(slow.writes[2]?.rows, ['one=5'], 'somebody waits')
+    assert.deepEqual(slow.writes[2]?.rows, ['one=5'], 'a caller waits')
   })
 
-  it('writes each shard when its own changes have gathered, not all of them at once', async () => {
+  it('writes each shard when its own delay ends, not all shards at once', async () => {
     pump.enqueue(one, entries(1, 'a'), [])
     pump.run()
     await time.pass(DELAY_MS / 2)
@@ -110,7 +110,7 @@ describe('the writer of engine batches', () => {
     )
   })
 
-  it('counts what a shard has not written yet when another shard is written', async () => {
+  it('keeps counting the pending bytes of a shard when another shard is written', async () => {
     pump.enqueue(one, entries(1, 'a'), [])
     pump.run()
     await time.pass(DELAY_MS / 2)
@@ -125,12 +125,12 @@ describe('the writer of engine batches', () => {
     assert.deepEqual(slow.writes[1]?.rows, ['two=2'], 'fifty bytes are much')
   })
 
-  it('divides what is due into batches that are no larger than they need to be, one right after the other', async () => {
+  it('splits the shards that are due into bounded batches, written back to back', async () => {
     applyToThree(300)
     const caughtUp = sinon.fake()
     void pump.caughtUp().then(caughtUp)
     assert.deepEqual(slow.writes[0]?.rows, ['one=1', 'two=1'])
-    // Dirty again, behind what is waited for.
+    // The shard becomes dirty again, after the point that the caller waits for.
     pump.enqueue(one, entries(2, 'b'), [])
     pump.run()
     slow.writes[0].done.resolve()
@@ -142,7 +142,7 @@ describe('the writer of engine batches', () => {
     sinon.assert.called(caughtUp)
   })
 
-  it('writes a shard before its time that has very many rows, and others not', async () => {
+  it('writes a shard with very many rows early, but not the others', async () => {
     one.state.versionsPerEntry = 2000
     pump.enqueue(two, entries(1, 'a'), [])
     pump.enqueue(one, entries(1, 'a'), [])
@@ -168,7 +168,7 @@ describe('the writer of engine batches', () => {
     await rig.written(0)
     await rig.written(1)
     assert.equal(slow.flushes.length, 1)
-    // Written while the flush runs: it may or may not be in it.
+    // This is written during the flush, so the flush may or may not include it.
     pump.enqueue(one, entries(2, 'b'), [])
     pump.run()
     await rig.gathered()
@@ -179,7 +179,7 @@ describe('the writer of engine batches', () => {
     sinon.assert.calledOnceWithExactly(one.durablyApplied, 1)
   })
 
-  it('seals nothing for a checkpoint where nothing was applied since the last, and still tells the owner', async () => {
+  it('stages nothing for a checkpoint if nothing was applied since the last, but notifies the owner', async () => {
     pump.enqueue(one, entries(1, 'a'), [])
     pump.run()
     const first = pump.checkpoint()
@@ -198,7 +198,7 @@ describe('the writer of engine batches', () => {
     sinon.assert.calledOnceWithExactly(one.durablyApplied, 1)
   })
 
-  it('hurries for nobody who only makes a checkpoint, until the pump is closed', async () => {
+  it('does not expedite writes for a checkpoint, until the pump is closed', async () => {
     pump.enqueue(one, entries(1, 'a'), [])
     pump.run()
     const checkpoint = pump.checkpoint()
@@ -213,11 +213,11 @@ describe('the writer of engine batches', () => {
     sinon.assert.calledOnceWithExactly(one.durablyApplied, 1)
   })
 
-  it('keeps a pace when much became due at once and nobody waits', async () => {
+  it('paces the batches when many shards are due at once and no caller waits', async () => {
     pump.enqueue(one, entries(1, 'a'), [])
     pump.run()
     await rig.gathered()
-    // All become due while that write lasts.
+    // All shards become due during that write.
     one.state.versionsPerEntry = two.state.versionsPerEntry = 1800
     pump.enqueue(one, entries(2, 'b'), [])
     pump.enqueue(two, entries(1, 'a'), [])
@@ -232,7 +232,7 @@ describe('the writer of engine batches', () => {
     assert.deepEqual(slow.writes[2]?.rows, ['two=1'])
   })
 
-  it('lets shards take turns where more than one batch gathers', async () => {
+  it('writes shards in rotation when more than one batch is pending', async () => {
     applyToThree(1800)
     assert.equal(slow.writes.length, 0)
     await time.pass(DELAY_MS / 2)
@@ -249,7 +249,7 @@ describe('the writer of engine batches', () => {
     [12, 1],
     [64, 20],
   ] as const) {
-    it(`writes each of ${shards} busy shards once in a delay, with ${rows} rows a step`, async () => {
+    it(`writes each of ${shards} busy shards once per delay, with ${rows} rows per step`, async () => {
       const [steps, delays] = [32, 6]
       rig = new PumpRig({ writeDelayMs: steps, writeBytes: Infinity, maxUnsealedBytes: Infinity })
       ;({ pump, time, slow } = rig)
@@ -275,7 +275,7 @@ describe('the writer of engine batches', () => {
     })
   }
 
-  it('counts what a checkpoint has written itself for that one, and not for the next', async () => {
+  it('counts the bytes that a checkpoint writes toward that checkpoint, not the next', async () => {
     const rowBytes = 'one=1'.length - 1
     rig = new PumpRig({ checkpointBytes: 2 * rowBytes })
     ;({ pump, slow, one } = rig)
@@ -296,7 +296,7 @@ describe('the writer of engine batches', () => {
     assert.equal(slow.writes.length, 4, 'half of what makes a checkpoint')
   })
 
-  it('makes a checkpoint by itself when enough was written, one at a time', async () => {
+  it('starts a checkpoint when enough bytes were written, one at a time', async () => {
     rig = new PumpRig({ checkpointBytes: 1 })
     ;({ pump, slow, one } = rig)
     pump.enqueue(one, entries(1, 'a'), [])

@@ -21,7 +21,7 @@ const NOTHING: HeartbeatColumns = {
   closedIndexes: [],
 }
 
-/** Columns of one element, for shard 1. */
+/** Heartbeat columns with one row, for shard 1. */
 const one = (
   from: number,
   to: number,
@@ -65,15 +65,15 @@ function sleeping(shards = 1): SleepyCluster {
   return cluster
 }
 
-/** Ticks until the leader's next beats are on their way. */
+/** Ticks until the leader's next heartbeats are in flight. */
 function nextBeats(cluster: SleepyCluster): SentBeat[] {
   do cluster.tick()
   while (cluster.beats.length === 0)
   return cluster.beats.filter(({ from }) => from === 1)
 }
 
-describe('heartbeats of the shards of a node', () => {
-  it('leave with the last of the ticks that are counted at once, wherever those begin', () => {
+describe('coalesced Raft heartbeats', () => {
+  it('are sent at the last of the coalesced ticks, wherever those start', () => {
     const cluster = sleeping()
     const { peerHeartbeats } = cluster.node(1)
     cluster.run(ELECTION_TICKS)
@@ -88,7 +88,7 @@ describe('heartbeats of the shards of a node', () => {
       assert.ok(last > 0, 'else the others wait for longer than it says')
       assert.ok(
         beats.every((sent) => sent === 0),
-        'else they have no time to answer',
+        'otherwise the peers have no time to respond',
       )
       cluster.exchange()
     }
@@ -96,7 +96,7 @@ describe('heartbeats of the shards of a node', () => {
     assert.equal(peerHeartbeats.ticksAtOnce, 1)
   })
 
-  it('take the wake of a leader that beats, where nothing else goes on', () => {
+  it("of an idle node are aligned with the placement leader's, to save a wakeup", () => {
     const cluster = sleeping()
     cluster.run(ELECTION_TICKS)
     const { peerHeartbeats } = cluster.node(2)
@@ -110,7 +110,11 @@ describe('heartbeats of the shards of a node', () => {
       })
       const [toLeader, toOther, ...more] = cluster.beats.splice(0)
       assert.equal(toLeader!.to, 1)
-      assert.equal(toLeader!.beat.answers.shards.length, 1, 'one beat brings the answer, too')
+      assert.equal(
+        toLeader!.beat.answers.shards.length,
+        1,
+        'the same heartbeat carries the response',
+      )
       assert.deepEqual([toLeader!.beat.pause, toOther!.beat.pause], [FAR_PAUSE, FAR_PAUSE])
       assert.deepEqual(more, [])
       assert.equal(
@@ -121,7 +125,7 @@ describe('heartbeats of the shards of a node', () => {
     }
   })
 
-  it('of placement keep their pace when an old leader beats as well', () => {
+  it('of placement keep their rate when a deposed leader also sends heartbeats', () => {
     const cluster = sleeping()
     cluster.run(ELECTION_TICKS)
     const { groups, peerHeartbeats } = cluster.node(1)
@@ -134,7 +138,7 @@ describe('heartbeats of the shards of a node', () => {
     assert.ok(peerHeartbeats.ticksAtOnce <= before)
   })
 
-  it('tell of a leader that hears no quorum any more, once, asleep or awake', () => {
+  it('report a leader that has lost its quorum once, whether it hibernates or not', () => {
     const awake = sleeping()
     awake.node(1).touch()
     for (const cluster of [awake, sleeping()]) {
@@ -147,7 +151,7 @@ describe('heartbeats of the shards of a node', () => {
     }
   })
 
-  it('travel in one beat per peer and interval, and so do their answers', () => {
+  it('travel in one message per peer and interval, and so do their responses', () => {
     const cluster = led(50)
     const beats = nextBeats(cluster)
     assert.deepEqual(
@@ -166,7 +170,7 @@ describe('heartbeats of the shards of a node', () => {
     assert.deepEqual(cluster.messages, [], 'no message of its own for any of them')
   })
 
-  it('say what the leader has closed, complete with all that it has proposed', () => {
+  it("carry the leader's closed timestamp, with the index of its last proposal", () => {
     const cluster = led()
     const { raft } = cluster.node(1).group()
     cluster.node(1).group().closes = 700
@@ -183,7 +187,7 @@ describe('heartbeats of the shards of a node', () => {
     )
   })
 
-  it('reach every peer that there is, with or without shards', () => {
+  it('reach every known peer, with or without shared shards', () => {
     const cluster = new SleepyCluster(0)
     for (let ticks = 0; ticks < FAR_PAUSE * HEARTBEAT_TICKS; ticks++) cluster.tick()
     const ways = cluster.beats.map(({ from, to }) => `${from} to ${to}`).sort()
@@ -198,7 +202,7 @@ describe('heartbeats of the shards of a node', () => {
     }
   })
 
-  it('carry the rounds of reads at the end of their turn, not at the next interval', () => {
+  it('carry ReadIndex rounds at the end of the turn, not at the next interval', () => {
     const cluster = led(3)
     const group = cluster.node(1).group(2)
     assert.equal(group.raft.node.readIndex(77, cluster.nowMs), true)
@@ -209,7 +213,7 @@ describe('heartbeats of the shards of a node', () => {
     assert.deepEqual(group.raft.reads, [{ context: 77, index: 1 }])
   })
 
-  it('bring lost commits to followers, and what these lack', () => {
+  it('bring followers a lost commit index, and trigger the entries that they lack', () => {
     const cluster = led()
     const { raft } = cluster.node(1).group()
     raft.node.propose(Buffer.from('x'))
@@ -219,14 +223,14 @@ describe('heartbeats of the shards of a node', () => {
     for (const id of [1, 2, 3]) assert.equal(cluster.node(id).group().raft.applied.length, 2)
   })
 
-  it('that name more than a replica has tell that it lost what it had acknowledged', () => {
+  it('with a commit index beyond the log reveal that the replica lost acknowledged entries', () => {
     const node = led().node(2)
     const heartbeats = { ...one(1, 2, 1, 4, false, 5), shards: [shardId(1)] }
     node.peerHeartbeats.receive(nodeId(1), beat('1.1', { heartbeats }))
     assert.deepEqual(node.outdated, [1])
   })
 
-  it('for replicas that are not here go to the owner, as the messages that they are', () => {
+  it('for missing replicas go to the owner as ordinary Raft messages', () => {
     const cluster = led()
     const stranger = { ...one(9, 7, 3, 4, false, 5), shards: [shardId(1)] }
     cluster.node(2).peerHeartbeats.receive(nodeId(1), beat('1.1', { heartbeats: stranger }))
@@ -250,7 +254,7 @@ describe('heartbeats of the shards of a node', () => {
     assert.equal(answer!.message.type, 'MsgHeartbeatResp')
   })
 
-  it('of a new leader make followers of whoever has another one, and are answered', () => {
+  it('of a new leader convert the followers of another one, and get a response', () => {
     const cluster = led()
     const next = cluster.node(2).group()
     for (let term = 0; term < 2; term++) cluster.run(ELECTION_TICKS)
@@ -258,15 +262,15 @@ describe('heartbeats of the shards of a node', () => {
     cluster.run(4 * ELECTION_TICKS)
     const leader = [2, 3].find((id) => cluster.node(id).group().raft.node.isLeader)!
     cluster.deaf.delete(nodeId(1))
-    // The new leader sleeps until it hears the old one's node.
+    // The new leader hibernates until the old leader's node is live again.
     cluster.run((FAR_PAUSE + 2) * HEARTBEAT_TICKS)
     assert.equal(cluster.node(1).group().raft.node.leader, leader)
     assert.ok(next.raft.node.term > 1)
   })
 })
 
-describe('a shard with nothing to do', () => {
-  it('sleeps everywhere, the leader last, and is not ticked any more', () => {
+describe('an idle shard', () => {
+  it('hibernates on all nodes, the leader last, and is no longer ticked', () => {
     const cluster = led()
     let followersSlept = 0
     for (let ticks = 0; cluster.node(1).hibernation.awake.size > 0; ticks++) {
@@ -286,14 +290,14 @@ describe('a shard with nothing to do', () => {
     assert.equal(cluster.node(1).group().raft.node.term, 1)
   })
 
-  it('is left alone for a while first', () => {
+  it('stays awake for the idle period first', () => {
     const cluster = led()
     cluster.run(HEARTBEAT_TICKS * SLEEP_AFTER_BEATS)
     for (const id of [1, 2, 3])
       assert.equal(cluster.node(id).group().hibernation.isHibernating, false)
   })
 
-  it('never sleeps where that is switched off', () => {
+  it('never hibernates if hibernation is disabled', () => {
     const cluster = new SleepyCluster(1, 0)
     cluster.elect()
     cluster.run(500)
@@ -302,9 +306,9 @@ describe('a shard with nothing to do', () => {
 
   for (const [what, disturb] of [
     ['the replica has business of its own', (group) => (group.mayRest = false)],
-    ['something is under way in the log', (group) => (group.isDrained = false)],
+    ['a log write is in flight', (group) => (group.isDrained = false)],
   ] as [string, (group: ReturnType<ReturnType<SleepyCluster['node']>['group']>) => void][]) {
-    it(`does not sleep while ${what}`, () => {
+    it(`does not hibernate while ${what}`, () => {
       const cluster = led()
       disturb(cluster.node(1).group())
       for (let beats = 0; beats < 4; beats++) cluster.run(HEARTBEAT_TICKS)
@@ -313,7 +317,7 @@ describe('a shard with nothing to do', () => {
     })
   }
 
-  it('sleeps without a follower that is away, which catches up when it is heard again', () => {
+  it('hibernates without a failed follower, which catches up when its node returns', () => {
     const cluster = sleeping(2)
     const { ticked } = cluster.node(1).group(2)
     ticked.resetHistory()
@@ -327,10 +331,10 @@ describe('a shard with nothing to do', () => {
     cluster.deaf.clear()
     cluster.run(2 * ELECTION_TICKS)
     assert.equal(away.commit, node.lastIndex)
-    assert.equal(ticked.callCount, 0, 'the other shard sleeps on')
+    assert.equal(ticked.callCount, 0, 'the other shard keeps hibernating')
   })
 
-  it('does not ask a follower to sleep that hears it, is not heard, and is behind', () => {
+  it('does not ask a lagging follower behind a one-way partition to hibernate', () => {
     const cluster = led()
     cluster.run(HEARTBEAT_TICKS)
     const leader = cluster.node(1).group()
@@ -344,7 +348,7 @@ describe('a shard with nothing to do', () => {
     assert.equal(cluster.node(3).group().hibernation.isHibernating, false)
   })
 
-  it('begins its quiet time anew with everything that happens', () => {
+  it('restarts its idle period at every activity', () => {
     const cluster = led()
     for (let i = 0; i < 20; i++) {
       cluster.run(HEARTBEAT_TICKS * SLEEP_AFTER_BEATS)
@@ -355,8 +359,8 @@ describe('a shard with nothing to do', () => {
   })
 })
 
-describe('words about sleep', () => {
-  it('that are lost on the way to a follower are said again, and the leader waits', () => {
+describe('hibernation requests and confirmations', () => {
+  it('are repeated if lost on the way to a follower, and the leader waits', () => {
     const cluster = led()
     for (let ticks = 0; ticks < 40; ticks++) {
       cluster.tick()
@@ -369,7 +373,7 @@ describe('words about sleep', () => {
     cluster.untilAsleep()
   })
 
-  it('that are lost on the way back are said again, and the leader waits', () => {
+  it('are repeated if lost on the way back, and the leader waits', () => {
     const cluster = led()
     for (let ticks = 0; ticks < 12; ticks++) {
       cluster.tick()
@@ -380,7 +384,7 @@ describe('words about sleep', () => {
     cluster.untilAsleep()
   })
 
-  it('that come twice wake nobody', () => {
+  it('wake no replica when duplicated', () => {
     const cluster = led()
     const copies: SentBeat[] = []
     for (let ticks = 0; ticks < 40; ticks++) {
@@ -396,7 +400,7 @@ describe('words about sleep', () => {
       assert.equal(cluster.node(id).group().hibernation.isHibernating, true)
   })
 
-  it('of an earlier time do not count when the leader asks again', () => {
+  it('from an earlier round do not count when the leader asks again', () => {
     const cluster = led()
     const old: SentBeat[] = []
     for (let ticks = 0; old.length === 0; ticks++) {
@@ -409,8 +413,8 @@ describe('words about sleep', () => {
         return true
       })
     }
-    // Something happens meanwhile that wakes everybody, and then replica 3 hears no further word
-    // about sleep.
+    // An event wakes all replicas meanwhile, and replica 3 then receives no further hibernation
+    // request.
     cluster.node(1).group().raft.node.propose(Buffer.from('x'))
     cluster.node(1).touch()
     cluster.exchange()
@@ -425,7 +429,7 @@ describe('words about sleep', () => {
     assert.equal(cluster.node(1).group().hibernation.isHibernating, false)
   })
 
-  it('are taken back by a follower that wakes before the leader sleeps', () => {
+  it('are revoked by a follower that wakes before the leader hibernates', () => {
     const cluster = led()
     while (!cluster.node(2).group().hibernation.isHibernating) cluster.run()
     assert.equal(cluster.node(1).group().hibernation.isHibernating, false)
@@ -435,12 +439,12 @@ describe('words about sleep', () => {
     assert.equal(
       cluster.node(1).group().hibernation.isHibernating,
       false,
-      'it counts its quiet beats anew',
+      'the leader restarts its count of idle intervals',
     )
     cluster.untilAsleep()
   })
 
-  it('are not for who lacks an entry, whoever says them', () => {
+  it('are ignored by a follower that lacks an entry, whichever replica sends them', () => {
     const cluster = led()
     const heartbeats = one(1, 2, 1, 99, true, 0)
     cluster.node(2).peerHeartbeats.receive(nodeId(1), beat('1.1', { heartbeats }))
@@ -449,7 +453,7 @@ describe('words about sleep', () => {
     assert.deepEqual(answer!.beat.answers.asleep, [false])
   })
 
-  it('are not for who follows another leader', () => {
+  it('are ignored by a follower of another leader', () => {
     const cluster = led()
     const heartbeats = one(3, 2, 1, 99, true, 1)
     cluster.node(2).peerHeartbeats.receive(nodeId(3), beat('3.1', { heartbeats }))
@@ -457,8 +461,8 @@ describe('words about sleep', () => {
   })
 })
 
-describe('a sleeping shard', () => {
-  it('wakes everywhere for a command', () => {
+describe('a hibernating shard', () => {
+  it('wakes on all nodes for a command', () => {
     const cluster = sleeping()
     cluster.node(1).group().raft.node.propose(Buffer.from('x'))
     cluster.node(1).touch()
@@ -469,19 +473,23 @@ describe('a sleeping shard', () => {
     cluster.untilAsleep()
   })
 
-  it('wakes at a follower that is asked, which tells its leader', () => {
+  it('wakes on a follower that gets a request, which notifies its leader', () => {
     const cluster = sleeping()
     cluster.node(2).touch()
     assert.equal(cluster.node(2).group().hibernation.isHibernating, false)
     cluster.exchange()
     assert.equal(cluster.node(1).group().hibernation.isHibernating, false)
-    assert.equal(cluster.node(3).group().hibernation.isHibernating, true, 'it has not heard yet')
+    assert.equal(
+      cluster.node(3).group().hibernation.isHibernating,
+      true,
+      'the leader has not been notified yet',
+    )
     cluster.run(HEARTBEAT_TICKS)
     assert.equal(cluster.node(3).group().hibernation.isHibernating, false)
     assert.equal(cluster.node(1).group().raft.node.term, 1)
   })
 
-  it('whose follower woke alone, its word being lost, has no election: it asks for votes in vain', () => {
+  it("holds no election if a woken follower's notification is lost: its vote requests fail", () => {
     const cluster = sleeping()
     cluster.node(2).touch()
     cluster.exchange((sent) => 'beat' in sent)
@@ -495,7 +503,7 @@ describe('a sleeping shard', () => {
     cluster.untilAsleep()
   })
 
-  it('grants no vote because it has slept: a vote request wakes it, and it tells its leader', () => {
+  it('grants no vote after hibernating: a vote request wakes the follower, which notifies its leader', () => {
     const cluster = sleeping()
     cluster.nowMs += 3_600_000
     const request = message('MsgVote', {
@@ -513,7 +521,7 @@ describe('a sleeping shard', () => {
     assert.equal(cluster.node(1).group().hibernation.isHibernating, false)
   })
 
-  it('has no lease, and its leader earns one with the first round', () => {
+  it('has no lease, and its leader gets one with the first heartbeat round', () => {
     const cluster = sleeping()
     const { node } = cluster.node(1).group().raft
     assert.equal(node.hasLease(cluster.nowMs), false)
@@ -527,7 +535,7 @@ describe('a sleeping shard', () => {
 })
 
 describe('a node', () => {
-  it('that is silent is dead: what it led elects at once, what it followed sleeps on', () => {
+  it('that is silent has failed: shards that it led elect at once, the others keep hibernating', () => {
     const cluster = sleeping(3)
     // Shard 3 is led by node 2.
     cluster.node(1).group(3).raft.node.transferLeader(replicaId(2))
@@ -545,7 +553,7 @@ describe('a node', () => {
     assert.equal(leaders.length, 1)
   })
 
-  it('that is dead is followed in each shard by one replica, which goes first, here and there', () => {
+  it('that has failed gets one successor per shard, spread over the other nodes', () => {
     const cluster = sleeping(40)
     cluster.deaf.add(nodeId(1))
     cluster.run(ELECTION_TICKS + 4)
@@ -553,10 +561,10 @@ describe('a node', () => {
       const groups = [...cluster.node(id).groups.values()]
       return groups.filter(({ raft }) => raft.node.isLeader && raft.node.term === 2).length
     })
-    assert.deepEqual(led, [20, 20], 'nobody has campaigned in vain')
+    assert.deepEqual(led, [20, 20], 'no campaign has failed')
   })
 
-  it('that comes back with another boot id was dead, however short its silence', () => {
+  it('that returns with another boot id counts as failed, however short its silence', () => {
     const cluster = sleeping(2)
     cluster.restart(1)
     cluster.run(HEARTBEAT_TICKS)
@@ -565,7 +573,7 @@ describe('a node', () => {
     assert.ok([2, 3].some((id) => cluster.node(id).group(1).raft.node.isLeader))
   })
 
-  it('that comes back hears of its leaders at once', () => {
+  it('that returns gets heartbeats from its leaders at once', () => {
     const cluster = sleeping()
     const restarted = cluster.restart(3)
     cluster.run(2 * HEARTBEAT_TICKS)
@@ -574,7 +582,7 @@ describe('a node', () => {
     cluster.untilAsleep()
   })
 
-  it('that was stopped itself takes nobody for dead', () => {
+  it('that was paused itself declares no peer failed', () => {
     const cluster = sleeping()
     cluster.deaf.add(nodeId(2))
     cluster.run(20 * ELECTION_TICKS)
@@ -584,7 +592,7 @@ describe('a node', () => {
     assert.equal(cluster.node(1).group().raft.node.term, 1)
   })
 
-  it('that is heard in one direction only wakes who does not hear it, and stays leader', () => {
+  it('behind a one-way partition wakes the followers that it cannot reach, and stays leader', () => {
     const cluster = sleeping()
     for (let ticks = 0; ticks < 10 * ELECTION_TICKS; ticks++) {
       cluster.tick()

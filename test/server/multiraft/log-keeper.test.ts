@@ -5,7 +5,7 @@ import type { RawNode } from '../../../src/raft/index.ts'
 import { LogKeeper } from '../../../src/server/multiraft/log-keeper.ts'
 import { RaftLog } from '../../../src/storage/raft-log.ts'
 
-describe('the keeper of the log', () => {
+describe('the log truncator', () => {
   let raftLog: sinon.SinonStubbedInstance<RaftLog>
   let keeper: LogKeeper
   let overBudget: number
@@ -17,7 +17,10 @@ describe('the keeper of the log', () => {
     keeper = new LogKeeper(raftLog)
   })
 
-  /** A leader whose followers hold these indexes, or, without, a follower. */
+  /**
+   * Reports a durable index for a leader whose followers have `matches`, or for a follower if there
+   * are none.
+   */
   function durable(shard: number, index: number, ...matches: number[]): void {
     const progress = new Map(matches.map((match, at) => [at, { match }]))
     const node = { isLeader: matches.length > 0, progress } as unknown as RawNode
@@ -26,7 +29,7 @@ describe('the keeper of the log', () => {
 
   const compacted = (): number[][] => raftLog.compact.args.map(([shard, index]) => [shard, index])
 
-  it('keeps what some follower of a leader lacks', () => {
+  it('retains the entries that any follower of a leader lacks', () => {
     durable(1, 100, 100, 60, 90)
     durable(1, 100, 100, 100, 100)
     assert.deepEqual(compacted(), [
@@ -35,19 +38,19 @@ describe('the keeper of the log', () => {
     ])
   })
 
-  it('keeps nothing behind what is durable, whatever followers have', () => {
+  it('never truncates beyond the durably applied index, whatever the followers have', () => {
     durable(1, 100, 500, 500)
     assert.deepEqual(compacted(), [[1, 100]])
   })
 
-  it('keeps some entries on a follower, which may lead next', () => {
+  it('retains some entries on a follower, which may become leader', () => {
     durable(1, 100)
     assert.deepEqual(compacted(), [])
     durable(1, 10_000)
     assert.deepEqual(compacted(), [[1, 10_000 - 4096]])
   })
 
-  it('gives up what the largest laggards keep while the log is over its budget, those that pin it first', () => {
+  it('truncates the largest retainers while over budget, first those that pin the oldest file', () => {
     for (let shard = 1; shard <= 20; shard++) durable(shard, 100, 100, 50)
     durable(21, 100, 100, 100)
     raftLog.compact.resetHistory()

@@ -32,7 +32,7 @@ describe('the log writer', () => {
     ;({ shard, time, core, replica, driver, sent, appends, fatal } = rig)
   })
 
-  it('sends nothing that promises something before the write behind it is durable', async () => {
+  it('sends no vote or acknowledgment before its write is durable', async () => {
     core.work(
       toPeer('MsgApp', 2),
       append({ entries: entries(2, 1) }, toPeer('MsgAppResp', 2), toSelf(2)),
@@ -52,7 +52,7 @@ describe('the log writer', () => {
     )
   })
 
-  it('writes what all groups of a turn have in one append', async () => {
+  it('writes the entries of all groups of a turn in one append', async () => {
     const other = new ScriptedCore()
     driver.add(replicaOf(shardId(2), other))
     core.work(append({ entries: entries(2, 1) }))
@@ -66,7 +66,7 @@ describe('the log writer', () => {
     )
   })
 
-  it('keeps the order of acknowledgements over several appends in flight', async () => {
+  it('keeps acknowledgments in order across several appends in flight', async () => {
     for (const index of [2, 3, 4]) {
       core.work(append({ entries: entries(index, 1) }, toPeer('MsgAppResp', index)))
       driver.touch(shard)
@@ -78,7 +78,7 @@ describe('the log writer', () => {
     assert.deepEqual(sent, ['MsgAppResp 2 to 2', 'MsgAppResp 3 to 2', 'MsgAppResp 4 to 2'])
   })
 
-  it('lets an acknowledgement without a write of its own wait for the writes before it', async () => {
+  it('delays an acknowledgment without a write of its own until earlier writes are durable', async () => {
     core.work(append({ entries: entries(2, 1) }, toPeer('MsgAppResp', 2)))
     driver.touch(shard)
     await time.settle()
@@ -110,7 +110,7 @@ describe('the log writer', () => {
     )
   })
 
-  it('takes a failed append for fatal and acknowledges nothing that stood behind it', async () => {
+  it('treats a failed append as fatal, and acknowledges nothing that depended on it', async () => {
     core.work(append({ entries: entries(2, 1) }, toPeer('MsgAppResp', 2)))
     driver.touch(shard)
     await time.settle()
@@ -124,7 +124,7 @@ describe('the log writer', () => {
     assert.deepEqual(core.stepped, [])
   })
 
-  it('acknowledges nothing any more after a real log has failed', async () => {
+  it('acknowledges nothing more after a real log has failed', async () => {
     let broken = false
     const disk = new MemoryDisk({
       fault: (operation) => (broken && operation === 'write' ? 'EIO' : undefined),

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { outOfStep } from '../../../src/server/multiraft/out-of-step.ts'
 
-describe('the interval of a node', () => {
-  it('is near the given one, and clearly not that of the next four nodes', () => {
+describe('the jittered interval of a node', () => {
+  it('is near the given one, and clearly differs from those of the next four nodes', () => {
     for (let node = 1; node <= 1000; node++) {
       const own = outOfStep(1000, node)
       assert.ok(own >= 800 && own <= 1200)

@@ -1,4 +1,4 @@
-/** What the tests of the apply pump and of its engine batches share. */
+/** Shared fixtures for the tests of the apply pump and its engine batches. */
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import type { Entry } from '../../../src/raft/messages.ts'
@@ -17,12 +17,12 @@ import { WriteBatch } from '../../../src/storage/write-batch.ts'
 import { FakeTime } from '../../client/fake-time.ts'
 import { deferred, type Deferred } from '../deferred.ts'
 
-/** How long effects gather. */
+/** The engine write delay. */
 export const DELAY_MS = 10
 
 /**
- * A state machine that writes one row per shard, its applied index; entries whose data name a row
- * need that row.
+ * A state machine that writes one row per shard, with its applied index. An entry whose data names
+ * a row needs that row.
  */
 export class RowState implements ReplicatedState {
   appliedIndex = 0
@@ -96,7 +96,7 @@ export class Target implements ApplyTarget {
   }
 }
 
-/** A memory engine whose writes, reads and flushes take as long as the test wants. */
+/** An in-memory engine whose writes, reads and flushes complete when the test says so. */
 class SlowEngine {
   readonly engine: Engine
   readonly writes: { readonly rows: string[]; readonly done: Deferred }[] = []
@@ -172,12 +172,12 @@ export class PumpRig {
     this.pump.add(this.two)
   }
 
-  /** Whatever is dirty now is being written, unless a write is in flight. */
+  /** Lets the write delay pass, so that dirty shards are written unless a write is in flight. */
   gathered(): Promise<void> {
     return this.time.pass(DELAY_MS)
   }
 
-  /** The engine has the write, and what has gathered since goes out. */
+  /** Completes an engine write, and starts the write of what has accumulated since. */
   async written(write: number): Promise<void> {
     this.slow.writes[write]!.done.resolve()
     await this.gathered()

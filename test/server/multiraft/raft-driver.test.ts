@@ -32,7 +32,7 @@ describe('the Raft driver', () => {
     } = new DriverRig())
   })
 
-  it('applies committed entries in the turn that brings them, and acknowledges to the core', async () => {
+  it('applies committed entries in the turn in which they arrive, and acknowledges them to the core', async () => {
     const done = message('MsgStorageApplyResp', { from: APPLY_THREAD, to: SELF })
     core.work(
       message('MsgStorageApply', {
@@ -49,7 +49,7 @@ describe('the Raft driver', () => {
     sinon.assert.callCount(replica.applied, 2)
   })
 
-  it('gives messages for replicas that are not here to the owner', async () => {
+  it('passes messages for missing replicas to the owner', async () => {
     const strange = message('MsgHeartbeat', { from: PEER, to: replicaId(7), term: 1 })
     const elsewhere = message('MsgHeartbeat', { from: PEER, to: SELF, term: 1 })
     driver.receive(nodeId(2), [
@@ -61,7 +61,7 @@ describe('the Raft driver', () => {
     assert.deepEqual(core.stepped, [])
   })
 
-  it('applies what has gathered when somebody asks for a replica that a split may have made', async () => {
+  it('applies deferred entries when a message arrives for a replica that a split may create', async () => {
     replica.state.mayLag = true
     core.work(applied(2))
     driver.touch(shard)
@@ -78,7 +78,7 @@ describe('the Raft driver', () => {
     assert.equal(replica.state.appliedIndex, 3)
   })
 
-  it('does not let a snapshot’s offer into the core before its rows are here', () => {
+  it('does not step a snapshot offer before its rows have arrived', () => {
     const offer = message('MsgSnap', { from: PEER, to: SELF, term: 1 })
     driver.receive(nodeId(2), [{ shard, message: offer }])
     sinon.assert.calledOnceWithExactly(snapshotOffered, nodeId(2), replica, offer)
@@ -87,7 +87,7 @@ describe('the Raft driver', () => {
     assert.deepEqual(core.stepped, [offer])
   })
 
-  it('ends where a leader’s early heartbeat names what a new replica never had', () => {
+  it('fails fatally if a buffered heartbeat commits entries that the new replica lacks', () => {
     const early = message('MsgHeartbeat', { from: PEER, to: SELF, term: 1, commit: 6 })
     driver.step(shard, early)
     const [error] = fatal.firstCall.args
@@ -108,7 +108,7 @@ describe('the Raft driver', () => {
     sinon.assert.calledOnce(replica.close)
   })
 
-  it('goes on in later turns with what keeps coming up, and then rests', async () => {
+  it('continues recurring work in later turns, and then becomes idle', async () => {
     let left = 9
     replica.closeBatch = sinon.fake(() => {
       if (--left > 0) driver.touch(shard)

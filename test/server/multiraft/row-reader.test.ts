@@ -38,18 +38,18 @@ describe('the row reader', () => {
     reader = new RowReader(engine, fatal)
   })
 
-  it('says at once that the engine has failed, whichever of its reads did (seed 95)', async () => {
+  it('reports an engine failure at once, whichever of its reads fails', async () => {
     multiGet.restore()
     sinon.replace(engine, 'multiGet', () => new Promise(() => undefined))
     sinon.replace(engine, 'iterate', () => Promise.reject(new Error('the disk is gone')))
     reader.want(wanted(['a'], [range('a', 'c')]), () => undefined)
     reader.start()
-    // A promise that fails before anybody awaits it would end the process.
+    // A promise that rejects before it is awaited would end the process.
     await promisesSettle()
     sinon.assert.calledOnce(fatal)
   })
 
-  it('gives everybody what they asked for, in their order, of one read', async () => {
+  it('gives each request its rows, in order, from one read', async () => {
     const first = wanted(['b', 'nothing'], [range('a', 'c')])
     const second = wanted(['c', 'a'], [range('c', 'z'), range('x', 'y')])
     const third = wanted([], [range('b', 'c')])
@@ -75,7 +75,7 @@ describe('the row reader', () => {
     ])
   })
 
-  it('begins nothing by itself, and one read at a time', async () => {
+  it('reads only after start, and one batch at a time', async () => {
     const rows = ['a', 'b', 'c'].map((key) => wanted([key]))
     const done = sinon.fake()
     reader.want(rows[0]!, done)
@@ -92,7 +92,7 @@ describe('the row reader', () => {
     sinon.assert.callOrder(rows[0]!.fill, rows[1]!.fill, rows[2]!.fill)
   })
 
-  it('cuts what many ask for, so that nobody waits for all of it', async () => {
+  it('splits many requests into batches, so that none waits for all of them', async () => {
     const many = Array.from({ length: 1500 }, (_, i) => `key-${i}`)
     for (let i = 0; i < 3; i++) reader.want(wanted(many), () => undefined)
     reader.start()
@@ -103,7 +103,7 @@ describe('the row reader', () => {
     )
   })
 
-  it('hands nothing over when the read fails, and says so', async () => {
+  it('fills no request when the read fails, and reports the failure', async () => {
     const rows = wanted(['a'])
     const done = sinon.fake()
     multiGet.restore()

@@ -1,6 +1,6 @@
 /**
- * Nodes with nothing but Raft cores and their heartbeats: storage is done at once, beats and
- * messages are handed over by the test, one by one if it likes.
+ * Test nodes that have only Raft cores, heartbeats and hibernation. Storage completes at once, and
+ * the test delivers heartbeats and messages, one at a time if it needs to.
  */
 import sinon from 'sinon'
 import {
@@ -38,12 +38,12 @@ const CONFIG: Partial<RaftConfig> = {
 export interface SleepyGroup extends HibernatingGroup {
   readonly raft: TestReplica
   isDrained: boolean
-  /** What the replica above says. */
+  /** The result of the replica's `canHibernate`. */
   mayRest: boolean
   readonly ticked: sinon.SinonSpy<[number], void>
-  /** What it closes as a leader, microseconds. */
+  /** The timestamp that the replica closes as leader, in microseconds. */
   closes: number
-  /** What its leader has closed. */
+  /** Records the closed timestamps received from the leader. */
   readonly closed: sinon.SinonSpy<[number, number], void>
 }
 
@@ -59,24 +59,24 @@ export interface SentMessage {
   readonly envelope: RaftEnvelope
 }
 
-/** One life of one node. Replica ids are node ids. */
+/** One process run of one node. Replica ids equal node ids. */
 export class SleepyNode {
   readonly id: NodeId
   readonly groups = new Map<ShardId, SleepyGroup>()
   readonly peerHeartbeats: PeerHeartbeats
   readonly hibernation: Hibernation<SleepyGroup>
   readonly unknown: RaftEnvelope[] = []
-  /** Shards whose leader here hears no quorum. */
+  /** Shards whose local leader has lost its quorum. */
   readonly unheard: ShardId[] = []
-  /** Shards whose replica here has lost what it had acknowledged. */
+  /** Shards whose local replica has lost acknowledged entries. */
   readonly outdated: ShardId[] = []
   readonly news: LeaderNews
-  /** What news brought: by whom which shard is led, in which term. */
+  /** The leader announcements received: leader, shard and term. */
   readonly told: [NodeId, ShardId, number][] = []
   private readonly heartbeats: RaftHeartbeats<SleepyGroup>
   private readonly groupTicker: GroupTicker<SleepyGroup>
   private readonly cluster: SleepyCluster
-  /** There may be thousands, which go with the node. */
+  /** A sandbox per node, so that thousands of fakes are freed with it. */
   private readonly fakes = sinon.createSandbox()
 
   constructor(cluster: SleepyCluster, id: number, bootId: string, before?: SleepyNode) {
@@ -134,7 +134,7 @@ export class SleepyNode {
     return this.groups.get(shardId(shard))!
   }
 
-  /** Something happened to the group. */
+  /** Processes the pending work of the group's Raft core. */
   drain({ raft, replica }: SleepyGroup): void {
     raft.nowMs = this.cluster.nowMs
     for (const message of raft.drain()) {
@@ -163,7 +163,7 @@ export class SleepyNode {
     this.drain(group)
   }
 
-  /** A caller on this node asks for something. */
+  /** Simulates a local request to the shard. */
   touch(shard = 1): void {
     this.hibernation.noteActivity(this.group(shard))
     this.drain(this.group(shard))
@@ -221,7 +221,7 @@ export class SleepyCluster {
   nowMs = 1_000
   beats: SentBeat[] = []
   messages: SentMessage[] = []
-  /** Nodes that are not heard, or not there. */
+  /** Nodes that are partitioned or down. */
   readonly deaf = new Set<NodeId>()
   private readonly nodes: SleepyNode[]
 
@@ -236,14 +236,14 @@ export class SleepyCluster {
     return this.nodes[id - 1]!
   }
 
-  /** The process is another one, and knows what was on its disk. */
+  /** Replaces the node with a new process run that has the same disk. */
   restart(id: number): SleepyNode {
     const node = new SleepyNode(this, id, `${id}.2`, this.node(id))
     this.nodes[id - 1] = node
     return node
   }
 
-  /** Node 1 leads every shard, and all nodes have heard of it. */
+  /** Makes node 1 the leader of every shard, known to all nodes. */
   elect(): void {
     for (const group of this.node(1).groups.values()) {
       group.raft.node.campaign(this.nowMs)
@@ -252,7 +252,7 @@ export class SleepyCluster {
     this.exchange()
   }
 
-  /** Lets `count` ticks pass, in which everything arrives. */
+  /** Runs `count` ticks, delivering all messages. */
   run(count = 1): void {
     for (let i = 0; i < count; i++) {
       this.tick()
@@ -260,13 +260,16 @@ export class SleepyCluster {
     }
   }
 
-  /** One tick of all nodes; nothing arrives yet. */
+  /** Ticks all nodes once, without delivering messages. */
   tick(): void {
     this.nowMs += TICK_MS
     for (const node of this.nodes) if (!this.deaf.has(node.id)) node.tick()
   }
 
-  /** Hands over what is on its way, and what that causes, but for what `lost` takes away. */
+  /**
+   * Delivers the messages in flight and those that they cause, except those for which `lost` is
+   * true.
+   */
   exchange(lost: (sent: SentBeat | SentMessage) => boolean = () => false): void {
     while (this.beats.length + this.messages.length > 0) {
       for (const sent of this.messages.splice(0)) {
@@ -282,7 +285,7 @@ export class SleepyCluster {
     this.node(to).peerHeartbeats.receive(from, beat)
   }
 
-  /** Ticks until every replica that is heard sleeps. */
+  /** Ticks until every replica on a connected node hibernates. */
   untilAsleep(): void {
     for (let ticks = 0; ticks < 100; ticks++) {
       if (this.ids.every((id) => this.deaf.has(id) || this.node(id).hibernation.awake.size === 0)) {
@@ -290,7 +293,7 @@ export class SleepyCluster {
       }
       this.run()
     }
-    throw new Error('nobody sleeps')
+    throw new Error('the replicas did not hibernate')
   }
 
   private arrives({ from, to }: { readonly from: NodeId; readonly to: NodeId }): boolean {
@@ -298,7 +301,7 @@ export class SleepyCluster {
   }
 }
 
-/** Messages of one type that are on their way. */
+/** The messages of one type that are in flight. */
 export function onTheirWay(cluster: SleepyCluster, type: Message['type']): SentMessage[] {
   return cluster.messages.filter(({ envelope }) => envelope.message.type === type)
 }

@@ -12,7 +12,7 @@ const snapshot: Snapshot = {
   data: Buffer.alloc(0),
 }
 
-describe('the installer of snapshots', () => {
+describe('the snapshot installer', () => {
   let shard: DriverRig['shard']
   let time: DriverRig['time']
   let core: DriverRig['core']
@@ -25,7 +25,7 @@ describe('the installer of snapshots', () => {
     ;({ shard, time, core, driver, sent, appends, installSnapshot } = new DriverRig())
   })
 
-  /** The next install takes until `installed` is resolved, and gives `next`. */
+  /** Makes the next installation wait until `installed` is resolved, and return `next`. */
   function slowInstall() {
     const next = replicaOf(shard, core)
     next.state.appliedIndex = next.state.sealedIndex = 50
@@ -37,7 +37,7 @@ describe('the installer of snapshots', () => {
     return { next, installed }
   }
 
-  it('installs a snapshot when its mark is durable, and answers after that', async () => {
+  it('installs a snapshot once its mark is durable, and responds afterward', async () => {
     const { next, installed } = slowInstall()
     core.work(append({ snapshot }, toPeer('MsgAppResp', 50)))
     driver.touch(shard)

@@ -9,8 +9,8 @@ const bounds = (first: number, end: number) => ({
   lt: Buffer.from([TABLE, end >> 8, end & 255]),
 })
 
-describe('a table that is read range after range', () => {
-  it('gives each range its rows over pages, leaves out what lies between, and ends', async () => {
+describe('the table reader', () => {
+  it('returns the rows of each range across pages, skips those in between, and ends', async () => {
     const engine = new MemoryStore().open()
     const batch = new WriteBatch().put(Buffer.from([TABLE + 1]), Buffer.from('another table'))
     for (let row = 0; row < 5000; row += 2) batch.put(bounds(row, 0).gte, Buffer.from(`${row}`))
@@ -31,7 +31,7 @@ describe('a table that is read range after range', () => {
     assert.deepEqual(await read(60_000, 60_001), [])
   })
 
-  it('asks the engine once, however many ranges of an empty table are read', async () => {
+  it('calls the engine once, however many ranges of an empty table are read', async () => {
     const engine = new MemoryStore().open()
     let reads = 0
     const counting = {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { WriteTimes } from '../../../src/server/multiraft/write-times.ts'
 
-describe('times of log writes', () => {
+describe('log write latency', () => {
   let times: WriteTimes
 
   beforeEach(() => {
@@ -15,18 +15,18 @@ describe('times of log writes', () => {
 
   const minute = (ms: number) => Array.from({ length: 60 }, () => second(ms))
 
-  it('are compared with those of the last hour', () => {
+  it('is compared with that of the last hour', () => {
     minute(2)
     assert.equal(second(2, 4), 1.5)
     assert.equal(second(20), 10)
   })
 
-  it('say nothing before there is anything to compare them with', () => {
+  it('shows no slowdown before there is a baseline', () => {
     assert.equal(second(100), 1)
     assert.equal(second(), 1)
   })
 
-  it('are usual after a while, and a few slow minutes are not', () => {
+  it('becomes the baseline if it lasts, but not after a few slow minutes', () => {
     for (let i = 0; i < 5; i++) minute(2)
     minute(50)
     assert.equal(second(2), 1)

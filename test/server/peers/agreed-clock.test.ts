@@ -1,4 +1,4 @@
-/** The rules by which nodes agree on the time, without a cluster (docs/decisions/0029). */
+/** Tests the rules by which nodes agree on cluster time, without a running cluster. */
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { nodeId, type NodeId } from '../../../src/base/ids.ts'
@@ -13,20 +13,20 @@ const PATIENCE_MS = 3_500
 
 interface Machine {
   readonly id: NodeId
-  /** How far its wall clock is off. */
+  /** The offset of the machine's wall clock. */
   offMicros: number
   clock: AgreedClock
-  /** The clock of the present process. */
+  /** The start of the current process run, which is the origin of its monotonic clock. */
   readonly startedMs: number
 }
 
-/** Machines that send each other beats, over a network with delays. */
+/** Machines that exchange heartbeats over a network with delays. */
 class Machines {
   nowMs = 5_000
   readonly up = new Map<number, Machine>()
   readonly size: number
   changes = 0
-  /** How long a beat travels. */
+  /** The one-way delay of a heartbeat. */
   delayMs: (from: number, to: number) => number = () => 1
   private readonly flights: { readonly atMs: number; readonly land: () => void }[] = []
 
@@ -43,7 +43,7 @@ class Machines {
       startedMs,
       clock: new AgreedClock({
         clock: {
-          // Every process counts from another beginning.
+          // Each process has a different origin for its monotonic clock.
           monotonicMs: () => this.nowMs - startedMs + id,
           wallMicros: () => this.trueMicros + machine.offMicros,
         },
@@ -68,7 +68,7 @@ class Machines {
     return WALL_START + Math.round(this.nowMs * 1000)
   }
 
-  /** How far this machine's time is off; NaN = it does not know it. */
+  /** The error of this machine's cluster time; NaN if it does not know the time. */
   off(id: number): number {
     const { clock } = this.up.get(id)!
     return clock.known ? clock.wallMicros() - this.trueMicros : NaN
@@ -109,8 +109,8 @@ function started(offs: readonly number[]): Machines {
 const near = (off: number, expected = 0): void =>
   assert.ok(Math.abs(off - expected) <= BOUND + 5_000, `${off} off, not ${expected}`)
 
-describe('the time that nodes agree on', () => {
-  it('is unknown to a node that starts, until it has compared itself with a majority', () => {
+describe('cluster time', () => {
+  it('is unknown to a starting node until it has compared its clock with a majority', () => {
     const machines = new Machines(3)
     machines.start(1, HOUR)
     machines.pass(1_000)
@@ -124,7 +124,7 @@ describe('the time that nodes agree on', () => {
     assert.equal(Math.round(machines.up.get(1)!.clock.aheadOf(nodeId(1))! / SECOND), 3600)
   })
 
-  it('is its own clock for a node alone, jumps and all', () => {
+  it('follows the wall clock in a single-node cluster, including its jumps', () => {
     const machines = started([0])
     machines.up.get(1)!.offMicros = HOUR
     machines.pass(200)
@@ -133,7 +133,7 @@ describe('the time that nodes agree on', () => {
   })
 
   for (const jump of [HOUR, -HOUR, 30 * 24 * HOUR]) {
-    it(`does not jump with one clock that jumps by ${jump / SECOND} s, not for one reading`, () => {
+    it(`does not jump, even for one reading, when one clock jumps by ${jump / SECOND} s`, () => {
       const machines = started([0, 0, 0])
       machines.pass(50)
       machines.up.get(2)!.offMicros = jump
@@ -152,7 +152,7 @@ describe('the time that nodes agree on', () => {
     })
   }
 
-  it('goes on by the monotonic clock where no majority is left, whatever the wall clock does', () => {
+  it('advances by the monotonic clock without a majority, whatever the wall clock does', () => {
     const machines = started([0, 0, 0])
     machines.stop(1)
     machines.stop(3)
@@ -163,7 +163,7 @@ describe('the time that nodes agree on', () => {
     assert.ok(machines.up.get(2)!.clock.wrong)
   })
 
-  it('is told to a node that starts by one that has seen a majority, where there is none now', () => {
+  it('is adopted by a starting node from a peer that has seen a majority, if there is none now', () => {
     const machines = started([0, 0, 0])
     machines.stop(1)
     machines.stop(3)
@@ -172,10 +172,13 @@ describe('the time that nodes agree on', () => {
     machines.pass(1_000)
     near(machines.off(3))
     near(machines.off(2))
-    assert.ok(!machines.up.get(3)!.clock.confirmed, 'it is nobody’s authority')
+    assert.ok(
+      !machines.up.get(3)!.clock.confirmed,
+      'an adopted time is not confirmed to other nodes',
+    )
   })
 
-  it('of a cluster that starts without a majority is the least clock, after a while', () => {
+  it('is the earliest clock, after a wait, in a cluster that starts without a majority', () => {
     const machines = new Machines(3)
     machines.start(1, HOUR)
     machines.start(2, 0)
@@ -189,7 +192,7 @@ describe('the time that nodes agree on', () => {
     for (const id of [1, 2, 3]) near(machines.off(id), HOUR)
   })
 
-  it('is not guessed by a node that hears no other one, however long it waits', () => {
+  it('is never guessed by a node that reaches no peer', () => {
     const machines = new Machines(3)
     machines.start(1, HOUR)
     machines.pass(60_000)
@@ -199,7 +202,7 @@ describe('the time that nodes agree on', () => {
     near(machines.off(1))
   })
 
-  it('that was guessed does not jump when the node with the least clock is gone', () => {
+  it('does not jump from a guess when the node with the earliest clock fails', () => {
     const machines = new Machines(5)
     machines.start(1, HOUR)
     machines.start(2)
@@ -210,7 +213,7 @@ describe('the time that nodes agree on', () => {
     for (const id of [1, 3]) near(machines.off(id))
   })
 
-  it('is what a majority has, be it after a jump of most of them', () => {
+  it('follows the majority, even after most clocks have jumped', () => {
     const machines = started([0, 0, 0])
     for (const id of [1, 2]) machines.up.get(id)!.offMicros = 600 * SECOND
     machines.pass(1_000)
@@ -218,7 +221,7 @@ describe('the time that nodes agree on', () => {
     assert.deepEqual([...machines.up.get(1)!.clock.wrongNodes()], [3])
   })
 
-  it('does not take a slow or one-sided way for a wrong clock', () => {
+  it('does not mistake a slow or asymmetric link for a skewed clock', () => {
     const machines = started([0, 0, 0])
     machines.delayMs = (from) => (from === 2 ? 1_500 : 1)
     machines.pass(5_000)
@@ -238,7 +241,7 @@ describe('the time that nodes agree on', () => {
     assert.ok(!machines.up.get(1)!.clock.known)
   })
 
-  it('ignores the echo of an earlier process', () => {
+  it('ignores the echo of an earlier process run', () => {
     const machines = started([0, 0, 0])
     machines.delayMs = (from) => (from === 1 ? 900 : 1)
     machines.pass(2_000)
@@ -252,7 +255,7 @@ describe('the time that nodes agree on', () => {
     near(machines.off(2))
   })
 
-  it('tells of a change once', () => {
+  it('reports a change once', () => {
     const machines = started([0, 0, 0])
     assert.equal(machines.changes, 3, 'each has come to know the time')
     machines.up.get(3)!.offMicros = HOUR
@@ -260,7 +263,7 @@ describe('the time that nodes agree on', () => {
     assert.equal(machines.changes, 4)
   })
 
-  it('is never off by more than the bound while most clocks are right, whatever the others do', () => {
+  it('stays within the maximum offset while most clocks are correct, whatever the others do', () => {
     const step = fc.record({
       who: fc.integer({ min: 0, max: 1 }),
       by: fc.constantFrom(-HOUR, -2 * SECOND, -300_000, 300_000, 2 * SECOND, HOUR),
@@ -271,7 +274,7 @@ describe('the time that nodes agree on', () => {
       fc.property(fc.constantFrom(3, 5), fc.array(step, { maxLength: 12 }), (size, steps) => {
         const machines = started(Array.from({ length: size }, () => 0))
         for (const { who, by, restarts, forMs } of steps) {
-          // Node 1 is wrong, and of five nodes node 2 too: a minority.
+          // Node 1 is skewed, and in a cluster of five also node 2: always a minority.
           const id = size === 3 ? 1 : 1 + who
           const off = machines.up.get(id)!.offMicros + by
           if (restarts) machines.start(id, off)

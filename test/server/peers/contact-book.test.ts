@@ -7,7 +7,7 @@ const at = (node: number, address: string, bootCounter: number): NodeAddress => 
   return { node: nodeId(node), address, bootCounter }
 }
 
-describe('the contacts of a node', () => {
+describe('the address book', () => {
   let kept: Contacts[]
   let found: string[]
   let isDiskFull: boolean
@@ -29,7 +29,7 @@ describe('the contacts of a node', () => {
     })
   })
 
-  it('forget nodes that were removed, whoever still speaks of them', () => {
+  it('forgets removed nodes, even if peers still list them', () => {
     book.forget(nodeId(2))
     assert.equal(addressOf(2), undefined)
     learn(at(9, 'a:9', 1))
@@ -40,26 +40,26 @@ describe('the contacts of a node', () => {
   const addressOf = (node: number): string | undefined =>
     book.contacts.nodes.find((each) => each.node === node)?.address
 
-  it('go by the newer life of a node, from whomever the news comes, and when', () => {
+  it('prefers the address with the higher boot counter, whatever its source and arrival order', () => {
     learn(at(2, 'b:2', 5))
     learn(at(2, 'a:2', 4), at(2, 'c:2', 5))
     assert.equal(addressOf(2), 'b:2')
     assert.deepEqual(found, ['2 b:2'])
   })
 
-  it('are right about the node itself', () => {
+  it("never overwrites the node's own address", () => {
     learn(at(1, 'old:1', 9))
     assert.equal(addressOf(1), 'a:1')
     assert.deepEqual(found, [])
   })
 
-  it('survive two nodes that swap their addresses', () => {
+  it('handles two nodes that swap their addresses', () => {
     learn(at(3, 'a:3', 1))
     learn(at(2, 'a:3', 4), at(3, 'a:2', 2))
     assert.deepEqual([addressOf(2), addressOf(3)], ['a:3', 'a:2'])
   })
 
-  it('are kept one write after the other, the last one whole, and also after a full disk', async () => {
+  it('is persisted one write at a time, with the latest state last, also after a full disk', async () => {
     isDiskFull = true
     learn(at(2, 'b:2', 5))
     learn(at(3, 'a:3', 1))
@@ -71,7 +71,7 @@ describe('the contacts of a node', () => {
     assert.deepEqual(kept[1], book.contacts)
   })
 
-  it('take the holders of placement from others only until there is a map', () => {
+  it("accepts a peer's list of placement nodes only until there is a map", () => {
     book.learn({ placement: [nodeId(5)], nodes: [] })
     assert.deepEqual(book.contacts.placement, [5])
     book.placementIs([nodeId(1), nodeId(2)])

@@ -28,7 +28,7 @@ class Teller {
   }
 }
 
-describe('news of leaders', () => {
+describe('leader announcements', () => {
   let one: Teller
   let two: Teller
 
@@ -39,13 +39,13 @@ describe('news of leaders', () => {
     two.hears(ONE, one, undefined)
   })
 
-  /** One beat each way. */
+  /** One heartbeat in each direction. */
   function exchange(): void {
     two.hears(ONE, one, one.news.to(TWO))
     one.hears(TWO, two, two.news.to(ONE))
   }
 
-  it('is told once to each node, and acknowledged', () => {
+  it('are sent once to each node, and acknowledged', () => {
     one.serves(7, 3)
     one.serves(8, 4)
     exchange()
@@ -56,7 +56,7 @@ describe('news of leaders', () => {
     assert.deepEqual(two.told.slice(2), ['9 by 1 in 1'])
   })
 
-  it('is repeated until it is acknowledged', () => {
+  it('are repeated until they are acknowledged', () => {
     one.serves(7, 3)
     one.news.to(TWO)
     exchange()
@@ -64,7 +64,7 @@ describe('news of leaders', () => {
     assert.equal(one.news.to(TWO), undefined)
   })
 
-  it('is repeated where the acknowledgement was lost', () => {
+  it('are repeated if the acknowledgment is lost', () => {
     one.serves(7, 3)
     two.hears(ONE, one, one.news.to(TWO))
     two.news.to(ONE)
@@ -73,7 +73,7 @@ describe('news of leaders', () => {
     assert.equal(one.news.to(TWO), undefined)
   })
 
-  it('is not told of what others lead by now', () => {
+  it('omit shards that the node no longer leads', () => {
     one.serves(7, 3)
     one.serves(8, 3)
     one.serves(7, 0)
@@ -84,7 +84,7 @@ describe('news of leaders', () => {
     assert.equal(one.news.to(TWO), undefined)
   })
 
-  it('is told whole to a process that is new, whatever the old one acknowledged', () => {
+  it('are all sent to a restarted peer, whatever it acknowledged before', () => {
     one.serves(7, 3)
     exchange()
     const old = two
@@ -96,7 +96,7 @@ describe('news of leaders', () => {
     assert.deepEqual(two.told, ['7 by 1 in 3'])
   })
 
-  it('counts no acknowledgement that was meant for an earlier process', () => {
+  it('ignore an acknowledgment meant for an earlier process run', () => {
     one.serves(7, 3)
     two.hears(ONE, one, one.news.to(TWO))
     const late = two.news.to(ONE)
@@ -107,7 +107,7 @@ describe('news of leaders', () => {
     assert.deepEqual(two.told, ['7 by 1 in 3', '8 by 1 in 9'])
   })
 
-  it('comes in parts where there is much of it', () => {
+  it('are split over several heartbeats if there are many', () => {
     for (let shard = 1; shard <= 10_000; shard++) one.serves(shard, 1)
     exchange()
     assert.equal(two.told.length, 4_096)
@@ -117,7 +117,7 @@ describe('news of leaders', () => {
     assert.equal(one.news.to(TWO), undefined)
   })
 
-  it('is not sent to a node that was never heard', () => {
+  it('are not sent to a node that has never sent a heartbeat', () => {
     one.serves(7, 3)
     assert.equal(one.news.to(nodeId(3)), undefined)
   })

@@ -6,14 +6,14 @@ const MANY = 999
 const NEIGHBOUR = nodeId(5)
 const STRANGER = nodeId(7)
 
-describe('beats to other nodes', () => {
+describe('peer heartbeats', () => {
   let near: NearPeers
 
   beforeEach(() => {
     near = new NearPeers()
   })
 
-  /** How many beats the peer gets in so many intervals. */
+  /** The number of heartbeats that the peer gets in `intervals` intervals. */
   function beatsTo(peer: NodeId, intervals: number, peers = MANY): number {
     let beats = 0
     for (let i = 0; i < intervals; i++) {
@@ -23,17 +23,17 @@ describe('beats to other nodes', () => {
     return beats
   }
 
-  it('go at every interval to those with a shard that is awake, and in turns to others', () => {
+  it('go to peers with an awake shard at every interval, and to the others in rotation', () => {
     assert.equal(beatsTo(NEIGHBOUR, 320), 320)
     assert.equal(beatsTo(STRANGER, 320), 10)
   })
 
-  it('go to all at every third interval, where there are few', () => {
+  it('go to all idle peers at every third interval, if there are few', () => {
     assert.equal(beatsTo(NEIGHBOUR, 99, 2), 99)
     assert.equal(beatsTo(STRANGER, 99, 2), 33)
   })
 
-  it('go at every interval to whom somebody waits for, for a while', () => {
+  it('go to a peer that a request waits for at every interval, for a while', () => {
     beatsTo(STRANGER, 1)
     near.attend(STRANGER)
     assert.ok(!near.isClose(nodeId(8)) && near.isClose(STRANGER))
@@ -41,7 +41,7 @@ describe('beats to other nodes', () => {
     assert.ok(beatsTo(STRANGER, 320) < 20)
   })
 
-  it('need only some intervals while nobody is near', () => {
+  it('are needed only in some intervals while all peers are idle', () => {
     const isCalmAfter = (intervals: number): boolean => {
       for (let i = 0; i < intervals; i++) near.beginInterval(2, new Set())
       return near.isCalm
@@ -56,7 +56,7 @@ describe('beats to other nodes', () => {
     assert.ok(!near.isCalm)
   })
 
-  it('keep their word to who is near no more: the next one comes when it was promised', () => {
+  it('go once more, as promised, to a peer that has just become idle', () => {
     assert.equal(beatsTo(STRANGER, 1, 2), 0)
     near.heard(STRANGER, true)
     assert.equal(beatsTo(STRANGER, 3, 2), 3)
@@ -65,7 +65,7 @@ describe('beats to other nodes', () => {
     assert.equal(near.pauseOf(STRANGER), 3)
   })
 
-  it('answer who watches this node, without watching it in turn', () => {
+  it('go at the full rate to a peer that monitors this node, without monitoring it in turn', () => {
     beatsTo(STRANGER, 1)
     near.heard(STRANGER, true)
     assert.equal(near.pauseOf(STRANGER), 1)

@@ -5,7 +5,7 @@ import { PeerLiveness } from '../../../src/server/peers/peer-liveness.ts'
 const PEER = nodeId(2)
 const TICKS = 5
 
-describe('the liveness of peers', () => {
+describe('the failure detector', () => {
   let liveness: PeerLiveness
 
   beforeEach(() => {
@@ -14,7 +14,7 @@ describe('the liveness of peers', () => {
 
   const ticks = (count: number) => Array.from({ length: count }, () => liveness.tick()).flat()
 
-  it('is unknown until something is heard', () => {
+  it('does not consider a peer live before its first heartbeat', () => {
     liveness.heard(PEER)
     assert.equal(liveness.isAlive(PEER), false)
     assert.deepEqual(ticks(3 * TICKS), [])
@@ -22,18 +22,18 @@ describe('the liveness of peers', () => {
     assert.equal(liveness.isAlive(PEER), true)
   })
 
-  it('ends once with so many silent ticks, and comes back with a word', () => {
+  it('reports a failure once after the timeout, and considers the peer live at its next message', () => {
     liveness.beat(PEER, 'a')
     assert.deepEqual(ticks(TICKS - 1), [])
     assert.deepEqual(ticks(1), [PEER])
     assert.equal(liveness.isAlive(PEER), false)
-    assert.deepEqual(ticks(3 * TICKS), [], 'nobody dies twice')
+    assert.deepEqual(ticks(3 * TICKS), [], 'a failure is reported only once')
     liveness.heard(PEER)
     assert.equal(liveness.isAlive(PEER), true)
     assert.deepEqual(ticks(TICKS), [PEER])
   })
 
-  it('is renewed by any word', () => {
+  it('restarts the timeout at any message', () => {
     liveness.beat(PEER, 'a')
     for (let i = 0; i < 10; i++) {
       assert.deepEqual(ticks(TICKS - 1), [])
@@ -42,7 +42,7 @@ describe('the liveness of peers', () => {
     }
   })
 
-  it('that hear this node are those whose beats name a newer beat of it each time', () => {
+  it('considers a peer reachable while its echo advances', () => {
     liveness.beat(PEER, 'a')
     liveness.echoed(PEER, 0)
     assert.equal(liveness.answers(PEER), false, 'it has had none yet')
@@ -61,7 +61,7 @@ describe('the liveness of peers', () => {
     assert.equal(liveness.answers(PEER), false)
   })
 
-  it('lasts longer for who beats rarely, until that one is watched', () => {
+  it('allows more silence to a peer with a longer heartbeat period, until it is monitored', () => {
     liveness.beat(PEER, 'a')
     liveness.echoed(PEER, 1)
     liveness.pauses(PEER, 20)
@@ -74,7 +74,7 @@ describe('the liveness of peers', () => {
     assert.equal(liveness.answers(PEER), false)
   })
 
-  it('ends with another boot id, which is said once', () => {
+  it('reports a new boot id once, as a restart', () => {
     liveness.beat(PEER, 'a')
     assert.equal(liveness.beat(PEER, 'b'), true)
     assert.equal(liveness.beat(PEER, 'b'), false)

@@ -1,4 +1,4 @@
-/** A new machine and its join token, when answers are lost, forged or late and disks are full. */
+/** Tests a join with a token under lost, forged and late responses, and with a full disk. */
 import assert from 'node:assert/strict'
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -80,7 +80,7 @@ describe('a machine with a join token', () => {
 
   const refusal = (code: ErrorCode): RingKvError => new RingKvError(code, `it said ${code}`)
 
-  it('has its certificate at the next start, also where a file says that it is not insecure', async () => {
+  it('uses its certificate at the next start, even if a configuration file sets insecure to false', async () => {
     await accept(() => sealPacket(packet, secret))
     const flags = settingsOfFlags({ data, join: 'a:1', insecure: 'false' })
     const own = settingsOfDirectory([flags])
@@ -88,8 +88,8 @@ describe('a machine with a join token', () => {
     assert.equal(settingsOfDirectory([settingsOfFlags({ data, insecure: 'true' })]), undefined)
   })
 
-  it('asks until somebody answers, and finds its certificate at later starts', async () => {
-    const silent = new Error('nobody is there')
+  it('retries until a node responds, and finds its certificate at later starts', async () => {
+    const silent = new Error('connection refused')
     const sealed = sealPacket(packet, secret)
     const busy = refusal('OVERLOADED')
     const answers = [silent, busy, silent, sealed]
@@ -106,14 +106,14 @@ describe('a machine with a join token', () => {
     assert.equal(configOf().tlsKey, tlsKey)
   })
 
-  it('believes nobody who has not got its token', async () => {
+  it('accepts no response that was not encrypted with its token', async () => {
     const forged = sealPacket(packet, newSecret())
     const honest = sealPacket(packet, secret)
     await accept((address) => (address === 'a:1' ? forged : honest))
     assert.equal(readFileSync(ownCertificate(data).tlsKey, 'utf8'), packet.key)
   })
 
-  it('gives up when it is refused, but not by a node that may not have heard of it', async () => {
+  it('gives up when rejected, except by a node that may not know the invitation yet', async () => {
     await assert.rejects(
       accept(() => refusal('CONFLICT')),
       /it said CONFLICT: kvctl node invite/,
@@ -131,7 +131,7 @@ describe('a machine with a join token', () => {
     assert.deepEqual(readdirSync(data), [])
   })
 
-  it('has nothing or everything when the disk is full, and goes on from there', async () => {
+  it('stores all files or none when the disk is full, and recovers afterward', async () => {
     const sealed = sealPacket(packet, secret)
     let writes = 0
     const full = Object.create(nodeFileSystem) as FileSystem
@@ -147,7 +147,7 @@ describe('a machine with a join token', () => {
     assert.deepEqual(readdirSync(join(data, 'tls')), ['ca.crt', 'node.crt', 'node.key'])
   })
 
-  it('is told when the token is for another host, misspelt, or open to others', async () => {
+  it('reports a token that is for another host, mistyped, or readable by other users', async () => {
     const sealed = sealPacket(packet, secret)
     const elsewhere = configOf({ advertise: 'db1.example:7400' })
     await assert.rejects(

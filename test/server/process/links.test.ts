@@ -17,13 +17,13 @@ describe('the certificate of a node', () => {
     return said
   }
 
-  it('is complained about when it expires within 30 days', async () => {
+  it('causes a warning when it expires within 30 days', async () => {
     assert.deepEqual(await saidWith('a.example', 40 * DAY_MS), [])
     const [warning] = await saidWith('b.example', 20 * DAY_MS)
     assert.match(warning!, /^warn: its certificate expires in (19|20) days/)
   })
 
-  it('is an alarm then, and its rest of life a metric, as is that of the CA', async () => {
+  it('then raises an alarm, and its remaining validity is a metric, as is that of the CA', async () => {
     await room.store().create({ hosts: ['d.example'] }, 20 * DAY_MS)
     const { ca, certificate, key } = room.files('node-d.example')
     const config = { tlsCa: ca, tlsCert: certificate, tlsKey: key } as Config
@@ -38,7 +38,7 @@ describe('the certificate of a node', () => {
     links.close()
   })
 
-  it('stops the start by name when its file is missing', () => {
+  it('fails the start, naming the file, when that is missing', () => {
     const { ca, certificate, key } = room.files('node-c.example')
     const config = { tlsCa: ca, tlsCert: certificate, tlsKey: key } as Config
     assert.throws(() => openLinks(config, () => undefined), {

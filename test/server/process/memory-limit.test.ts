@@ -16,15 +16,15 @@ function watched() {
   return { shares, watch, look }
 }
 
-describe('memory watch', () => {
-  it('leaves everything alone up to the limit', () => {
+describe('the memory limiter', () => {
+  it('changes nothing up to the limit', () => {
     const { shares, watch, look } = watched()
     look(LIMIT, 100)
     assert.deepEqual(shares, { cache: 1, requests: 1 })
     assert(!watch.isTight)
   })
 
-  it('halves the caches first, then the requests that it lets in', () => {
+  it('halves the caches first, then the admission budget', () => {
     const { shares, look } = watched()
     const seen: unknown[] = []
     for (let n = 0; n < 6; n++) {
@@ -41,14 +41,14 @@ describe('memory watch', () => {
     ])
   })
 
-  it('always lets some requests in', () => {
+  it('always admits some requests', () => {
     const { shares, watch, look } = watched()
     look(LIMIT * 10, 1000)
     assert.deepEqual(shares, { cache: 1 / 8, requests: 1 / 8 })
     assert(watch.isTight)
   })
 
-  it('gives back one step after a calm while, the requests first', () => {
+  it('undoes one step after a period of low usage, the admission budget first', () => {
     const { shares, watch, look } = watched()
     look(LIMIT + 1, 4)
     look(LIMIT * 0.8, 5)
@@ -60,7 +60,7 @@ describe('memory watch', () => {
     assert(!watch.isTight)
   })
 
-  it('neither takes nor gives between the two bounds', () => {
+  it('changes nothing between the two thresholds', () => {
     const { shares, look } = watched()
     look(LIMIT + 1)
     look(LIMIT * 0.95, 100)
@@ -68,6 +68,6 @@ describe('memory watch', () => {
     look(LIMIT * 0.8, 5)
     look(LIMIT * 0.95)
     look(LIMIT * 0.8, 5)
-    assert.equal(shares.cache, 1 / 2, 'calm looks count only one after the other')
+    assert.equal(shares.cache, 1 / 2, 'only consecutive checks with low usage count')
   })
 })

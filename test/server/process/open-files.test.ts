@@ -17,7 +17,7 @@ function systemError(code: string): Error {
 }
 
 describe('the plan of open files', () => {
-  it('stays below every usable limit, and leaves room for clients', () => {
+  it('stays below every usable limit, and leaves descriptors for clients', () => {
     const limits = fc.integer({ min: OPEN_FILES_MIN, max: 2 ** 21 })
     fc.assert(
       fc.property(limits, fc.integer({ min: 16, max: 30 }), (limit, power) => {

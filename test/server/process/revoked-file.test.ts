@@ -20,7 +20,7 @@ describe('the list of revoked certificates', () => {
   }
   const read = (nowMicros = 0) => readRevoked(nodeFileSystem, data, nowMicros)
 
-  it('is known at the next start, as it was last, without those that have expired', async () => {
+  it('is read at the next start in its latest state, without expired certificates', async () => {
     assert.deepEqual(await read(), [])
     const file = new RevokedFile(nodeFileSystem, time, data, (error) => assert.ifError(error))
     for (const each of [revoked('AB01'), revoked('AB01', 'AB02')]) file.keep(each)
@@ -60,7 +60,7 @@ describe('the list of revoked certificates', () => {
     })
   }
 
-  it('stays as it is when the disk is full, and is written when there is room', async () => {
+  it('is unchanged while the disk is full, and is written once there is free space', async () => {
     const failures: unknown[] = []
     const full = Object.create(nodeFileSystem) as FileSystem
     const file = new RevokedFile(full, time, data, (error) => failures.push(error))

@@ -1,4 +1,4 @@
-/** How placement hears of splits, whichever node is gone. */
+/** Tests that placement learns of a split, whichever node fails. */
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import { nodeId, replicaId, shardId } from '../../../src/base/ids.ts'
@@ -25,7 +25,7 @@ function shard(id: number, start: number, end: number, range = 1): Descriptor {
 
 const HALVES = [shard(1, 0, 50, 2), shard(2, 50, 100, 2)]
 
-describe('news of splits', () => {
+describe('splits', () => {
   let cluster: ClusterState
   let propose: sinon.SinonStub<[PlacementCommand], Promise<unknown>>
   let news: DescriptorNews
@@ -61,13 +61,13 @@ describe('news of splits', () => {
 
   const mapped = (): number[] => [...cluster.view.shards.descriptors()].map(({ shard: id }) => id)
 
-  it('reach this node’s map at once, both halves, and placement in one command', () => {
+  it('reach the local map at once, and placement in one command with both halves', () => {
     news.split(HALVES, true)
     assert.deepEqual(mapped(), [1, 2])
     sinon.assert.calledOnceWithExactly(propose, { kind: 'update-descriptor', descriptors: HALVES })
   })
 
-  it('are told by nodes that do not lead only if nobody else has', () => {
+  it('are reported by a follower only if no other node has reported them', () => {
     news.split(HALVES, false)
     sinon.assert.notCalled(propose)
     hear(2, HALVES, false)
@@ -75,8 +75,8 @@ describe('news of splits', () => {
     sinon.assert.notCalled(propose)
   })
 
-  it('are told again until placement’s map has them', async () => {
-    propose.rejects(new Error('nobody leads'))
+  it('are reported again until the placement map has them', async () => {
+    propose.rejects(new Error('no placement leader'))
     news.split(HALVES, true)
     await promisesSettle()
     news.tick()
@@ -87,7 +87,7 @@ describe('news of splits', () => {
     sinon.assert.calledTwice(propose)
   })
 
-  it('outlive a whole map that does not have them yet', () => {
+  it('survive a full map that does not have them yet', () => {
     news.split(HALVES, true)
     hear(2, [shard(1, 0, 100)])
     assert.deepEqual(mapped(), [1])
@@ -95,12 +95,12 @@ describe('news of splits', () => {
     assert.deepEqual(mapped(), [1, 2])
   })
 
-  it('leave no hole in a map that does not know what was split', () => {
+  it('leave no gap in a map that does not know the parent shard', () => {
     news.split([shard(2, 50, 75, 3), shard(3, 75, 100, 3)], true)
     assert.deepEqual(mapped(), [1])
   })
 
-  it('of an earlier life are found by comparing', () => {
+  it('from an earlier process run are found by comparing with the map', () => {
     local = HALVES
     news.tick()
     sinon.assert.calledOnceWithExactly(propose, { kind: 'update-descriptor', descriptors: HALVES })

@@ -13,7 +13,7 @@ const vote = (term: number, shard = CHILD, to = OWN): RaftEnvelope => ({
   message: message('MsgVote', { term, from: replicaId(5), to }),
 })
 
-describe('messages for a replica that is not here yet', () => {
+describe('messages for a replica that does not exist yet', () => {
   let time: FakeTime
   let early: EarlyMessages
 
@@ -24,20 +24,20 @@ describe('messages for a replica that is not here yet', () => {
 
   const terms = (shard = CHILD): number[] => early.take(shard, OWN).map(({ term }) => term)
 
-  it('are there in their order when it comes, once', () => {
+  it('are returned once, in order, when it is created', () => {
     early.keep(vote(1))
     early.keep(vote(2))
     assert.deepEqual(terms(), [1, 2])
     assert.deepEqual(terms(), [])
   })
 
-  it('of another replica of the shard are not its', () => {
+  it('are not returned to another replica of the shard', () => {
     early.keep(vote(1, CHILD, replicaId(3)))
     early.keep(vote(2))
     assert.deepEqual(terms(), [2])
   })
 
-  it('are the latest few, and not old', async () => {
+  it('are limited to the latest few, and expire', async () => {
     for (let term = 1; term <= 100; term++) early.keep(vote(term))
     assert.deepEqual(terms(), [93, 94, 95, 96, 97, 98, 99, 100])
     early.keep(vote(1))
@@ -46,14 +46,14 @@ describe('messages for a replica that is not here yet', () => {
     assert.deepEqual(terms(), [2])
   })
 
-  it('are not large: what never comes would hold their bytes for ever', () => {
+  it('are dropped if large, because the replica may never be created', () => {
     const entries = [{ index: 1, term: 1, type: 'normal' as const, data: new Uint8Array(10_000) }]
     early.keep({ shard: CHILD, message: message('MsgApp', { term: 1, to: OWN, entries }) })
     early.keep(vote(2))
     assert.deepEqual(terms(), [2])
   })
 
-  it('are kept of a bounded number of shards, old ones giving way', async () => {
+  it('are buffered for a bounded number of shards, evicting expired ones', async () => {
     for (let id = 1; id <= 1_000; id++) early.keep(vote(1, shardId(id)))
     assert.deepEqual(terms(shardId(1)), [1])
     assert.deepEqual(terms(shardId(1_000)), [])

@@ -1,4 +1,4 @@
-/** When a replica that is gone from its shard may be destroyed. */
+/** Tests when a replica that was removed from its shard may be destroyed. */
 import assert from 'node:assert/strict'
 import { nodeId, replicaId, shardId } from '../../../src/base/ids.ts'
 import { mayGo } from '../../../src/server/store/replica-removal.ts'
@@ -18,19 +18,19 @@ const ON_MAP: Descriptor = {
 
 const HERE = { replica: replicaId(1), descriptor: { ...ON_MAP, epoch: { config: 3, range: 2 } } }
 
-describe('a replica that its shard has left behind', () => {
-  it('may go when the map shows a settled membership without it', () => {
+describe('a replica that was removed from its shard', () => {
+  it('may be destroyed when the map shows a finalized membership without it', () => {
     assert.ok(mayGo(HERE, ON_MAP))
   })
 
   const notYet: readonly (readonly [string, Partial<Descriptor>])[] = [
-    ['an earlier membership may still elect somebody', { settled: false }],
+    ['an earlier membership may still elect a leader', { settled: false }],
     ['it is a member', { replicas: [place(1), place(2), place(3)] }],
     ['it has applied a later membership than the map has', { epoch: { config: 2, range: 2 } }],
     ['it has applied a split that the map does not have', { epoch: { config: 5, range: 1 } }],
     ['the map is of another history', { incarnation: 'two' }],
   ]
   for (const [why, changes] of notYet) {
-    it(`stays while ${why}`, () => assert.ok(!mayGo(HERE, { ...ON_MAP, ...changes })))
+    it(`is retained while ${why}`, () => assert.ok(!mayGo(HERE, { ...ON_MAP, ...changes })))
   }
 })
