@@ -1,14 +1,15 @@
-// Compiles src/ to dist/. The generated protobuf code is JavaScript already, so it is copied. kvctl, kvd
-// and the client library are then put together in a few files each: Node.js would spend a good part of
-// their start on finding some hundred small ones. kvctl starts anew for every command, so it is one
-// file, with its packages. What it rarely needs, or what is no JavaScript, stays where it is.
+// Compiles src/ to dist/, and copies the generated protobuf code, which is already JavaScript. It
+// then bundles kvctl, kvd and the SDK into a few files each, because resolving hundreds of small
+// modules would take much of their startup time. kvctl starts once per command, so it is a single
+// file that includes its dependencies, except those that are rarely needed or not JavaScript.
 import { execFileSync, spawnSync } from 'node:child_process'
 import { chmodSync, copyFileSync, existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { build } from 'esbuild'
 import { CLIENT_BUNDLE } from './client-bundle.mjs'
 
-// The first `npx kvctl` in a checkout prepares the package again. A cluster may be running from dist/.
+// The first `npx kvctl` in a checkout runs `prepare` again. Do not rebuild then: a cluster may be
+// running from dist/.
 if (process.env.npm_command === 'exec' && existsSync('dist/cli/kvctl.js')) process.exit(0)
 
 const tsc = createRequire(import.meta.url).resolve('typescript/bin/tsc')
@@ -22,7 +23,7 @@ const BUNDLED = {
   target: 'node20',
   minifySyntax: true,
   minifyWhitespace: true,
-  // Node.js prints the line of an error that nobody catches.
+  // Node.js prints the source line of an uncaught error, so keep lines short.
   lineLimit: 200,
   sourcemap: true,
   logLevel: 'warning',
@@ -41,7 +42,7 @@ await build({
   outdir: 'dist/client',
   chunkNames: 'index/[name]-[hash]',
 })
-// CommonJS, because Node.js 20 takes compiled code only for scripts. A script cannot import.
+// CommonJS, because Node.js 20 supports a code cache only for scripts, which cannot use `import`.
 await build({
   ...BUNDLED,
   entryPoints: ['src/cli/kvctl/main.ts'],
@@ -54,7 +55,8 @@ await build({
     js: "'use strict';const importMeta={url:require('node:url').pathToFileURL(__filename).href};",
   },
 })
-// No node listens there, so the command fails. It has compiled most of what any command needs.
+// The command fails because no node listens there, but by then V8 has compiled most of the code
+// that any command needs.
 const SAMPLE = ['get', 'key', '--endpoints', '127.0.0.1:1', '--timeout', '200ms']
 spawnSync(process.execPath, ['scripts/keep-kvctl-code.mjs', ...SAMPLE], { env: {} })
 for (const name of ['kvd', 'kvctl', 'kvbench', 'ringkv-deploy'])

@@ -1,6 +1,9 @@
-// How the SDK is bundled, for the `ringkv` package and for `ringkv-client` alike.
+// The SDK's bundler options, shared by the `ringkv` and `ringkv-client` packages.
 
-/** Applications may share these with the SDK. Smaller libraries are bundled, without unused parts. */
+/**
+ * Left external, because applications may share them. Smaller libraries are bundled and
+ * tree-shaken.
+ */
 export const CLIENT_DEPENDENCIES = ['@grpc/grpc-js', 'protobufjs']
 
 export const CLIENT_BUNDLE = {

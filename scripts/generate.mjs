@@ -1,5 +1,5 @@
-// Generates src/gen/ with protobufjs-cli, and proto/descriptors.binpb with buf. With --check: fails
-// if what is committed differs.
+// Generates src/gen/ with protobufjs-cli, and proto/descriptors.binpb with buf. With `--check`,
+// writes nothing and fails if the committed files are out of date.
 import { execFileSync } from 'node:child_process'
 import {
   cpSync,
@@ -22,8 +22,7 @@ const bin = join(dirname(require.resolve('protobufjs-cli/package.json')), 'bin')
 const protos = readdirSync('proto/ringkv/v1').map((name) => join('proto/ringkv/v1', name))
 const out = mkdtempSync(join(tmpdir(), 'ringkv-gen-'))
 
-// src/net/wire/protobuf-integers.ts makes uint64 and sint64 exact; the other kinds would be rounded
-// silently.
+// Only uint64 and sint64 are encoded exactly; other 64-bit types would be rounded silently.
 for (const proto of protos) {
   const [found] =
     /\b(int64|fixed64|sfixed64|repeated sint64)\b/.exec(readFileSync(proto, 'utf8')) ?? []
@@ -60,7 +59,7 @@ for (const [path, fresh] of generated) {
   }
 }
 
-/** Every service that a node serves, for reflection. */
+/** The descriptors of every service that a node serves, for gRPC reflection. */
 function descriptorSet(sources) {
   const inPackage = (name, path) => join(dirname(require.resolve(`${name}/package.json`)), path)
   cpSync('proto/ringkv', join(sources, 'ringkv'), { recursive: true })

@@ -1,11 +1,12 @@
 /**
- * Moves files, and changes what names them: imports, the places of mutants, and the paths in texts.
+ * Moves files and updates the references to them: imports, mutant locations, and paths in text.
  *
  *   npm run moved -- OLD NEW [OLD NEW …]
- *   npm run moved -- -            reads the pairs from standard input, one a line
+ *   npm run moved -- -            reads the pairs from standard input, one per line
  *
- * A path is written from the top of the repository, as `src/net/grpc/channel.ts`. Texts may name a
- * file without `src/`, or by its name alone where only one file has it.
+ * Paths are relative to the repository root, such as `src/net/grpc/channel.ts`. References in text
+ * are also updated if they omit `src/`, or if they are a file name that is unique in the
+ * repository.
  */
 import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
@@ -20,8 +21,8 @@ const LINK = /(\]\()([\w./-]+)(?=[)#])/g
 const files = execFileSync('git', ['ls-files'], { encoding: 'utf8' }).trim().split('\n')
 const moves = new Map(pairsOf(process.argv.slice(2)))
 for (const [from, to] of moves) {
-  if (!files.includes(from)) fail(`there is no file ${from}`)
-  if (files.includes(to) && !moves.has(to)) fail(`there is a file ${to}`)
+  if (!files.includes(from)) fail(`${from} does not exist`)
+  if (files.includes(to) && !moves.has(to)) fail(`${to} already exists`)
 }
 
 const texts = files.filter(
@@ -40,7 +41,7 @@ for (const path of texts) {
   writeFileSync(path, after)
   changed.push(moves.get(path) ?? path)
 }
-// By names that no file has, since one file may take the name of another.
+// Moves through temporary names, because one file may take the name of another.
 for (const from of moves.keys()) renameSync(from, `${from}.moving`)
 for (const [from, to] of moves) {
   mkdirSync(dirname(to), { recursive: true })
@@ -51,7 +52,7 @@ const code = changed.filter((path) => !path.endsWith('.sh') && !path.startsWith(
 if (code.length > 0) execFileSync('npx', ['prettier', '--write', '--log-level=warn', ...code])
 for (const path of moves.values()) {
   if (readFileSync(path, 'utf8').includes('import.meta.')) {
-    console.log(`${path} finds files by its own place: see that it still does`)
+    console.log(`${path} locates files relative to itself: check those paths`)
   }
 }
 console.log(`moved ${moves.size} files, changed ${changed.length}`)
@@ -67,7 +68,7 @@ function fail(message) {
   process.exit(2)
 }
 
-/** Relative imports and links, also those of files that stay. */
+/** Updates relative imports and links, in moved and unmoved files alike. */
 function withWays(path, text) {
   const way = path.endsWith('.md') ? LINK : /\.(ts|mjs|cjs|js)$/.test(path) ? IMPORT : undefined
   if (way === undefined) return text
@@ -82,7 +83,9 @@ function withWays(path, text) {
   })
 }
 
-/** Old names in texts, and the new ones: whole paths, paths below `src`, and names in backticks. */
+/**
+ * Maps old references in text to new ones: full paths, paths below `src`, and names in backticks.
+ */
 function namesOfFiles() {
   const all = []
   const count = new Map()

@@ -1,7 +1,8 @@
 /**
- * `node scripts/older-build.mjs DIRECTORY [COMMIT]`: builds an earlier RingKV from git's history, as
- * `dist/older/cli/kvd.js`, `cli/kvctl.js` and `client/index.js`. The default is the last commit that
- * speaks an older cluster version than this one. Exits with 3 where the history lacks the commit.
+ * `node scripts/older-build.mjs DIRECTORY [COMMIT]`: builds an earlier RingKV from the git history,
+ * as `cli/kvd.js`, `cli/kvctl.js` and `client/index.js` under `dist/older/`. The default commit is
+ * the last one with an older cluster version than this checkout. Exits with 3 if the history does
+ * not contain the commit.
  */
 import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
@@ -13,21 +14,21 @@ const ROOT = resolve(import.meta.dirname, '..')
 const VERSIONS = 'src/base/release.ts'
 const [, , directory, commit] = process.argv
 
-/** What git says; exits if it has no answer. */
+/** Runs git and returns its output. Exits if git fails or prints nothing. */
 function git(...args) {
   try {
     const options = { cwd: ROOT, stdio: ['ignore', 'pipe', 'ignore'], maxBuffer: 2 ** 28 }
     const output = execFileSync('git', args, options)
     if (output.length > 0) return output
   } catch {
-    // No git, no repository, or a shallow one.
+    // git is missing, or this is not a repository, or it is a shallow clone.
   }
-  process.stderr.write('git has no older version here\n')
+  process.stderr.write('the git history contains no older version\n')
   process.exit(NO_HISTORY)
 }
 
 function beforeNewestVersion() {
-  // Each cluster version is a line that names its software.
+  // Each cluster version is defined on a line that names its software release.
   const raised = git('log', '-1', '--format=%H', "-Gsoftware: '", '--', VERSIONS).toString().trim()
   return `${raised}^`
 }
@@ -39,13 +40,13 @@ mkdirSync(sources, { recursive: true })
 const archive = git('archive', older, 'src', 'proto', 'package.json')
 execFileSync('tar', ['-x', '-C', sources], { input: archive })
 symlinkSync(join(ROOT, 'node_modules'), join(directory, 'node_modules'))
-// Programs find these two or three folders above them, depending on the release.
+// The programs look for these files two or three directories up, depending on the release.
 mkdirSync(join(directory, 'dist'))
 for (const name of ['proto', 'package.json']) {
   for (const folder of ['.', 'dist'])
     symlinkSync(join(sources, name), join(directory, folder, name))
 }
-// From 0.3.0 on, the entry of kvctl loads a bundle that only the full build makes.
+// Since 0.3.0, kvctl's entry point loads a bundle that only the full build creates.
 if (existsSync(join(sources, 'src', 'cli', 'kvctl', 'main.ts'))) {
   const entry = "import { main } from './kvctl/main.ts'\nawait main()\n"
   writeFileSync(join(sources, 'src', 'cli', 'kvctl.ts'), entry)

@@ -1,6 +1,6 @@
 /**
- * Makes `ringkv-VERSION-linux-x64.tar.gz` from what is built and installed here: all that a host
- * needs to run nodes. The same input gives the same bytes.
+ * Creates `ringkv-VERSION-linux-x64.tar.gz` from the local build and the installed dependencies. It
+ * contains everything that a host needs to run nodes. The archive is reproducible.
  *
  *     npm run package -- [--no-node] [--out DIRECTORY]
  */
@@ -24,7 +24,7 @@ import { addModules } from './package/modules.ts'
 import { addNode } from './package/node-runtime.ts'
 
 const PLATFORM = 'linux-x64'
-/** As they are in the repository. */
+/** Paths that are copied unchanged from the checkout. */
 const CONTENTS = ['dist', 'deploy', 'proto', 'package.json', 'LICENSE']
 const PROGRAMS = ['kvd', 'kvctl', 'kvbench', 'ringkv-deploy']
 const SHELL = 'scripts/package/bin'
@@ -36,7 +36,7 @@ const { values } = parseArgs({
   },
 })
 if (`${process.platform}-${process.arch}` !== PLATFORM) {
-  throw new Error(`native builds are taken from this machine, so it must be ${PLATFORM}`)
+  throw new Error(`native modules are copied from this machine, so it must be ${PLATFORM}`)
 }
 const name = `ringkv-${VERSION}`
 const staging = mkdtempSync(join(tmpdir(), 'ringkv-package-'))
@@ -56,7 +56,7 @@ try {
 function fill(root: string, withNode: boolean): void {
   mkdirSync(join(root, 'bin'), { recursive: true })
   for (const path of CONTENTS) cpSync(path, join(root, path), { recursive: true })
-  // Compiled code differs from build to build, and fits only this machine's Node.js.
+  // The V8 code cache is not reproducible, and only works with this machine's Node.js.
   rmSync(join(root, 'dist/cli/kvctl/main.cjs.v8'), { force: true })
   for (const program of PROGRAMS) copyFileSync(join(SHELL, 'run'), join(root, 'bin', program))
   copyFileSync(join(SHELL, 'verify'), join(root, 'bin', 'verify'))
@@ -64,7 +64,7 @@ function fill(root: string, withNode: boolean): void {
   if (withNode) addNode(join(root, 'node'))
 }
 
-/** The SHA-256 of every file, in the form that `sha256sum --check` reads. */
+/** The SHA-256 of every file, in the format of `sha256sum --check`. */
 function manifestOf(root: string): string {
   const entries = readdirSync(root, { recursive: true, withFileTypes: true })
   const files = entries.filter((entry) => !entry.isDirectory())
@@ -81,7 +81,7 @@ function sha256Of(path: string): string {
   return createHash('sha256').update(readFileSync(path)).digest('hex')
 }
 
-/** Without what differs from one run to the next: order, times, owners, the umask. */
+/** Creates the archive with normalized file order, times, owners and permissions. */
 function pack(archive: string): void {
   const same = ['--sort=name', '--mtime=2000-01-01T00:00Z', '--mode=u=rwX,go=rX', '--format=gnu']
   const owner = ['--owner=0', '--group=0', '--numeric-owner']

@@ -1,11 +1,11 @@
-// Writes what the checks of requests (src/net/wire/request-check.ts) have to know of the proto
-// files: the fields of every message that a client may send, and the numbers of every enum in them.
-// A new request or enum is checked without further work.
+// Generates the schema for request validation from the proto files: the fields of every message
+// that a client may send, and the values of every enum in them. New requests and enums are
+// therefore validated automatically.
 import protobuf from 'protobufjs'
 
 /** The services that clients call. */
 const SERVICES = ['ringkv.v1.Kv', 'ringkv.v1.Admin']
-/** What a session's frames carry. */
+/** The request message of a session's frames. */
 const SESSION_REQUEST = 'ringkv.v1.Request'
 
 export const SCHEMA_TYPES = `/** Number, name in the proto file, name in the generated code, type: a scalar's, "enum X" or "message X". */
@@ -16,7 +16,7 @@ export const ENUMS: Readonly<Record<string, Readonly<Record<string, number>>>>
 export const REQUESTS: Readonly<Record<string, string>>
 `
 
-/** The module's text. */
+/** Returns the source text of the generated module. */
 export function schemaModule(protos) {
   const root = new protobuf.Root()
   root.resolvePath = (_origin, target) => (target.startsWith('proto/') ? target : `proto/${target}`)

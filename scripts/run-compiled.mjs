@@ -1,9 +1,9 @@
 /**
  * `node scripts/run-compiled.mjs test/sim/main.ts …`: runs a TypeScript program of this repository
- * as plain JavaScript. What it imports is compiled into .compiled/, file by file, and only where
- * the source has changed since. For programs that run for long: a loader that compiles as it loads
- * also names every function whenever one is made, which costs the simulator a third of its speed.
- * Types are left to `npm run check`.
+ * as plain JavaScript. Its imports are transpiled incrementally into .compiled/, file by file. Use
+ * it for long-running programs: the tsx loader sets the name of every function object as it is
+ * created, which costs the simulator a third of its speed. It does not check types; `npm run check`
+ * does.
  */
 import {
   existsSync,
@@ -21,12 +21,12 @@ const ROOT = resolve(import.meta.dirname, '..')
 const COMPILED = join(ROOT, '.compiled')
 const RELATIVE_IMPORT = /^(?:import|export) [^;]*?['"](\.{1,2}\/[^'"]+)['"]/gm
 
-/** Where the compiled form of a source is. */
+/** The path of a source file's compiled output. */
 function placeOf(source) {
   return join(COMPILED, relative(ROOT, source)).replace(/\.ts$/, '.js')
 }
 
-/** The source that an import names: generated code is JavaScript already. */
+/** Resolves an import to its source file. Generated code is already JavaScript. */
 function sourceOf(importer, name) {
   const path = resolve(dirname(importer), name)
   const typed = path.replace(/\.js$/, '.ts')
@@ -49,13 +49,13 @@ async function compilerOf() {
     inlineSourceMap: true,
   }
   return (source, fileName) => {
-    // So that stack traces name the source itself.
+    // Makes stack traces refer to the source files.
     const compilerOptions = { ...shared, sourceRoot: pathToFileURL(dirname(fileName)).href }
     return typescript.transpileModule(source, { compilerOptions, fileName }).outputText
   }
 }
 
-/** The compiled text, made anew if the source is another one than it was made of. */
+/** Returns the compiled code, and recompiles it if the source has changed. */
 async function compiled(source) {
   const place = placeOf(source)
   const { mtime } = statSync(source)
@@ -65,7 +65,7 @@ async function compiled(source) {
   if (source.endsWith('.ts')) transpile ??= await compilerOf()
   const output = source.endsWith('.ts') ? transpile(text, source) : text
   mkdirSync(dirname(place), { recursive: true })
-  // Another such program may compile, or read, the same file at this moment.
+  // Write atomically, because another process may be compiling or reading the same file.
   const draft = `${place}.${process.pid}`
   writeFileSync(draft, output)
   utimesSync(draft, mtime, mtime)

@@ -1,23 +1,22 @@
-// Makes protobufjs's static code fast, by rules that hold for every message alike (a frame of 64
-// puts of 256 bytes decodes 2.6 times, one of answers 8 times as fast). What changes, and why the
-// meaning does not:
+// Optimizes the static code that protobufjs generates, with rewrites that apply to every message
+// and preserve its meaning:
 //
-// - A message is born with every field as its own property, set to the default. All objects of a
-//   type then have one shape, and reading a field never climbs to the prototype.
-// - So a decoded default is stored, not deleted (`delete` turns an object into a slow dictionary),
-//   and an encoder need not ask `hasOwnProperty`: defaults are not written anyway.
-// - A oneof's name is a plain property that the decoder sets, not an accessor that lists the
-//   object's keys. A second member on the wire replaces the first, as before.
-// - 64-bit fields are numbers (or bigint for sint64), never `Long`; see src/net/wire/protobuf.ts
-//   for the reader behind them.
-// - The root namespace, the reader and the writer are this module's own, because the application
-//   or a second copy of RingKV may share the library.
-// - Unknown fields are skipped (the library's default); the code that could keep them is dropped.
+// - The constructor sets every field to its default as an own property. All objects of a type then
+//   share one hidden class, and reading a field never walks the prototype chain.
+// - A decoded default is therefore stored, not deleted (`delete` turns an object into a slow
+//   dictionary). Encoders skip `hasOwnProperty`, since defaults are not written anyway.
+// - A oneof's name is a plain property that the decoder sets, not an accessor that enumerates the
+//   object's keys. A second member on the wire still replaces the first.
+// - 64-bit fields are numbers (bigint for sint64), never `Long`; see src/net/wire/protobuf.ts for
+//   the reader.
+// - The root namespace, the reader and the writer are private to the module, because the
+//   application or a second copy of RingKV may share the library.
+// - Unknown fields are skipped (the library's default), and the code to retain them is removed.
 import { strict as assert } from 'node:assert'
 
 /**
- * The generated JavaScript, slimmed. Fails when protobufjs generates something these rules do not
- * know.
+ * Optimizes the generated JavaScript. Fails if protobufjs generates code that the rewrites do not
+ * cover.
  */
 export function slim(source) {
   const code = source
@@ -74,8 +73,7 @@ function isolated(code) {
 }
 
 /**
- * The declarations that go with it: `sint64` fields are bigint, and `wire` is the package's short
- * name.
+ * Adjusts the type declarations: `sint64` fields are bigint, and `wire` is an alias of the package.
  */
 export function slimTypes(source) {
   const sint64Fields = /(\b(?:int|by)\??: )\(?number\|null\)?/g
@@ -96,7 +94,10 @@ function slimMessage(body, name) {
   return encoder(decoder(fields(body, name)))
 }
 
-/** Defaults move from the prototype into the constructor; oneof accessors become one property. */
+/**
+ * Moves defaults from the prototype into the constructor, and replaces oneof accessors with a
+ * property.
+ */
 function fields(body, name) {
   const defaults = []
   const withoutDefaults = body

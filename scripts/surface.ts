@@ -1,10 +1,11 @@
 /**
- * The public surface, which every later release must keep: test/surface/ has a line for each entry.
+ * Checks backward compatibility of the public API. test/surface/ records one line for each entry
+ * that later releases must keep.
  *
- *   --check   fail when a recorded entry is gone or has changed, or a new one is not recorded
- *   (none)    record new entries; an entry that is gone still fails
+ *   --check   fail if a recorded entry was removed or changed, or a new one is not recorded
+ *   (none)    record new entries; a removed entry still fails
  *
- * A compatible change of an entry, such as a wider parameter type, is made by hand in its file.
+ * For a compatible change, such as a wider parameter type, edit the recorded entry by hand.
  */
 import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
@@ -42,7 +43,7 @@ function compare(
   if (gone.length === 0) record(file, Buffer.from(`${[...current].sort().join('\n')}\n`))
 }
 
-/** buf knows which changes of a proto file break its clients. */
+/** Uses buf to detect breaking changes to the proto files. */
 function compareProto(): void {
   const file = `${FOLDER}/proto.binpb`
   const rules = JSON.stringify({ version: 'v2', breaking: { use: ['FILE'] } })

@@ -1,21 +1,21 @@
-/** The npm packages that the programs need when they run, for the platform of this machine. */
+/** Copies the runtime npm dependencies for this machine's platform into a release package. */
 import { cpSync, existsSync, readFileSync } from 'node:fs'
 import { basename, dirname, join, relative } from 'node:path'
 
-/** What package-lock.json says about a package. */
+/** An entry of package-lock.json. */
 interface LockedPackage {
   readonly version: string
   readonly dev?: boolean
   readonly optional?: boolean
 }
 
-/** Below each are the native builds of a package, a folder for each platform. */
+/** The directory that holds a package's native builds, with one subdirectory per platform. */
 const PREBUILDS = 'prebuilds'
 const PLATFORM = `${process.platform}-${process.arch}`
 
 /**
- * Copies them into `target`, as they are installed here.
- * @throws Error where something else is installed than package-lock.json says
+ * Copies the installed runtime dependencies into `target`.
+ * @throws Error if an installed version differs from package-lock.json
  */
 export function addModules(target: string): void {
   const lock = JSON.parse(readFileSync('package-lock.json', 'utf8')) as {
@@ -23,7 +23,7 @@ export function addModules(target: string): void {
   }
   for (const [path, { version, dev = false, optional = false }] of Object.entries(lock.packages)) {
     if (path === '' || dev) continue
-    // Builds for other platforms are optional, and npm leaves them out.
+    // Builds for other platforms are optional dependencies, which npm does not install.
     if (optional && !existsSync(path)) continue
     const installed = installedVersion(path)
     if (installed !== version) {
@@ -42,7 +42,7 @@ function installedVersion(path: string): string | undefined {
   return (JSON.parse(readFileSync(file, 'utf8')) as { readonly version: string }).version
 }
 
-/** `path` within its package. Packages inside of it stand in the lock file themselves. */
+/** `path` is relative to its package. Nested packages have their own entries in the lock file. */
 function isNeeded(path: string): boolean {
   if (path === 'node_modules') return false
   return basename(dirname(path)) !== PREBUILDS || basename(path) === PLATFORM

@@ -1,4 +1,4 @@
-/** The Node.js that a package brings along, with the libraries that it needs. */
+/** Adds a Node.js runtime and its shared libraries to a release package. */
 import { execFileSync, spawnSync } from 'node:child_process'
 import {
   copyFileSync,
@@ -15,8 +15,8 @@ import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
 
 /**
- * The newest LTS, as conda-forge builds it, and what it is linked to. Each build is named exactly,
- * so that the same sources give the same package.
+ * conda-forge's build of the newest LTS release, and the libraries that it links to. Builds are
+ * pinned exactly, so that the package is reproducible.
  */
 const BUILDS = [
   'nodejs=26.10.0=ha5cdc1e_0',
@@ -38,18 +38,18 @@ const BUILDS = [
 
 /** The installation prefix that conda-forge compiles in, and that its installer would replace. */
 const BUILD_PREFIX = /\/home\/conda\/[\w./-]+?_placehold\w*/g
-/** Only root can create this directory, and every user may look for it. It need not exist. */
+/** Only root can create this directory, and any user can look it up. It does not need to exist. */
 const OPENSSL_PREFIX = '/usr/lib/ringkv'
 
-/** Whether this machine can fetch it. */
+/** Whether this machine can download the runtime. */
 export function canAddNode(): boolean {
   const isLinux = `${process.platform}-${process.arch}` === 'linux-x64'
   return isLinux && spawnSync('micromamba', ['--version']).status === 0
 }
 
 /**
- * Makes `target/bin/node`, `target/lib`, which it finds from there, and `target/licenses`.
- * @throws Error where micromamba is missing, or does not get all builds
+ * Creates `target/bin/node`, its libraries in `target/lib`, and `target/licenses`.
+ * @throws Error if micromamba is missing or does not download all builds
  */
 export function addNode(target: string): void {
   if (!canAddNode())
@@ -82,9 +82,10 @@ export function addNode(target: string): void {
 }
 
 /**
- * OpenSSL looks for its configuration and modules below the build prefix. Node.js does not start
- * where that path cannot be read, as under `ProtectHome=yes`, and the owner of `/home/conda` could
- * have it load any library. The new prefix is padded with slashes, so that no offset changes.
+ * OpenSSL searches for its configuration and modules under the build prefix. Node.js fails to start
+ * if that path is unreadable, as under `ProtectHome=yes`, and the owner of `/home/conda` could make
+ * it load any library. The replacement prefix is padded with slashes, so that no offset in the
+ * binary changes.
  */
 function relocateOpenSsl(library: string): void {
   const built = readFileSync(library, 'latin1')
@@ -93,7 +94,7 @@ function relocateOpenSsl(library: string): void {
   writeFileSync(library, relocated, 'latin1')
 }
 
-/** Unpacks all builds below `directory`. Installing them would write the path into them. */
+/** Downloads and extracts all builds under `directory`. Installing them would embed that path. */
 function fetchPackages(directory: string): string[] {
   const only = ['--download-only', '--no-deps', '--prefix', join(directory, 'none')]
   execFileSync(
@@ -116,7 +117,7 @@ function copyLibraries(from: string, to: string): void {
       cpSync(join(from, name), join(to, name), { recursive: true, verbatimSymlinks: true })
 }
 
-/** Names of the libraries beside the program that it loads; the others are those of the system. */
+/** The names of the bundled libraries that the program loads, excluding system libraries. */
 function librariesOf(program: string): string[] {
   const beside = join(dirname(program), '..', 'lib')
   const lines = execFileSync('ldd', [program], { encoding: 'utf8' }).split('\n')

@@ -1,18 +1,18 @@
 /**
- * The keys of JSON output, found in the sources, because many commands need hosts or a damaged
- * cluster to print anything. An entry is the key set of one object that reaches the output. It
- * names no file or function, so code can move freely.
+ * Finds the keys of JSON output by static analysis, because many commands print nothing without
+ * real hosts or a damaged cluster. Each entry is the key set of one object that reaches the output.
+ * Entries name no file or function, so code can move freely.
  */
 import ts from 'typescript'
 import { isOwn, resolved } from './source-program.ts'
 
-/** Calls whose first argument is printed, and the files in which they count. */
+/** Calls that print their first argument, and the files in which to look for them. */
 const PRINTERS: readonly (readonly [call: RegExp, file: RegExp])[] = [
   [/\.(data|dataLine)$/, /src\/cli\//],
   [/^JSON\.stringify$/, /src\/(cli\/kvbench|config\/print)/],
 ]
 
-/** Whether the object of the entry `current` has every key of the entry `recorded`. */
+/** Whether the entry `current` has every key of the entry `recorded`. */
 export function covers(current: string, recorded: string): boolean {
   const words = new Set(current.split(' '))
   return recorded.split(' ').every((word) => words.has(word))
@@ -38,7 +38,7 @@ export function jsonShapes(program: ts.Program): string[] {
   return entries
 }
 
-/** The `data` function of a `Kind` (src/cli/kvctl/output.ts). */
+/** Whether this is the `data` function of a kvctl output `Kind`. */
 function isKindData({ name, parent }: ts.PropertyAssignment): boolean {
   const isSibling = (property: ts.ObjectLiteralElementLike) => property.name?.getText() === 'name'
   return name.getText() === 'data' && parent.properties.some(isSibling)
@@ -47,7 +47,7 @@ function isKindData({ name, parent }: ts.PropertyAssignment): boolean {
 class Shapes {
   private readonly checker: ts.TypeChecker
   private readonly record: (keys: readonly string[]) => void
-  /** Guards against recursion. */
+  /** The nodes and types being visited, to stop infinite recursion. */
   private readonly open = new Set<ts.Node | ts.Type>()
 
   constructor(checker: ts.TypeChecker, record: (keys: readonly string[]) => void) {
@@ -59,7 +59,10 @@ class Shapes {
     for (const keys of this.of(node)) this.record(keys)
   }
 
-  /** The key sets that a value may have; of a list, its items'; of a function, its results'. */
+  /**
+   * The possible key sets of a value. For a list, those of its items; for a function, of its
+   * results.
+   */
   private of(node: ts.Node): string[][] {
     return this.once(node, () => {
       if (ts.isObjectLiteralExpression(node))
@@ -78,7 +81,7 @@ class Shapes {
     return ts.isComputedPropertyName(property.name) ? [] : [property.name.text]
   }
 
-  /** The expressions that the value comes from; undefined = only its type is known. */
+  /** The expressions that produce the value, or undefined if only its type is known. */
   private sourcesOf(node: ts.Node): readonly ts.Node[] | undefined {
     if (ts.isParenthesizedExpression(node) || ts.isAsExpression(node) || ts.isSpreadElement(node)) {
       return [node.expression]

@@ -1,4 +1,4 @@
-/** The surface of the four programs, taken from the definitions that they run with. */
+/** Extracts the public surface of the four programs from their runtime definitions. */
 import { readdirSync, readFileSync } from 'node:fs'
 import type { Command } from 'commander'
 import { z } from 'zod'
@@ -13,16 +13,14 @@ import { topologySchema } from '../../src/deploy/topology/schema.ts'
 import { Metrics, type NodeMeasures, type ProcessCounters } from '../../src/metrics/definitions.ts'
 import { DEFAULT_SETTINGS } from '../../src/placement/settings.ts'
 
-export async function commands(): Promise<string[]> {
-  // The programs are only built, so nothing reads their environment.
+export async function programs(): Promise<Command[]> {
+  // The programs are never run, so a stub environment is enough.
   const environment = { variables: {}, write: () => undefined } as never
-  const programs = [
-    await buildKvctl(environment, ''),
-    buildKvd(),
-    buildKvbench(),
-    buildDeploy(environment),
-  ]
-  return programs.flatMap((program) => entriesOf(program, program.name()))
+  return [await buildKvctl(environment, ''), buildKvd(), buildKvbench(), buildDeploy(environment)]
+}
+
+export async function commands(): Promise<string[]> {
+  return (await programs()).flatMap((program) => entriesOf(program, program.name()))
 }
 
 function entriesOf(command: Command, path: string): string[] {
@@ -75,8 +73,8 @@ function pathsOf(schema: unknown): string[] {
   })
 }
 
-/** Names, types and labels. Those of the process differ between systems, and are the library's. */
-export async function metrics(): Promise<string[]> {
+/** A node's `/metrics` response, with one sample of every labeled RingKV metric. */
+export async function metricsExposition(): Promise<string> {
   const zeros = new Proxy({} as NodeMeasures & ProcessCounters, { get: () => 0 })
   const all = new Metrics(
     () => zeros,
@@ -86,6 +84,12 @@ export async function metrics(): Promise<string[]> {
   all.addCounters(() => zeros)
   const text = await all.text()
   all.close()
+  return text
+}
+
+/** Metric names, types and labels. `process_*` metrics are omitted: they depend on the system. */
+export async function metrics(): Promise<string[]> {
+  const text = await metricsExposition()
   const labels = [...text.matchAll(/^(ringkv_\w+)\{(.*)\}/gm)].flatMap(([, metric, pairs]) => {
     return pairs!.match(/\w+(?==")/g)!.map((label) => `${metric!} label ${label}`)
   })

@@ -1,16 +1,15 @@
 /**
- * The SDK's declarations, flattened: a line for each export, member, signature and alternative of a
- * union. An addition therefore never changes an existing line.
+ * Flattens the SDK's declarations into one line per export, member, signature and union
+ * alternative, so that an addition never changes an existing line.
  */
 import ts from 'typescript'
 import { ERROR_TABLE } from '../../src/base/errors.ts'
-import { isOwn, resolved } from './source-program.ts'
+import { isOwn, isPublic, resolved } from './source-program.ts'
 
 const FORMAT: ts.TypeFormatFlags =
   ts.TypeFormatFlags.NoTruncation | ts.TypeFormatFlags.UseAliasDefinedOutsideCurrentScope
 const EXPANDED: ts.TypeFormatFlags = FORMAT | ts.TypeFormatFlags.InTypeAlias
 const LITERALS = /"[\w-]+"(?: \| "[\w-]+")+/g
-const HIDDEN = ts.ModifierFlags.Private | ts.ModifierFlags.Protected
 
 export function sdkDeclarations(program: ts.Program): string[] {
   const checker = program.getTypeChecker()
@@ -30,7 +29,10 @@ export function sdkDeclarations(program: ts.Program): string[] {
   return flattener.lines.map((line) => line.replace(LITERALS, unionText))
 }
 
-/** Sorted, as below. The compiler does not keep the name of `ErrorCode`, which may grow. */
+/**
+ * Sorts a union of literals. Restores the name `ErrorCode`, which the compiler expands and which
+ * may grow.
+ */
 function unionText(union: string): string {
   const parts = union.split(' | ').sort()
   return parts.length === Object.keys(ERROR_TABLE).length ? 'ErrorCode' : parts.join(' | ')
@@ -45,7 +47,7 @@ class Flattener {
     this.checker = checker
   }
 
-  /** A named type, and the named types that it mentions. */
+  /** Records a named type and the named types that it mentions. */
   declare(symbol: ts.Symbol): void {
     if (this.seen.has(symbol)) return
     this.seen.add(symbol)
@@ -80,7 +82,7 @@ class Flattener {
     else this.lines.push(`${name}: ${this.text(type, true)}`)
   }
 
-  /** The compiler orders a union by when it met each part, so the parts are sorted here. */
+  /** The compiler's order of union members depends on the order of checking, so sort them. */
   private text(type: ts.Type, keepsName: boolean): string {
     this.follow(type)
     const text = this.checker.typeToString(type, undefined, keepsName ? FORMAT : EXPANDED)
@@ -104,7 +106,7 @@ class Flattener {
     return parts.every(isObject) && type.getProperties().some(isOwn)
   }
 
-  /** Names an alternative of a union by its required members. */
+  /** Identifies a union alternative by its required members. */
   private tagOf(type: ts.Type): string {
     const required = type.getProperties().filter(({ flags }) => !(flags & ts.SymbolFlags.Optional))
     const literal = required
@@ -124,10 +126,4 @@ function nameOf(type: ts.Type): ts.Symbol | undefined {
   const symbol = type.getSymbol()
   const isNamed = ((symbol?.flags ?? 0) & (ts.SymbolFlags.Interface | ts.SymbolFlags.Class)) !== 0
   return type.aliasSymbol ?? (isNamed ? symbol : undefined)
-}
-
-function isPublic(symbol: ts.Symbol): boolean {
-  if (!isOwn(symbol) || symbol.name.startsWith('#')) return false
-  const isHidden = (ts.getCombinedModifierFlags(symbol.declarations![0]!) & HIDDEN) !== 0
-  return !isHidden && !symbol.getJsDocTags().some(({ name }) => name === 'internal')
 }

@@ -1,5 +1,7 @@
-/** The sources as the TypeScript compiler sees them. */
+/** Loads the sources with the TypeScript compiler, and classifies their symbols. */
 import ts from 'typescript'
+
+const HIDDEN = ts.ModifierFlags.Private | ts.ModifierFlags.Protected
 
 export function sourceProgram(): ts.Program {
   const read = ts.readConfigFile('tsconfig.build.json', (path) => ts.sys.readFile(path))
@@ -7,13 +9,20 @@ export function sourceProgram(): ts.Program {
   return ts.createProgram(fileNames, options)
 }
 
-/** Whether RingKV declares it, and not a library. */
+/** Whether the symbol is declared in RingKV rather than in a library. */
 export function isOwn(symbol: ts.Symbol | undefined): symbol is ts.Symbol {
   const file = symbol?.declarations?.[0]?.getSourceFile().fileName
   return file !== undefined && !file.includes('node_modules')
 }
 
-/** What an import or a re-export stands for. */
+/** Resolves an import or re-export to the original symbol. */
 export function resolved(checker: ts.TypeChecker, symbol: ts.Symbol): ts.Symbol {
   return (symbol.flags & ts.SymbolFlags.Alias) === 0 ? symbol : checker.getAliasedSymbol(symbol)
+}
+
+/** Whether a member is part of the public API: not private, protected or tagged as internal. */
+export function isPublic(symbol: ts.Symbol): boolean {
+  if (!isOwn(symbol) || symbol.name.startsWith('#')) return false
+  const isHidden = (ts.getCombinedModifierFlags(symbol.declarations![0]!) & HIDDEN) !== 0
+  return !isHidden && !symbol.getJsDocTags().some(({ name }) => name === 'internal')
 }

@@ -11,9 +11,11 @@ export interface Settings {
   readonly valueBytes: number
   /** Maximum number of actors in a vector clock; the oldest are pruned beyond it. */
   readonly clockActors: number
-  /** Per-transaction limits: operations, bytes of keys and values, and participant shards. */
+  /** Maximum number of operations in a transaction. */
   readonly transactionOperations: number
+  /** Maximum total size of a transaction's keys and values, in bytes. */
   readonly transactionBytes: number
+  /** Maximum number of shards that participate in a transaction. */
   readonly transactionParticipants: number
   /** How long after the creation of its id a transaction may still commit, in milliseconds. */
   readonly transactionLifetimeMs: number

@@ -25,12 +25,15 @@ import {
   type ValueInput,
 } from '../wire/values.ts'
 
+/** The key that an operation or comparison addresses. */
 interface Target {
+  /** The key. */
   readonly key: KeyInput
   /** The key's keyspace. Default: the `keyspace` option of `connect`. */
   readonly keyspace?: string
 }
 
+/** The options of a write, without those that belong to the call as a whole. */
 type WithoutCall<Options> = Omit<Options, 'timeoutMs' | 'signal' | 'keyspace'>
 
 /**

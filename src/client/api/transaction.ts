@@ -41,6 +41,7 @@ const NO_RULE =
   'the node did not report the partition rule of the keyspace, so a scan cannot include ' +
   "the transaction's own writes: upgrade the server"
 
+/** Selects a keyspace. In an `OfflineSession`, the default is the session's keyspace. */
 interface KeyspaceOption {
   /** The keyspace to use. Default: the `keyspace` option of `connect`. */
   readonly keyspace?: string

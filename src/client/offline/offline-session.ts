@@ -44,6 +44,7 @@ import {
   type OfflineVersion,
 } from './offline-key.ts'
 
+/** Selects a keyspace. */
 interface KeyspaceOption {
   /** The keyspace to use. Default: the session's keyspace. */
   readonly keyspace?: string

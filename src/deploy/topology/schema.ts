@@ -1,7 +1,7 @@
 /**
  * The schema of a topology file, with defaults and bounds. Names end up in shell scripts, systemd
  * units and file names on the hosts, so only safe characters are accepted. Cross-field constraints
- * are checked in relations.ts.
+ * are checked in relations.ts. The descriptions appear in the configuration reference.
  */
 import { z } from 'zod'
 import { configSchema } from '../../config/config.ts'
@@ -74,12 +74,22 @@ const labels = z
 
 const nodeSchema = z.strictObject(
   {
-    data: directory,
-    port: port.optional(),
-    http: port.optional(),
-    capacity: capacity.optional(),
-    cores: cores.optional(),
-    settings: checkedSettings.default({}),
+    data: directory.describe("The node's data directory, as an absolute path."),
+    port: port
+      .optional()
+      .describe(
+        "The gRPC port. If not set, `cluster.ports.grpc` plus the node's index on its host.",
+      ),
+    http: port
+      .optional()
+      .describe(
+        "The HTTP port. If not set, `cluster.ports.http` plus the node's index on its host.",
+      ),
+    capacity: capacity.optional().describe('Overrides `defaults.capacity` for this node.'),
+    cores: cores.optional().describe('Overrides `defaults.cores` for this node.'),
+    settings: checkedSettings
+      .default({})
+      .describe('Overrides individual `defaults.settings` for this node.'),
   },
   'expected a node, such as {data: /var/lib/ringkv/1}',
 )
@@ -88,11 +98,23 @@ const hostName = text(/^[A-Za-z\d]([\w.-]*[A-Za-z\d])?$/, 'a host name or an IPv
 
 const hostSchema = z.strictObject(
   {
-    address: hostName,
-    names: z.array(hostName, 'expected a list of host names').default([]),
-    ssh: text(/^[A-Za-z\d_][\w.@-]*$/, 'an SSH destination: NAME or USER@NAME').optional(),
-    labels: labels.default({}),
-    nodes: z.array(nodeSchema, 'expected a list of nodes').min(1, 'has no nodes; remove the host'),
+    address: hostName.describe(
+      'The host name or IPv4 address at which clients and other nodes reach the host.',
+    ),
+    names: z
+      .array(hostName, 'expected a list of host names')
+      .default([])
+      .describe('Additional names by which clients reach the host, for its certificate.'),
+    ssh: text(/^[A-Za-z\d_][\w.@-]*$/, 'an SSH destination: NAME or USER@NAME')
+      .optional()
+      .describe('The SSH destination, `NAME` or `USER@NAME`. If not set, the address.'),
+    labels: labels
+      .default({})
+      .describe('Failure domains, such as `{ zone: a }`. The `host` label is set automatically.'),
+    nodes: z
+      .array(nodeSchema, 'expected a list of nodes')
+      .min(1, 'has no nodes; remove the host')
+      .describe('The nodes of the host, at least one. Each is a separate `kvd` process.'),
   },
   'expected a host with its address and nodes',
 )
@@ -105,16 +127,35 @@ export function isVersion(input: string): boolean {
 
 const clusterSchema = z.strictObject(
   {
-    name: text(/^[a-z\d][a-z\d-]{0,62}$/, 'at most 63 lowercase letters, digits and "-"'),
-    version,
-    replicas: whole(1, 7).default(3),
-    shards: whole(1, 65_536).optional(),
-    security: oneOf(['secure', 'insecure']).default('secure'),
+    name: text(/^[a-z\d][a-z\d-]{0,62}$/, 'at most 63 lowercase letters, digits and "-"').describe(
+      "The cluster's name: at most 63 lowercase letters, digits and hyphens. Nodes of " +
+        'clusters with different names reject each other.',
+    ),
+    version: version.describe('The RingKV release to run. `ringkv-deploy upgrade` changes it.'),
+    replicas: whole(1, 7)
+      .default(3)
+      .describe('The replication factor, 1 to 7. It cannot be changed after the first deployment.'),
+    shards: whole(1, 65_536)
+      .optional()
+      .describe('The initial number of shards, 1 to 65536. If not set, 4 per node.'),
+    security: oneOf(['secure', 'insecure'])
+      .default('secure')
+      .describe('`secure` uses mTLS. `insecure` uses plaintext, on loopback addresses only.'),
     ports: z
-      .strictObject({ grpc: port.default(7400), http: port.default(7500) })
+      .strictObject({
+        grpc: port.default(7400).describe('The gRPC port of the first node of each host.'),
+        http: port.default(7500).describe('The HTTP port of the first node of each host.'),
+      })
       .default({ grpc: 7400, http: 7500 }),
-    httpOn: oneOf(['loopback', 'address']).default('loopback'),
-    user: text(/^[a-z_][a-z\d_-]{0,30}$/, 'the name of a system user').default('ringkv'),
+    httpOn: oneOf(['loopback', 'address'])
+      .default('loopback')
+      .describe(
+        'Where nodes serve metrics and health checks, in plaintext: on `loopback`, or on the ' +
+          "host's `address`.",
+      ),
+    user: text(/^[a-z_][a-z\d_-]{0,30}$/, 'the name of a system user')
+      .default('ringkv')
+      .describe('The system user that runs the nodes. It is created if it does not exist.'),
   },
   'expected a mapping with name and version',
 )
@@ -124,12 +165,24 @@ export const topologySchema = z.strictObject(
     cluster: clusterSchema,
     defaults: z
       .strictObject({
-        capacity: capacity.default(1),
-        cores: cores.optional(),
-        settings: checkedSettings.default({}),
+        capacity: capacity
+          .default(1)
+          .describe("A node's share of replicas relative to other nodes, 0.001 to 1000."),
+        cores: cores
+          .optional()
+          .describe('The CPUs that a node may use, such as `0-3` or `0,2`. If not set, all.'),
+        settings: checkedSettings
+          .default({})
+          .describe(
+            'Node settings for all nodes, such as `{ memory: 512MiB }`. Settings that are derived ' +
+              'from this file, such as `listen` and `data`, are rejected.',
+          ),
       })
       .default({ capacity: 1, settings: {} }),
-    hosts: z.array(hostSchema, 'expected a list of hosts').min(1, 'at least one host is required'),
+    hosts: z
+      .array(hostSchema, 'expected a list of hosts')
+      .min(1, 'at least one host is required')
+      .describe('The hosts of the cluster, at least one.'),
   },
   'expected a mapping with cluster and hosts',
 )

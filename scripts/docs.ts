@@ -1,0 +1,41 @@
+/**
+ * Generates the reference pages in docs/reference/ from the code. With `--check`, writes nothing
+ * and fails if a page is out of date. A missing description fails in both modes.
+ */
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { cliPage } from './docs/cli.ts'
+import { configurationPage } from './docs/configuration.ts'
+import { Declarations } from './docs/declarations.ts'
+import { dependenciesPage } from './docs/dependencies.ts'
+import { errorsPage } from './docs/errors.ts'
+import { PageBuilder } from './docs/markdown.ts'
+import { metricsPage } from './docs/metrics.ts'
+import { sdkPage } from './docs/sdk.ts'
+
+const isCheck = process.argv.includes('--check')
+const declarations = new Declarations()
+
+const PAGES: Readonly<Record<string, (page: PageBuilder) => void | Promise<void>>> = {
+  sdk: (page) => sdkPage(page, declarations),
+  cli: cliPage,
+  configuration: (page) => configurationPage(page, declarations),
+  errors: errorsPage,
+  metrics: metricsPage,
+  dependencies: dependenciesPage,
+}
+
+for (const [name, build] of Object.entries(PAGES)) {
+  const path = `docs/reference/${name}.md`
+  const page = new PageBuilder()
+  await build(page)
+  if (page.problems.length > 0) page.problems.forEach((problem) => fail(`${path}: ${problem}`))
+  else if (!isCheck) writeFileSync(path, page.text())
+  else if (!existsSync(path) || readFileSync(path, 'utf8') !== page.text()) {
+    fail(`${path} is out of date: run npm run generate`)
+  }
+}
+
+function fail(message: string): void {
+  console.error(message)
+  process.exitCode = 1
+}
