@@ -145,7 +145,7 @@ describe('the recovery procedures of the runbook', function () {
   it('two nodes: doctor advises a backup when the first is lost', async () => {
     const [first] = (await bootstrap(2)) as [Machine]
     await loseDisks(first)
-    await cluster.advised('no-placement-leader', /no copy of placement is left/)
+    await cluster.advised('no-placement-leader', /no placement replica remains/)
   })
 
   it('three nodes: a lost disk, a corrupt log, then the loss of two nodes', async () => {

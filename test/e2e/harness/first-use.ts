@@ -13,7 +13,7 @@ import { freeBasePort } from './ports.ts'
 import { kvctlProgram } from './program.ts'
 
 const EXIT_NOT_FOUND = 3
-/** Every write to it fails. */
+/** A device on which every write fails with ENOSPC. */
 const FULL_DISK = '/dev/full'
 const EXIT_CONFLICT = 4
 
@@ -48,7 +48,7 @@ export function firstUse(findNode: () => string): void {
     })
     await child.says('RingKV is running: 3 nodes')
     const readyMs = performance.now() - startedAt
-    await child.says('ctrl-C stops the cluster')
+    await child.says('Ctrl-C stops the cluster')
     console.log(`      ready after ${Math.round(readyMs)} ms`)
     return child
   }
@@ -91,7 +91,7 @@ export function firstUse(findNode: () => string): void {
     assert.equal(await kvctl('get', 'greeting'), 'hello\n')
     const missing = await run(['get', 'nothing'])
     assert.deepEqual([missing.code, missing.stdout], [EXIT_NOT_FOUND, ''])
-    assert.match(missing.stderr, /^[^\n]*"nothing" has no value\n$/)
+    assert.match(missing.stderr, /^[^\n]*key "nothing" not found\n$/)
   })
 
   it('increments a counter', async () => {
@@ -185,12 +185,12 @@ export function firstUse(findNode: () => string): void {
     const { status, stderr } = spawnSync(node, args, { cwd: directory, stdio })
     closeSync(output)
     assert.equal(status, 1)
-    assert.match(stderr.toString(), /^error: the output cannot be written: ENOSPC/)
+    assert.match(stderr.toString(), /^error: cannot write the output: ENOSPC/)
   })
 
   it('shows the status, shards and nodes', async () => {
     const status = await kvctl('status')
-    assert.match(status, /healthy/)
+    assert.match(status, /\bhealthy\b/)
     assert.match(status, /nodes +3 of 3 up/)
     assert.match(status, /shards +12 of 12 with a leader, 0 under-replicated \(3 replicas each\)/)
     const shards = JSON.parse(await kvctl('shard', 'list', '-o', 'json')) as unknown[]
@@ -206,14 +206,14 @@ export function firstUse(findNode: () => string): void {
     dev.type('r\n')
     await eventually('the node is back', async () => {
       const { nodesUp } = JSON.parse(await kvctl('status', '-o', 'json')) as { nodesUp: number }
-      return nodesUp === 3 && dev.stdout.includes('node 1 started again')
+      return nodesUp === 3 && dev.stdout.includes('node 1 restarted')
     })
   })
 
   it('refuses to start twice', async () => {
     const twice = await run(['dev', '--base-port', String(basePort)])
     assert.equal(twice.code, 1)
-    assert.match(twice.stderr, /running already|in use/)
+    assert.match(twice.stderr, /already running|in use/)
   })
 
   it('stops all nodes on Ctrl-C, and keeps the data across a restart', async () => {
@@ -223,7 +223,7 @@ export function firstUse(findNode: () => string): void {
     assert.deepEqual(pids.filter(isAlive), [])
     const unreachable = await run(['get', 'greeting'])
     assert.notEqual(unreachable.code, 0)
-    assert.match(unreachable.stderr, /^error: [^\n]*Is the cluster running/)
+    assert.match(unreachable.stderr, /^error: [^\n]*Check that the cluster is running/)
     dev = await startDev()
     assert.equal(await kvctl('get', 'greeting'), 'hello\n')
     assert.equal(await kvctl('get', 'hits'), '40\n')
