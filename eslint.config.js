@@ -38,7 +38,7 @@ export default tseslint.config(
     },
   },
   {
-    // The one place where real time enters, and the programs at the edge that have no simulated twin.
+    // Real time is allowed only in the clock module and in programs that are never simulated.
     files: [
       'src/base/clock.ts',
       'src/cli/**',
@@ -50,12 +50,12 @@ export default tseslint.config(
     rules: { 'no-restricted-globals': 'off' },
   },
   {
-    // Certificates have dates in them. What time it is comes from the caller here too.
+    // Certificates need `Date` values. The current time still comes from the caller.
     files: ['src/security/**'],
     rules: { 'no-restricted-globals': ['error', 'setTimeout', 'setInterval', 'setImmediate'] },
   },
   {
-    // Cores are deterministic: no clock, no timers, no promises, no I/O. See docs/ARCHITECTURE.md.
+    // Cores are deterministic: no clock, timers, promises or I/O (docs/internals/architecture.md).
     files: CORES,
     rules: {
       'no-restricted-globals': [

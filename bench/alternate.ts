@@ -1,13 +1,13 @@
 /**
- * Compares builds that run side by side: puts of 256 bytes to one cluster after the
- * other, in blocks of some seconds, round after round. A machine whose speed drifts by a third
- * between minutes slows all of them alike, so that the means can be compared where those of two
- * separate runs cannot. The beginning of each block is not counted: what the last block has left
- * behind (engine writes, compactions) is done then.
+ * Compares clusters that run side by side, typically of different builds. It sends 256-byte puts to
+ * each cluster in turn, in blocks of a few seconds, for several rounds. Drift in machine speed (up
+ * to a third between minutes) then affects all clusters equally, so their means are comparable
+ * where those of separate runs are not. The start of each block is not measured, because the
+ * previous block's engine writes and compactions are still finishing.
  *
  * Run with `node scripts/run-compiled.mjs bench/alternate.ts SECONDS IN-FLIGHT ENDPOINTS ENDPOINTS
- * …`, each the comma-separated addresses of a cluster; prints puts a second for each: mean, and
- * quantiles over half seconds; and how long a put took.
+ * …`, where each ENDPOINTS lists the comma-separated addresses of one cluster. For each cluster it
+ * prints the put rate (the mean, and quantiles over half-second samples) and the put latency.
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { build, type Histogram } from 'hdr-histogram-js'
@@ -28,13 +28,13 @@ interface Side {
   readonly endpoints: string
   readonly kv: RingKvClient
   readonly rates: number[]
-  /** Microseconds. */
+  /** Put latencies, in microseconds. */
   readonly times: Histogram
 }
 
 /**
- * Keeps the cluster busy while `during` runs, which is told how many puts are done whenever it
- * asks.
+ * Keeps the cluster busy while `during` runs. `during` receives a function that returns the number
+ * of completed puts.
  */
 async function underLoad(
   { kv, times }: Side,
@@ -87,7 +87,7 @@ for (const { endpoints, kv, rates, times } of sides) {
     Math.round(sorted[Math.floor(part * (sorted.length - 1))]!).toLocaleString('en')
   console.log(
     `${endpoints}: mean ${Math.round(mean).toLocaleString('en')}, p10 ${quantile(0.1)}, p50 ${quantile(0.5)}, p90 ${quantile(0.9)} puts/s; ` +
-      `a put takes p50 ${times.getValueAtPercentile(50)}, p99 ${times.getValueAtPercentile(99)} µs`,
+      `latency p50 ${times.getValueAtPercentile(50)}, p99 ${times.getValueAtPercentile(99)} µs`,
   )
   await kv.close()
 }

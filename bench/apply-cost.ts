@@ -1,8 +1,10 @@
 /**
- * What one put costs a replica between log and engine, without Raft, disk or network: decode the
- * entry, find its rows, apply it, seal the rows, clean up. Thirty-two shards take turns over keys
- * that fit the cache, as in `kvbench put`. Run with `tsx bench/apply-cost.ts [COMMANDS_PER_ENTRY]
- * [ENTRIES_PER_SEAL]`; prints microseconds of this process per put, for each stage.
+ * Measures the CPU cost of applying one put on a replica, without Raft, disk or network. The stages
+ * are: decode the entry, fetch its rows, apply it, stage the rows for the engine, and clean up. As
+ * in `kvbench put`, 32 shards take turns, and the keys fit in the cache.
+ *
+ * Run with `tsx bench/apply-cost.ts [COMMANDS_PER_ENTRY] [ENTRIES_PER_BATCH]`. It prints
+ * microseconds per put for each stage.
  */
 import {
   keyOfText,
@@ -28,10 +30,12 @@ const SHARDS = 32
 const KEYS_PER_SHARD = 312
 const ENTRIES = 100_000
 const VALUE_BYTES = 256
-/** A client's operations that are under way at a time, per shard. */
+/** Number of a client's operations in flight per shard. */
 const IN_FLIGHT = 8
 const COMMANDS = Number(process.argv[2] ?? 4)
-/** 80 is what a delay of 50 ms makes of it under full load, 400 one of 250 ms. */
+/**
+ * Entries per engine write batch. At full load, a 50 ms write delay gives 80, and 250 ms gives 400.
+ */
 const ENTRIES_PER_SEAL = Number(process.argv[3] ?? 400)
 
 const LIMITS: Limits = {
@@ -84,7 +88,7 @@ let now = 1_700_000_000_000_000
 const sequences = machines.map(() => 0)
 const value = Buffer.alloc(VALUE_BYTES, 'v')
 
-/** Bytes of the next entry of a shard, as a leader would propose it. */
+/** Encodes a shard's next log entry as its leader would propose it. */
 function nextEntry(shard: number): Buffer {
   const commands: Buffer[] = []
   for (let i = 0; i < COMMANDS; i++) {
@@ -123,7 +127,7 @@ function nextEntry(shard: number): Buffer {
   )
 }
 
-const spent = { decode: 0, foresee: 0, apply: 0, seal: 0, clean: 0 }
+const spent = { decode: 0, prefetch: 0, apply: 0, stage: 0, clean: 0 }
 let rows = 0
 let rowBytes = 0
 let sealNumber = 0
@@ -138,7 +142,7 @@ function timed<Result>(stage: keyof typeof spent, run: () => Result): Result {
 function seal(): void {
   sealNumber++
   const batch = new WriteBatch()
-  timed('seal', () => {
+  timed('stage', () => {
     for (const machine of machines) if (machine.unsealedRows > 0) machine.seal(sealNumber, batch)
   })
   rows += batch.size
@@ -154,7 +158,7 @@ function run(entries: number): void {
     const machine = machines[shard]!
     const bytes = nextEntry(shard)
     const batch = timed('decode', () => decodeBatch(bytes))
-    const missing = timed('foresee', () => machine.missingHeads(batch))
+    const missing = timed('prefetch', () => machine.missingHeads(batch))
     if (missing !== undefined)
       machine.fill(
         missing,
@@ -177,5 +181,7 @@ const puts = ENTRIES * COMMANDS
 for (const [stage, nanos] of Object.entries(spent)) {
   console.log(`${stage.padEnd(10)} ${(nanos / 1000 / puts).toFixed(2)} µs per put`)
 }
-console.log(`process    ${((user + system) / puts).toFixed(2)} µs per put, with making the entries`)
+console.log(
+  `process    ${((user + system) / puts).toFixed(2)} µs per put, including entry generation`,
+)
 console.log(`rows       ${(rows / puts).toFixed(2)} per put, ${(rowBytes / puts).toFixed(0)} bytes`)

@@ -1,7 +1,7 @@
 /**
- * Much data instead of many requests: three real nodes get more rows than their caches hold. Then
- * all rows are scanned, keys are read here and there and from among a few, and values of 1 MiB are
- * put. Prints how many there were a second, and what the nodes needed for them.
+ * Benchmarks a large data set. Three real nodes are loaded with more rows than their caches hold.
+ * The benchmark then scans all rows, reads random keys and hot keys, and puts 1 MiB values. It
+ * prints the throughput and the nodes' resource usage for each phase.
  *
  *   npm run bench:bulk -- --rows 500000 --seconds 8
  */
@@ -23,12 +23,12 @@ const ROWS = Number(values.rows)
 const RUN_MS = Number(values.seconds) * 1000
 const ROW_BYTES = 1024
 const MIB = 2 ** 20
-/** A value of 1 MiB is the largest one as it is stored, with its type and length. */
+/** Bytes reserved for a value's type and length, which count toward the 1 MiB limit. */
 const VALUE_HEAD_BYTES = 16
 const IN_FLIGHT = 256
 const LARGE_IN_FLIGHT = 16
 const HOT_KEYS = 10_000
-/** Engine writes and compactions are over then. */
+/** Time for engine writes and compactions to finish, in milliseconds. */
 const SETTLE_MS = 20_000
 
 const random = new SeededRandom(1)
@@ -38,7 +38,7 @@ const pids = cluster.nodes.map((node) => node.process!.pid)
 const keyOf = (row: number): string => `row/${String(row).padStart(9, '0')}`
 const anyOf = (rows: number): string => keyOf(random.integer(0, rows - 1))
 
-/** Begins `next` again and again, `inFlight` at a time, until it returns undefined. */
+/** Calls `next` with `inFlight` concurrent calls until it returns undefined. */
 async function keepBusy(inFlight: number, next: () => Promise<unknown> | undefined): Promise<void> {
   const one = async (): Promise<void> => {
     for (let call = next(); call !== undefined; call = next()) await call
@@ -46,7 +46,7 @@ async function keepBusy(inFlight: number, next: () => Promise<unknown> | undefin
   await Promise.all(Array.from({ length: inFlight }, one))
 }
 
-/** Prints how many a second there were, and the processor time of all nodes for each. */
+/** Prints the operations per second, and the CPU time per operation over all nodes. */
 async function measure(title: string, run: () => Promise<number>): Promise<number> {
   const [before, fromMs] = [used(), performance.now()]
   const count = await run()
@@ -74,7 +74,7 @@ async function forAWhile(inFlight: number, begin: () => Promise<unknown>): Promi
 
 function printMemory(when: string): void {
   const sizes = pids.map((pid) => `${residentMib(pid).toFixed(0)} MiB`)
-  console.log(`memory of the nodes ${when}: ${sizes.join(', ')}`)
+  console.log(`node memory ${when}: ${sizes.join(', ')}`)
 }
 
 async function main(kv: RingKvClient): Promise<void> {
@@ -88,7 +88,7 @@ async function main(kv: RingKvClient): Promise<void> {
   })
   printMemory('under load')
   await pause(SETTLE_MS)
-  printMemory('after it')
+  printMemory('after the load')
   await measure('scan all rows', async () => {
     let rows = 0
     for await (const entry of kv.scan()) if (entry.keyBytes.length > 0) rows++
@@ -97,22 +97,22 @@ async function main(kv: RingKvClient): Promise<void> {
   })
   const hot = (): Promise<number> => forAWhile(IN_FLIGHT, () => kv.get(anyOf(HOT_KEYS)))
   await hot()
-  const ofFew = await measure('get, of few keys', hot)
-  const ofAll = await measure('get, of all keys', () =>
+  const ofFew = await measure('get, hot keys', hot)
+  const ofAll = await measure('get, all keys', () =>
     forAWhile(IN_FLIGHT, () => kv.get(anyOf(ROWS))),
   )
-  console.log(`reads of all keys are ${(ofAll / ofFew).toFixed(2)} times as fast as of few`)
+  console.log(`read throughput, all keys / hot keys: ${(ofAll / ofFew).toFixed(2)}`)
   let large = 0
   const value = Buffer.alloc(MIB - VALUE_HEAD_BYTES, 'v')
   await measure('put, 1 MiB, new keys', () =>
     forAWhile(LARGE_IN_FLIGHT, () => kv.put(`large/${large++}`, value)),
   )
-  await measure('put, 1 MiB, over others', () =>
+  await measure('put, 1 MiB, overwrites', () =>
     forAWhile(LARGE_IN_FLIGHT, () => kv.put(`large/${large++ % 100}`, value)),
   )
   printMemory('under load')
   await pause(SETTLE_MS)
-  printMemory('after it')
+  printMemory('after the load')
 }
 
 try {

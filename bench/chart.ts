@@ -1,11 +1,11 @@
-/** Lines as SVG pictures, for the documents. */
+/** Renders benchmark results as SVG line charts. */
 import * as echarts from 'echarts'
 
 export interface Line {
   readonly name: string
-  /** Title of its axis, with the unit. */
+  /** The title of the series' axis, including the unit. */
   readonly unit: string
-  /** One figure a second. */
+  /** One value per second. */
   readonly values: readonly number[]
 }
 
@@ -17,7 +17,7 @@ export interface Mark {
 const WIDTH = 900
 const HEIGHT = 420
 
-/** The first line goes by the left axis, the second by the right one. */
+/** A time-series chart. The first series uses the left axis, and the second the right axis. */
 export function lineChart(
   title: string,
   lines: readonly [Line, Line],
@@ -52,8 +52,8 @@ export interface Curve {
 }
 
 /**
- * Curves whose figures are far apart, so both axes are logarithmic. Unless `across` names them, the
- * x are percentiles, given as 1 / (1 − share).
+ * A chart with logarithmic axes, for values that span several orders of magnitude. Unless `across`
+ * names the x axis, x values are percentiles, given as 1 / (1 − fraction).
  */
 export function curveChart(
   title: string,
@@ -69,7 +69,7 @@ export function curveChart(
     title: { text: title, left: 'center', textStyle: { fontSize: 14 } },
     legend: { bottom: 0 },
     xAxis: isByPercentile
-      ? { type: 'log', name: 'of all', axisLabel: { formatter: percentile } }
+      ? { type: 'log', name: 'percentile', axisLabel: { formatter: percentile } }
       : { type: 'value', name: across, minInterval: 1 },
     yAxis: { type: 'log', name: unit },
     series: curves.map(({ name, points }) => ({

@@ -1,7 +1,6 @@
 /**
- * What the client itself costs per request, without network or server: a session that answers at
- * the end of the turn. Run with `tsx bench/client-cost.ts`; prints microseconds of this process per
- * operation.
+ * Measures the client's own CPU cost per request, using a stub session instead of a network and a
+ * server. Run with `tsx bench/client-cost.ts`. It prints microseconds per operation.
  */
 import { systemClock, systemScheduler } from '../src/base/clock.ts'
 import { keyBytes, keyOfText } from '../src/base/ids.ts'
@@ -21,7 +20,7 @@ const OPERATIONS = 300_000
 const BEGUN: WireResponse = { begin: { timestamp: 1 } }
 const WRITTEN: WireResponse = { written: { timestamp: 1 } }
 
-/** Answers everything that a turn sent when the turn ends. */
+/** A stub session that responds to all requests of an event-loop turn at the end of that turn. */
 const openSession: OpenSession = (_address, _hello, events) => {
   let waiting: { request: WireRequest; receiver: Receiver }[] = []
   systemScheduler.endOfTurn(() => events.opened())

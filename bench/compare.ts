@@ -1,7 +1,7 @@
 /**
- * RingKV beside etcd (three members) and Redis (one server that syncs every write), on one machine
- * and in turns of some seconds, so that whatever else the machine does meets all of them. What
- * counts are ratios within a round; their median and spread are shown.
+ * Compares RingKV with etcd (three members) and Redis (one server that syncs every write) on one
+ * machine. The systems take turns of a few seconds, so that background load affects all of them
+ * equally. The results are the ratios within each round, reported as median and range.
  *
  *   npm run bench:compare -- --help
  */
@@ -41,14 +41,14 @@ interface Flags {
 
 const program = new Command('npm run bench:compare --')
   .description(
-    'Measures RingKV beside etcd and Redis, in turns. Stores that are not installed are left out: ' +
+    'Compares RingKV with etcd and Redis. Systems that are not installed are skipped:' +
       'apt-get install etcd-server redis-server',
   )
-  .option('--rounds <count>', 'turns of each store at each workload', '6')
-  .option('--seconds <count>', 'measured time of a turn', '4')
-  .option('--only <words>', 'workloads whose names begin so, e.g. get or "put, 256"')
-  .option('--against <checkout>', 'beside another built checkout, in the place of other stores')
-  .option('--reads <how>', 'read-index: without leases, as etcd reads')
+  .option('--rounds <count>', 'number of runs per system and workload', '6')
+  .option('--seconds <count>', 'measured duration of each run', '4')
+  .option('--only <words>', 'run only workloads with this name prefix, e.g. get or "put, 256"')
+  .option('--against <checkout>', 'compare with another built checkout instead of etcd and Redis')
+  .option('--reads <how>', '"read-index" disables lease reads, to match etcd')
   .option('--html <file>', 'also write a report with plots')
   .option('--write', 'also update the comparison in docs/performance.md')
 const values = program.parse().opts<Flags>()
@@ -73,14 +73,14 @@ const ALL: readonly Measure[] = [
 const MEASURES = ALL.filter((measure) => titleOf(measure).startsWith(values.only ?? ''))
 const { against, only, reads } = values
 if (values.write && (against ?? only ?? reads) !== undefined) {
-  program.error('--write is for a whole run: leave out --against, --only and --reads')
+  program.error('--write requires a full run, without --against, --only or --reads')
 }
-if (MEASURES.length === 0) program.error(`--only fits none of: ${ALL.map(titleOf).join('; ')}`)
+if (MEASURES.length === 0) program.error(`--only matches none of: ${ALL.map(titleOf).join('; ')}`)
 if (!(ROUNDS >= 1 && BLOCK_MS > 0)) program.error('--rounds and --seconds must be above 0')
 const FLAGS = reads === undefined ? [] : ['--reads', reads]
 const OTHERS = against === undefined ? [startEtcd, startRedis] : [() => startOtherBuild(against)]
 
-/** This process runs the client: what is cold shall be the store. */
+/** Warms up the client in this process, so that cold-start figures measure only the server. */
 async function warmUpClient(): Promise<void> {
   const system = await startRingKv()
   await runBlock(system, LOAD, 3_000)
@@ -111,7 +111,8 @@ async function compare(systems: readonly System[]): Promise<readonly Found[]> {
   for (let round = 0; round < ROUNDS; round++) {
     for (const { measure, blocks } of found) {
       process.stderr.write(`round ${round + 1} of ${ROUNDS}: ${titleOf(measure)}\n`)
-      // A store finds another machine when it comes first, or after another one. So both change.
+      // A system's results depend on its position in the round and on its predecessor, so vary
+      // both.
       const first = Math.floor(round / 2) % systems.length
       const turn = [...systems.slice(first), ...systems.slice(0, first)]
       if (round % 2 === 1) turn.reverse()
@@ -149,15 +150,17 @@ function report(
   )
   const warm = found.find(({ measure }) => measure === LOAD)
   const starts = table(
-    ['store', 'first 10 s, puts/s', 'of its later rate'],
+    ['store', 'first 10 s, puts/s', 'relative to warm rate'],
     [...cold].map(([name, { rate }]) => {
       const later = warm?.blocks.get(name)
       const share = later && rate / spreadOf(later.map((block) => block.rate)).median
       return [name, Math.round(rate).toLocaleString('en'), share?.toFixed(2) ?? '']
     }),
   )
-  console.log(`${about}\n\n${ratesTable(found)}\n\nHow many times better RingKV was:\n\n${ratios}`)
-  console.log(`\nPuts to a store that has just started, 256 in flight:\n\n${starts}`)
+  console.log(
+    `${about}\n\n${ratesTable(found)}\n\nRatios (above 1, RingKV is better):\n\n${ratios}`,
+  )
+  console.log(`\nPuts after a cold start, 256 in flight:\n\n${starts}`)
   const goals = goalsTable(found, cold.get('RingKV')!.rate)
   console.log(`\nGoals:\n\n${goals}`)
   const results = resultsOf(about, found, ratios, starts)
@@ -179,7 +182,7 @@ function writeResults(results: string): void {
   console.log(`\nUpdated ${PAGE}. Run npm run format before committing it.`)
 }
 
-/** The results of a run, in Markdown. */
+/** Formats the results of a run as Markdown. */
 function resultsOf(about: string, found: readonly Found[], ratios: string, starts: string): string {
   return `${about}.
 

@@ -1,8 +1,9 @@
 /**
- * What a row of an engine batch costs, by the size of the batch: heads and history of 10 000 keys
- * in 32 segments, as puts of 256 bytes make them. The processor time is of the whole process:
- * making the rows, the call into RocksDB, its write, its flushes and compactions behind it. Run
- * with `tsx bench/engine-cost.ts [VALUE_BYTES]`; prints microseconds a row.
+ * Measures the CPU cost per row of an engine write batch, for several batch sizes. The rows are the
+ * head and history rows that 256-byte puts produce, for 10,000 keys in 32 segments. CPU time covers
+ * the whole process: building the rows, the RocksDB write, and background flushes and compactions.
+ *
+ * Run with `tsx bench/engine-cost.ts [VALUE_BYTES]`. It prints microseconds per row.
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -54,7 +55,7 @@ for (const rows of BATCH_SIZES) {
   const path = mkdtempSync(join(tmpdir(), 'ringkv-engine-'))
   const engine = await openRocksEngine({ path, createIfMissing: true })
   const cost = await costOf(engine, rows)
-  console.log(`${String(rows).padStart(5)} rows a batch  ${cost.toFixed(2)} µs a row`)
+  console.log(`${String(rows).padStart(5)} rows per batch  ${cost.toFixed(2)} µs per row`)
   await engine.close()
   rmSync(path, { recursive: true })
 }

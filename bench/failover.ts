@@ -1,15 +1,17 @@
 /**
- * How long is the outage when a node dies, stops, or is cut off, as clients see it? Real nodes;
- * through every other gateway, and by an SDK client of all nodes, a put every 10 ms over all
- * shards. In each round the node that leads most shards is killed (`kill -9`), stopped (SIGSTOP) or
- * isolated (its wire is taken down), and comes back. The outage of a round is the longest that a
- * put waited. With `--faults none,rest` nothing fails: a person lets the node lead nothing for a
- * while. `none` says how long puts wait on this machine when nothing happens at all.
+ * Measures the outage that clients see when a node fails. Real nodes receive a put every 10 ms,
+ * spread over all shards, through each surviving gateway and through an SDK client connected to all
+ * nodes. In each round, the node that leads the most shards is killed (SIGKILL), paused (SIGSTOP)
+ * or isolated (its link is taken down), and then restored. The outage of a round is the longest put
+ * latency.
+ *
+ * Two further `--faults` involve no failure: `rest` evicts the node's leaders, as an administrator
+ * would, and `none` measures the machine's baseline latency.
  *
  *   npm run bench:failover -- --rounds 50 --nodes 3
  *
- * Isolation needs root and `ip` (network namespaces); without, it is left out, and that is said.
- * Exit code 1 when the targets are missed: p50 0.9 s, p99 1.5 s, max 3 s; for `rest` p99 50 ms.
+ * Isolation requires root and `ip` (network namespaces), and is skipped with a notice otherwise.
+ * Exits with 1 if a target is missed: p50 0.9 s, p99 1.5 s and max 3 s, or for `rest` p99 50 ms.
  */
 import { cpus, loadavg } from 'node:os'
 import { setTimeout as pause } from 'node:timers/promises'
@@ -30,11 +32,11 @@ const { values } = parseArgs({
 })
 const ROUNDS = Number(values.rounds)
 const EVERY_MS = 10
-/** So long a node is away. */
+/** Duration of each fault, in milliseconds. */
 const AWAY_MS = 4_000
 const SETTLE_MS = 2_000
 const TARGETS_MS = { p50: 900, p99: 1_500, max: 3_000 }
-/** Where leaders move because a person wants it. */
+/** Latency targets for planned leader transfers, in milliseconds. */
 const PLANNED_MS = { p50: 50, p99: 50, max: 500 }
 
 const hasNetworks = namespacesAllowed()
@@ -49,7 +51,7 @@ const FAULTS: Readonly<Record<string, (node: ClusterNode) => Promise<void> | voi
   },
 }
 const faults = values.faults.split(',').filter((fault) => fault !== 'isolate' || hasNetworks)
-if (!hasNetworks) console.log('no network namespaces here: nodes are not isolated')
+if (!hasNetworks) console.log('network namespaces are unavailable: skipping isolation')
 
 const histograms = new Map<string, Histogram>()
 

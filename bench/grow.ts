@@ -1,12 +1,12 @@
 /**
- * What clients notice when a cluster grows and shrinks. Real nodes under a constant load through
- * the SDK: three, then six, then four. Replicas move by themselves.
+ * Measures the effect of scaling on clients. A cluster of real nodes grows from three nodes to six
+ * and then shrinks to four, under constant SDK load, while replicas are rebalanced automatically.
  *
  *   npm run bench:grow -- --rate 500 --figure grow.svg
  *
- * Exit code 1 when a target is missed: no request fails; replicas end within 15 % of their mean;
- * the p99 while replicas move is at most three times that before; and the replicas that were copied
- * are at most 1.25 times the least number that had to be.
+ * Exits with 1 if a target is missed: no request fails; replica counts end within 15% of their
+ * mean; p99 latency during rebalancing is at most three times the baseline; and at most 1.25 times
+ * the minimum number of replicas are moved.
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
@@ -35,7 +35,7 @@ const MOVED_WITHIN_MS = 600_000
 const TARGETS = { spread: 1.15, slower: 3, moved: 1.25 }
 const VALUE = 'x'.repeat(256)
 
-/** A constant stream of requests, half of them puts, however long the answers take. */
+/** An open-loop load at a constant rate. Half of the requests are puts. */
 class Load {
   readonly seconds: { readonly answers: number; readonly p99Ms: number }[] = []
   readonly failures: string[] = []
@@ -53,7 +53,7 @@ class Load {
     ]
   }
 
-  /** The p99 since the last call, milliseconds. */
+  /** Returns the p99 latency since the previous call, in milliseconds. */
   takePhase(): number {
     const { phase } = this
     this.phase = newHistogram()
@@ -92,7 +92,7 @@ function newHistogram(): Histogram {
   return build({ lowestDiscernibleValue: 1, highestTrackableValue: 60_000_000 })
 }
 
-/** Greatest share of replicas of a node that takes part, over their mean. */
+/** The highest replica count among `nodes`, divided by their mean. */
 async function spread(cluster: Cluster, nodes: readonly number[]): Promise<number> {
   const infos = await cluster.nodes[0]!.admin.listNodes()
   const counts = infos.filter(({ id }) => nodes.includes(id ?? 0)).map((node) => node.replicas ?? 0)
@@ -107,7 +107,7 @@ async function isWhole(cluster: Cluster): Promise<boolean> {
   })
 }
 
-/** Replicas that are on another node than before. */
+/** The current replica locations. Comparing two results gives the number of moved replicas. */
 async function placesOf(cluster: Cluster): Promise<ReadonlySet<string>> {
   const shards = await cluster.nodes[0]!.admin.listShards()
   return new Set(
@@ -133,7 +133,7 @@ try {
   const grow = async (): Promise<void> => {
     for (let count = 0; count < 3; count++) await cluster.join()
     await eventually(
-      'replicas are even over six nodes',
+      'replicas are balanced over six nodes',
       async () =>
         (await isWhole(cluster)) && (await spread(cluster, [1, 2, 3, 4, 5, 6])) <= TARGETS.spread,
       MOVED_WITHIN_MS,
@@ -163,17 +163,17 @@ try {
   load.stop()
   const ends = await spread(cluster, [1, 2, 3, 4])
   const slower = Math.max(...during) / before
-  console.log(`\n${RATE} requests a second, ${values.shards} shards with ${REPLICAS} replicas\n`)
+  console.log(`\n${RATE} requests per second, ${values.shards} shards with ${REPLICAS} replicas\n`)
   console.log('| | measured | target |')
   console.log('| --- | --: | --: |')
-  console.log(`| requests that failed | ${load.failures.length} | 0 |`)
-  console.log(`| most replicas on a node, of the mean | ${ends.toFixed(2)} | ${TARGETS.spread} |`)
+  console.log(`| failed requests | ${load.failures.length} | 0 |`)
+  console.log(`| replicas per node, max / mean | ${ends.toFixed(2)} | ${TARGETS.spread} |`)
   console.log(`| p99 before, ms | ${before.toFixed(1)} | |`)
   console.log(
     `| p99 while replicas moved, ms | ${during.map((ms) => ms.toFixed(1)).join(', ')} | |`,
   )
-  console.log(`| slower by | ${slower.toFixed(2)} | ${TARGETS.slower} |`)
-  console.log(`| replicas moved, of the least | ${(moved / least).toFixed(2)} | ${TARGETS.moved} |`)
+  console.log(`| p99 / baseline p99 | ${slower.toFixed(2)} | ${TARGETS.slower} |`)
+  console.log(`| replicas moved / minimum | ${(moved / least).toFixed(2)} | ${TARGETS.moved} |`)
   for (const failure of new Set(load.failures)) console.log(failure)
   const missed =
     load.failures.length > 0 ||
@@ -186,14 +186,14 @@ try {
     const picture = lineChart(
       'A cluster grows and shrinks under load',
       [
-        { name: 'answers', unit: 'per second', values: seconds.map(({ answers }) => answers) },
+        { name: 'responses', unit: 'per second', values: seconds.map(({ answers }) => answers) },
         { name: 'p99', unit: 'ms', values: seconds.map(({ p99Ms }) => p99Ms) },
       ],
       marks,
     )
     mkdirSync(dirname(values.figure), { recursive: true })
     writeFileSync(values.figure, picture)
-    console.log(`\nfigure in ${values.figure}`)
+    console.log(`\nwrote the chart to ${values.figure}`)
   }
 } finally {
   await cluster.destroy()

@@ -1,17 +1,17 @@
-/** What processes use, as Linux counts it. */
+/** Reads the CPU and memory usage of processes from Linux's /proc. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { setTimeout as pause } from 'node:timers/promises'
 
-/** Clock ticks a second in /proc. */
+/** Clock ticks per second in /proc (USER_HZ). */
 const TICKS = 100
 
-/** Processor seconds of a process until now. */
+/** The cumulative CPU time of a process, in seconds. */
 export function spent(pid: number): number {
   const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]!.split(' ')
   return (Number(fields[11]) + Number(fields[12])) / TICKS
 }
 
-/** Seconds for which threads of a process were ready to run and had no processor. */
+/** The time that a process's threads spent runnable but waiting for a CPU, in seconds. */
 export function waited(pid: number): number {
   const threads = readdirSync(`/proc/${pid}/task`)
   return threads.reduce((sum, thread) => sum + waitedByThread(`/proc/${pid}/task/${thread}`), 0)
@@ -22,28 +22,28 @@ function waitedByThread(directory: string): number {
     const nanoseconds = readFileSync(`${directory}/schedstat`, 'utf8').split(' ')[1]
     return Number(nanoseconds) / 1e9
   } catch {
-    // It has just ended.
+    // The thread has just exited.
     return 0
   }
 }
 
-/** How often the main thread of a process has slept and was woken. */
+/** The number of times that a process's main thread blocked and was woken. */
 export function wakes(pid: number): number {
   const status = readFileSync(`/proc/${pid}/status`, 'utf8')
   return Number(/^voluntary_ctxt_switches:\s+(\d+)/m.exec(status)![1])
 }
 
-/** Memory of a process, MiB. */
+/** The resident memory of a process, in MiB. */
 export function residentMib(pid: number): number {
   return Number(/^VmRSS:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1]) / 1024
 }
 
-/** The most memory that a process has had, MiB. */
+/** The peak resident memory of a process, in MiB. */
 export function peakMib(pid: number): number {
   return Number(/^VmHWM:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1]) / 1024
 }
 
-/** Mean share of a core that each of them uses. */
+/** The mean fraction of a core that each process uses over `seconds`. */
 export async function idleShare(pids: readonly number[], seconds = 20): Promise<number> {
   const before = pids.map(spent)
   await pause(seconds * 1000)

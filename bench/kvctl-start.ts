@@ -1,11 +1,14 @@
 /**
- * How long kvctl takes to start. `--version`: until it has ended. `get`: until it connects to a
- * node, which is a bare port here, so that no cluster is in the measurement. `dev`: until it says
- * that its new cluster of three nodes runs. The builds take turns, since the speed of a machine
- * drifts. At last, each until it has ended: Node.js alone, an import of the SDK, and a real `get`.
+ * Measures kvctl's startup time:
  *
- * Run with `npm run bench:start -- [RUNS] [--old DIR]`, after `npm run build`. DIR holds an older
- * build to compare with: its `dist`, `node_modules` and `package.json`. Prints medians.
+ * - `--version`: until it exits.
+ * - `get`: until it connects to a bare TCP port, so that no cluster affects the measurement.
+ * - `dev`: until it reports that its new three-node cluster is running.
+ * - For reference, until exit: Node.js alone, an import of the SDK, and a real `get`.
+ *
+ * Run with `npm run bench:start -- [RUNS] [--old DIR]` after `npm run build`. DIR contains the
+ * `dist`, `node_modules` and `package.json` of an older build to compare with. The builds
+ * alternate, because machine speed drifts. It prints medians.
  */
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -29,7 +32,7 @@ const endpoint = `127.0.0.1:${(server.address() as AddressInfo).port}`
 
 type End = 'exit' | 'connection' | 'ready'
 
-/** Milliseconds from the start of kvctl until its `end`. */
+/** Milliseconds from starting kvctl until the event `end`. */
 async function timeOf(build: string, args: readonly string[], end: End): Promise<number> {
   const sinceMs = performance.now()
   const program = join(resolve(build), 'dist', 'cli', 'kvctl.js')
@@ -41,7 +44,7 @@ async function timeOf(build: string, args: readonly string[], end: End): Promise
     ready: () => once(child.stdout, 'data'),
   }[end]()
   const ms = performance.now() - sinceMs
-  // A cluster stops with its nodes.
+  // SIGINT makes `kvctl dev` stop its nodes too.
   if (end !== 'exit') child.kill(end === 'ready' ? 'SIGINT' : 'SIGKILL')
   child.stdout.resume()
   await exit
@@ -83,7 +86,7 @@ try {
   const programs = Object.entries({
     'Node.js alone': ['--eval', '0'],
     'with the SDK': [join(builds.new, 'dist', 'client', 'index.js')],
-    'kvctl get, to its end': [kvctl, 'get', 'greeting', ...there],
+    'kvctl get, until exit': [kvctl, 'get', 'greeting', ...there],
   }).map(([title, args]) => ({ title, args, times: new Array<number>() }))
   for (let run = 0; run < runs; run++) {
     for (const { args, times } of programs) {

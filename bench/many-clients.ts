@@ -1,9 +1,10 @@
 /**
- * What a node needs for many clients: one `kvd` with all defaults and 32 shards, and a thousand
- * clients, each with a session of its own, which put, read, delete and increment keys of every
- * shard, in a keyspace of which hardly any history is kept. Run with `tsx bench/many-clients.ts
- * [SECONDS] [CLIENTS] [PORT]`; prints the node's resident memory as it goes on, and its heap's
- * limit.
+ * Measures a node's memory with many clients. One `kvd` with default settings and 32 shards serves
+ * a thousand clients, each with its own session. The clients put, read, delete and increment keys
+ * on every shard, in a keyspace with minimal retention.
+ *
+ * Run with `tsx bench/many-clients.ts [SECONDS] [CLIENTS] [PORT]`. It prints the node's resident
+ * memory over time, and its heap limit.
  */
 import { spawn } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
@@ -48,7 +49,7 @@ const node = spawn(
   { stdio: 'inherit' },
 )
 
-/** Resident memory of the node, now and at most, in MiB. */
+/** The node's current and peak resident memory, in MiB. */
 function resident(): { readonly now: number; readonly most: number } {
   const status = readFileSync(`/proc/${node.pid!}/status`, 'utf8')
   const of = (name: string): number =>
@@ -111,7 +112,9 @@ try {
   for (let second = 10; second <= SECONDS; second += 10) {
     await pause(10_000)
     const { now, most } = resident()
-    console.log(`${second} s: ${counts.done} done, ${counts.refused} refused, ${now} MiB (${most})`)
+    console.log(
+      `${second} s: ${counts.done} done, ${counts.refused} rejected, ${now} MiB (peak ${most})`,
+    )
   }
   active = false
   await Promise.all(workers)
@@ -120,7 +123,7 @@ try {
   const limit = Math.round(getHeapStatistics().heap_size_limit / MIB)
   const { now, most } = resident()
   console.log(
-    `afterwards ${now} MiB, at most ${most}; Node's heap may have ${limit} MiB by default`,
+    `afterwards ${now} MiB, peak ${most}; the default heap limit of Node.js is ${limit} MiB`,
   )
 } finally {
   node.kill()

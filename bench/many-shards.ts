@@ -1,11 +1,12 @@
 /**
- * What many shards cost that have nothing to do: three `kvd` processes on loopback are founded,
- * restarted, left alone, and one of them is killed. Prints how long it takes until all nodes are
- * ready each time, until all shards are led again after the kill, and what an idle node uses.
+ * Measures the cost of many idle shards. Three `kvd` processes on loopback are bootstrapped,
+ * restarted and left idle, and then one is killed. It prints the time until all nodes are ready
+ * after each start, the resource usage of an idle node, and the time until every shard has a leader
+ * again after the kill.
  *
  * Run with `npm run bench:shards -- --shards 2000 [--base-port 29500] [--data DIRECTORY] [--idle
- * SECONDS] [--settle SECONDS] [--rivals N]`. Rivals are threads that keep the processors busy
- * during the elections after the kill. Builds nothing: `npm run build` comes before.
+ * SECONDS] [--settle SECONDS] [--rivals N]` after `npm run build`. `--rivals` starts threads that
+ * compete for the CPUs during the elections after the kill.
  */
 import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
@@ -18,7 +19,9 @@ import { Worker } from 'node:worker_threads'
 import { residentMib, spent } from './idle-share.ts'
 
 const NODES = [1, 2, 3] as const
-/** A node looks at every shard to answer. If it is asked more often, its elections are slower. */
+/**
+ * Poll interval in milliseconds. Each poll visits every shard, so faster polling slows elections.
+ */
 const POLL_MS = 200
 const WAIT_MAX_MS = 300_000
 
@@ -28,7 +31,7 @@ const { values } = parseArgs({
     'base-port': { type: 'string', default: '29500' },
     data: { type: 'string', default: '' },
     idle: { type: 'string', default: '60' },
-    // After this leaders are spread, and everything sleeps.
+    // Seconds until leaders are balanced and all shards hibernate.
     settle: { type: 'string', default: '240' },
     rivals: { type: 'string', default: '0' },
     'node-flags': { type: 'string', default: '' },
@@ -73,17 +76,13 @@ async function isReady(node: number): Promise<boolean> {
   }
 }
 
-/**
- * Seconds since `sinceMs` at which all of these nodes are ready: each of their replicas knows a
- * leader.
- */
+/** Waits until every replica on these nodes knows a leader. Returns the seconds since `sinceMs`. */
 async function allReady(nodes: readonly number[], sinceMs: number): Promise<number> {
   const missing = new Set(nodes)
   while (missing.size > 0) {
     for (const node of missing) {
       if (await isReady(node)) missing.delete(node)
-      if (children.get(node)?.exitCode != null)
-        throw new Error(`node ${node} has ended: see ${data}`)
+      if (children.get(node)?.exitCode != null) throw new Error(`node ${node} exited: see ${data}`)
     }
     if (performance.now() - sinceMs > WAIT_MAX_MS)
       throw new Error(`not ready: ${[...missing].join()}`)
@@ -92,15 +91,15 @@ async function allReady(nodes: readonly number[], sinceMs: number): Promise<numb
   return (performance.now() - sinceMs) / 1000
 }
 
-/** How many shards the node leads. */
+/** The number of shards that the node leads. */
 async function ledBy(node: number): Promise<number> {
   const response = await fetch(`http://127.0.0.1:${basePort + 10 + node}/metrics`)
   return Number(/^ringkv_shard_leaders (\d+)$/m.exec(await response.text())![1])
 }
 
 /**
- * Seconds since `sinceMs` at which these nodes lead all shards. They call themselves ready as well
- * before they miss the dead one.
+ * Waits until these nodes lead all shards, and returns the seconds since `sinceMs`. Readiness is
+ * not enough, because the nodes still report ready before they detect the failure.
  */
 async function allLed(nodes: readonly number[], sinceMs: number): Promise<number> {
   for (;;) {
@@ -112,7 +111,7 @@ async function allLed(nodes: readonly number[], sinceMs: number): Promise<number
   }
 }
 
-/** Processor seconds and resident MiB of a node until now. */
+/** A node's cumulative CPU seconds and current resident MiB. */
 function used(node: number): { readonly cpu: number; readonly rss: number } {
   const { pid } = children.get(node)!
   return { cpu: spent(pid!), rss: residentMib(pid!) }
@@ -135,7 +134,7 @@ async function startAll(what: string): Promise<void> {
   for (const node of NODES) start(node)
   const seconds = await allReady(NODES, sinceMs)
   const cpu = NODES.map((node) => used(node).cpu.toFixed(1))
-  console.log(`${what}: ready after ${seconds.toFixed(1)} s; ${cpu.join(', ')} s of processor time`)
+  console.log(`${what}: ready after ${seconds.toFixed(1)} s; ${cpu.join(', ')} s of CPU time`)
 }
 
 try {
@@ -143,7 +142,7 @@ try {
   await startAll('founded')
   await idle()
   for (const node of NODES) await end(node, 'SIGTERM')
-  await startAll('restarted in good order')
+  await startAll('restarted after graceful shutdown')
   await idle()
   for (const node of NODES) await end(node, 'SIGKILL')
   await startAll('restarted after all were killed')
@@ -151,13 +150,15 @@ try {
   const rivals = Array.from({ length: Number(values.rivals) }, () => {
     return new Worker('for (;;);', { eval: true })
   })
-  // They shall not keep this process alive if the elections fail.
+  // The threads must not keep this process alive if the elections fail.
   for (const rival of rivals) rival.unref()
   const count = await ledBy(1)
   const killedMs = performance.now()
   await end(1, 'SIGKILL')
   const led = await allLed([2, 3], killedMs)
-  console.log(`one killed that led ${count}: all shards led after ${led.toFixed(1)} s`)
+  console.log(
+    `killed the leader of ${count} shards: all shards have a leader after ${led.toFixed(1)} s`,
+  )
   for (const rival of rivals) await rival.terminate()
   await idle()
 } finally {

@@ -1,14 +1,14 @@
 /**
- * What goes through when clients want more than the nodes can do. Three real nodes share one core,
- * and the client has the other one. In turns it keeps 1024 puts in flight, which is the peak, and
- * offers several times as many a second, each with two seconds to be answered. Each overload is
- * compared with the mean of the peaks before and after it. Prints what was served and how the rest
- * ended. Exit code 1 if in the median less than four fifths of the peak went through.
+ * Measures goodput under overload. Three real nodes share one core, and the client uses another.
+ * The client alternates between a closed loop with 1,024 puts in flight, which gives the peak rate,
+ * and an open loop at a multiple of that rate with a two-second timeout. Each overload phase is
+ * compared with the mean of the peaks before and after it. It prints the goodput and the error
+ * counts, and exits with 1 if the median goodput is below 80% of the peak.
  *
  *   npm run bench:overload -- --times 4 --seconds 10 --rounds 5 --connections 1
  *
- * With `--slow-followers` the nodes that lead little get less of the core: writes are then read
- * faster than they are committed, as with a slow disk.
+ * With `--slow-followers`, the nodes that lead few shards get less CPU. Writes are then accepted
+ * faster than they commit, as with a slow disk.
  */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -33,14 +33,16 @@ const { values } = parseArgs({
 const GOAL = 0.8
 const NODES_CORE = '0'
 const CLIENT_CORE = '1'
-/** A sixth of the processor time that others get. */
+/** A nice value that yields a sixth of the CPU time of other processes. */
 const SLOW_NICENESS = 8
 
 const out = mkdtempSync(join(tmpdir(), 'ringkv-overload-'))
 const cluster = await Cluster.start({ shards: defaultInitialShards(3) })
 const endpoints = cluster.endpoints.join(',')
 
-/** Returns the exit code: kvbench has another one than 0 when a request failed. */
+/**
+ * Returns the exit code instead of throwing, because kvbench exits nonzero if any request fails.
+ */
 async function run(program: string, args: readonly string[]): Promise<number> {
   const [code] = (await once(spawn(program, args, { stdio: 'ignore' }), 'exit')) as [number | null]
   if (code === null) throw new Error(`${program} was killed`)
@@ -49,7 +51,7 @@ async function run(program: string, args: readonly string[]): Promise<number> {
 
 async function pin(pid: number): Promise<void> {
   const code = await run('taskset', ['-a', '-p', '-c', NODES_CORE, String(pid)])
-  if (code !== 0) throw new Error(`process ${pid} cannot be kept on core ${NODES_CORE}`)
+  if (code !== 0) throw new Error(`process ${pid} cannot be pinned to core ${NODES_CORE}`)
 }
 
 async function load(...flags: readonly string[]): Promise<Summary> {
@@ -63,7 +65,7 @@ async function load(...flags: readonly string[]): Promise<Summary> {
   return JSON.parse(readFileSync(join(out, 'load.json'), 'utf8')) as Summary
 }
 
-/** Of each shard. They change when Raft starves. */
+/** The leader of each shard. Leaders change if Raft is starved of CPU. */
 async function leaders(): Promise<number[]> {
   return (await cluster.nodes[0]!.admin.listShards()).map(({ leader }) => leader ?? 0)
 }
@@ -83,12 +85,12 @@ function show(title: string, { operationsPerSecond, latencyMs, errors }: Summary
     ([code, count]) => `${count.toLocaleString('en')} ${code}`,
   )
   const times = `p50 ${latencyMs['p50']!.toFixed(0)} ms, p99 ${latencyMs['p99']!.toFixed(0)} ms`
-  console.log(`${title}: ${[`${rate} served a second`, times, ...ends].join('; ')}`)
+  console.log(`${title}: ${[`${rate} served per second`, times, ...ends].join('; ')}`)
 }
 
 try {
   for (const node of cluster.nodes) await pin(node.process!.pid)
-  // Nodes on one core need long to warm up, and a cold peak would be easy to keep.
+  // Nodes that share a core warm up slowly, and a cold peak would make the target too easy.
   await load('--in-flight', '1024', '--warm-up', '20s')
   if (values['slow-followers']) await slowFollowers()
   let peak = await load('--in-flight', '1024')
@@ -99,7 +101,7 @@ try {
     const offered = Math.round(peak.operationsPerSecond * Number(values.times))
     const leadersBefore = await leaders()
     const overloaded = await load('--rate', String(offered), '--timeout', '2s')
-    show(`${offered.toLocaleString('en')} offered a second`, overloaded)
+    show(`${offered.toLocaleString('en')} offered per second`, overloaded)
     moved += (await leaders()).filter((leader, at) => leader !== leadersBefore[at]).length
     const before = peak
     peak = await load('--in-flight', '1024')
@@ -110,7 +112,7 @@ try {
   const percent = (share: number): string => (share * 100).toFixed(0)
   const { median } = spreadOf(shares)
   const all = shares.map(percent).join(', ')
-  console.log(`${percent(median)} % of the peak went through (${all}); ${moved} leaders changed`)
+  console.log(`goodput is ${percent(median)}% of the peak (${all}); ${moved} leaders changed`)
   if (median < GOAL) process.exitCode = 1
 } finally {
   await cluster.destroy()

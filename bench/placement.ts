@@ -1,7 +1,7 @@
 /**
- * Placement at the size that it is built for: `npm run sim:placement`. A node joins 999 others with
- * 100 000 shards; prints what the plan costs against the targets of docs/design/06-placement.md
- * "Scale targets", and ends with 1 when one is missed.
+ * Benchmarks placement at its design scale: `npm run sim:placement`. A node joins a cluster of 999
+ * nodes with 100,000 shards. It prints the cost and quality of the rebalancing plan against the
+ * scale targets, and exits with 1 if one is missed.
  */
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
@@ -45,13 +45,13 @@ const memberOf = (id: number) => ({
   version: '0.1.0',
 })
 
-/** Processor time so far: on a busy machine the clock on the wall says little. */
+/** Cumulative CPU time in milliseconds. Wall-clock time is unreliable on a busy machine. */
 function spentMs(): number {
   const { user, system } = process.cpuUsage()
   return (user + system) / 1000
 }
 
-/** What each slice of the work costs, in milliseconds. */
+/** The cost of each slice of incremental work, in milliseconds. */
 function sliceCosts(step: () => boolean): number[] {
   const costs: number[] = []
   for (let goesOn = true; goesOn;) {
@@ -75,7 +75,7 @@ send({
   at: AT,
   clusterId: 'large',
   replicas: REPLICAS,
-  // The most that a cluster begins with; the others come by splits.
+  // Stays within the limit on initial shards; splits create the rest.
   initialShards: SHARDS / 2,
   settings: {},
   members,
@@ -100,7 +100,12 @@ for (const parent of [...machine.view.shards.descriptors()]) {
       { ...parent, epoch: next, range: { start: token, end: range.end }, shard: child },
     ],
   })
-  send({ kind: 'operator-cancel', at: AT, operator: reply.operator.id, reason: 'it is done' })
+  send({
+    kind: 'operator-cancel',
+    at: AT,
+    operator: reply.operator.id,
+    reason: 'benchmark finished',
+  })
 }
 const { shards } = machine.view
 const reports = new Map(
@@ -134,7 +139,7 @@ const rounds = Array.from({ length: RUNS }, (_, at) => at + 1).map((second) =>
 
 const hosts = new Hosts(machine.view.nodes(), observations, REPLICAS)
 const input = { shards, running: [], hosts, replicas: REPLICAS, observed: reports }
-// The same slices a few times: the least of each is its own cost, the rest comes from outside.
+// Repeats the slices and takes the minimum of each, to filter out noise from other processes.
 const plans = Array.from({ length: RUNS }, () => {
   const balancing = new Balancing()
   balancing.look({ ...input, version: 1, now: AT }, true)
@@ -153,14 +158,14 @@ for (const { from, to } of moves) {
   change(from, -1)
   change(to, 1)
 }
-/** Bytes that are in use, after a collection of garbage. */
+/** Bytes in use after a garbage collection. */
 function usedBytes(): number {
   collectGarbage()
   const { heapUsed, arrayBuffers } = process.memoryUsage()
   return heapUsed + arrayBuffers
 }
 
-/** The copy of the map that a gateway keeps. */
+/** The memory used by a gateway's copy of the shard map, in MiB. */
 function mapMiB(): number {
   const whole = machine.view.toDelta()
   const before = usedBytes()
@@ -171,7 +176,7 @@ function mapMiB(): number {
   return bytes / MIB
 }
 
-/** A node tells what a tenth of the shards that it leads do. */
+/** A status report with statistics for a tenth of the shards that the node leads. */
 function heartbeatOf(id: number): Buffer {
   const { addresses, labels, capacity: weight, version } = memberOf(id)
   const led = Array.from({ length: SHARDS / NODES / 10 }, (_, at) => ({
@@ -190,7 +195,7 @@ function heartbeatOf(id: number): Buffer {
   return encodeMessage(wire.HeartbeatRequest, encodeHeartbeat('large', heartbeat))
 }
 
-/** Processor time that the heartbeats of all nodes take in a second, as a share of a core. */
+/** The fraction of a core needed to process the status reports of all nodes. */
 function heartbeatShare(): number {
   for (let id = 1; id < NODES; id++) {
     const { capacity: weight, ...told } = memberOf(id)
@@ -221,7 +226,7 @@ function heartbeatShare(): number {
       hinted: () => undefined,
     },
     askSplit: () => Promise.resolve(''),
-    askLeader: () => Promise.reject(new Error('nobody is there')),
+    askLeader: () => Promise.reject(new Error('no leader in this benchmark')),
   })
   const frames = Array.from({ length: NODES - 1 }, (_, at) => heartbeatOf(at + 1))
   const costs = Array.from({ length: RUNS }, () => {
@@ -237,14 +242,14 @@ function heartbeatShare(): number {
 
 const mean = (SHARDS * REPLICAS) / NODES
 const figures: readonly (readonly [what: string, value: number, most: number])[] = [
-  ['a plan for one more node, s', slices.reduce((sum, ms) => sum + ms, 0) / 1000, 5],
-  ['its longest slice, ms', Math.max(...slices), 50],
-  ['a round of deciding, ms', Math.min(...rounds), 50],
-  ['moves, of the least possible', moves.length / mean, 1.25],
-  ['fullest node, of the mean', Math.max(...loads.values()) / mean, 1.15],
+  ['plan for one added node, s', slices.reduce((sum, ms) => sum + ms, 0) / 1000, 5],
+  ['longest planning slice, ms', Math.max(...slices), 50],
+  ['scheduling round, ms', Math.min(...rounds), 50],
+  ['moves / minimum', moves.length / mean, 1.25],
+  ['replicas per node, max / mean', Math.max(...loads.values()) / mean, 1.15],
   ['memory, MiB', memory, 1024],
-  ['the map at a gateway, MiB', mapMiB(), 16],
-  ['heartbeats, of a core', heartbeatShare(), 0.3],
+  ['shard map on a gateway, MiB', mapMiB(), 16],
+  ['status reports, cores', heartbeatShare(), 0.3],
 ]
 for (const [what, value, most] of figures) {
   const verdict = value <= most ? 'reached' : 'MISSED'

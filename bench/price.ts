@@ -1,13 +1,13 @@
 /**
- * What writing costs: processor time of all nodes for each command, for each entry of a log that
- * carries commands, and for each turn that begins by waking a node. Runs with several numbers of
- * shards and of puts in flight mix the three differently, so least squares can tell them apart.
- * Each run counts by its relative error. Also prints what transactions and idle nodes cost.
+ * Fits a cost model for writes: the CPU time over all nodes per command, per log entry that carries
+ * commands, and per wakeup of a node's event loop. Runs with different numbers of shards and puts
+ * in flight mix the three in different proportions, so a least-squares fit on relative errors can
+ * separate them. It also prints the cost of transactions and of idle nodes.
  *
  *   npm run bench:price -- --seconds 8
  *
- * Prices are for comparing builds on one machine in one hour. `bench/node-cost.ts` counts the same
- * work without disks and networks.
+ * The results are only comparable between builds on the same machine at about the same time.
+ * `bench/node-cost.ts` measures the same work without disks and networks.
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
@@ -21,7 +21,7 @@ const { values } = parseArgs({ options: { seconds: { type: 'string', default: '8
 const RUN_MS = Number(values.seconds) * 1000
 const SHARDS = [12, 32, 128]
 const PUTS_IN_FLIGHT = [1, 16, 256, 1024]
-/** Shards sleep then, and the start is over. */
+/** Time for startup to finish and shards to hibernate, in milliseconds. */
 const SETTLE_MS = 20_000
 const WARM_UP_MS = 15_000
 const OTHERS: readonly Measure[] = [
@@ -33,7 +33,7 @@ const OTHERS: readonly Measure[] = [
 interface Run {
   readonly measure: Measure
   readonly shards: number
-  /** Processor time of all nodes for one operation. */
+  /** CPU time per operation over all nodes, in microseconds. */
   readonly micros: number
   readonly entries: number
   readonly wakes: number
@@ -85,10 +85,10 @@ const work = new Matrix(puts.map((one) => [1, one.entries, one.wakes].map((n) =>
 const prices = solve(work, Matrix.ones(puts.length, 1))
 const worst = work.mmul(prices).sub(1).abs().max()
 const [command, entry, wake] = prices.to1DArray().map(Math.round)
-console.log(`${machineText()}; for each operation, on all nodes\n`)
-console.log(table(['work', 'shards', 'µs', 'entries', 'wakes'], rows))
+console.log(`${machineText()}; per operation, summed over all nodes\n`)
+console.log(table(['work', 'shards', 'µs', 'entries', 'wakeups'], rows))
 console.log(
-  `\na command ${command} µs, an entry ${entry} µs, a wake ${wake} µs; ` +
-    `the runs are off by ${Math.round(worst * 100)} % at most`,
+  `\n${command} µs per command, ${entry} µs per entry, ${wake} µs per wakeup; ` +
+    `maximum error of the fit ${Math.round(worst * 100)}%`,
 )
-console.log(`three idle nodes, of one core: ${idle.join(', ')}`)
+console.log(`three idle nodes, share of one core: ${idle.join(', ')}`)

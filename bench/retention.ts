@@ -1,12 +1,12 @@
 /**
- * Does the disk give back what retention no longer keeps? Three real nodes; a keyspace with a short
- * retention; a few keys are overwritten for a while, then nothing is written any more. Prints every
- * few seconds what each node has on disk (rows and log), and what `kvctl keyspace show` counts.
+ * Checks that MVCC garbage collection returns disk space. Three real nodes overwrite a few keys in
+ * a keyspace with a short retention, and then go idle. Every few seconds it prints each node's disk
+ * usage (engine and log) and the usage that `kvctl keyspace show` reports.
  *
  *   npm run bench:retention -- --write 20s --retention 1min --watch 200s
  *
- * Exit code 1 when at the end the rows take more than a quarter of what they took at most, or
- * history is still counted.
+ * Exits with 1 if, at the end, the engine uses more than a quarter of its peak size, or the
+ * keyspace still reports history.
  */
 import { spawn, type ChildProcess } from 'node:child_process'
 import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
@@ -67,7 +67,7 @@ async function eventually<Result>(call: () => Promise<Result>): Promise<Result> 
   }
 }
 
-/** Bytes of the files in a directory; those that go meanwhile count nothing. */
+/** The total size of the files in a directory, in bytes. Files deleted meanwhile count as 0. */
 function sizeOf(directory: string): number {
   let bytes = 0
   for (const name of readdirSync(directory)) {
@@ -99,7 +99,7 @@ try {
   let most = 0
   let last = 0
   let historyBytes = 0
-  console.log('MiB on disk of each node as rows+log; what `kvctl keyspace show` says')
+  console.log('disk usage per node in MiB (engine+log); usage from `kvctl keyspace show`')
   while (performance.now() < startedMs + WRITE_MS + WATCH_MS) {
     await pause(EVERY_MS)
     const rows = NODES.map((id) => sizeOf(join(data, `node-${id}`, 'kv')) / MIB)

@@ -1,14 +1,13 @@
 /**
- * Does capacity grow with the number of nodes? One machine cannot show that with nodes that use all
- * of it. So each node gets the same small share of a processor (Linux control groups), and as many
- * requests as it can answer: three, six, twelve nodes. What a node does should stay the same. Nodes
- * are warm when they are measured: what has just started runs slowly compiled code, and most nodes
- * of a large cluster have not just started.
+ * Checks that throughput scales with the number of nodes. On one machine, unconstrained nodes would
+ * only compete for CPU, so each node is limited to the same small CPU share with cgroups and then
+ * saturated. Throughput per node should be equal for 3, 6 and 12 nodes. Nodes are warmed up first,
+ * because a new process runs unoptimized code, which is not typical of a large cluster.
  *
  *   npm run bench:scale-model -- --share 0.12 --seconds 20
  *
- * Needs root and the `cpu` controller of control groups, version 1 or 2. Exit code 1 when a node of
- * twelve does over 10 % less than one of three.
+ * Requires root and the `cpu` controller of cgroups v1 or v2. Exits with 1 if throughput per node
+ * is more than 10% lower with 12 nodes than with 3.
  */
 import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -27,20 +26,20 @@ const { values } = parseArgs({
 const SHARE = Number(values.share)
 const SECONDS = Number(values.seconds)
 const SIZES = [3, 6, 12]
-/** For three nodes at full speed; more nodes share the processors, and need longer. */
+/** Warm-up time for three unthrottled nodes. More nodes share the CPUs and need longer. */
 const WARM_SECONDS = 15
 const SHARDS = 48
-/** Requests under way, for each node: enough to keep it busy. */
+/** Requests in flight per node; enough to saturate it. */
 const OPEN_PER_NODE = 128
 const KEYS = 10_000
 const VALUE = 'x'.repeat(256)
-/** Short, so that a node never stands still for long. */
+/** The CPU quota period. It is short, so that a throttled node never pauses for long. */
 const PERIOD_MICROS = 10_000
 const MOVED_WITHIN_MS = 900_000
 const SPREAD_MAX = 1.2
 const LOSS_MAX = 0.1
 
-/** The share of a processor that the processes of one group may use. */
+/** A cgroup that limits its processes to a share of one CPU. */
 class CpuShare {
   private readonly path: string
 
@@ -59,7 +58,7 @@ class CpuShare {
     writeFileSync(join(this.path, 'cgroup.procs'), `${pid}`)
   }
 
-  /** Lets the processes have what there is. */
+  /** Removes the limit. */
   lift(): void {
     const path = join(this.path, '..', 'cgroup.procs')
     const held = readFileSync(join(this.path, 'cgroup.procs'), 'utf8').split('\n')
@@ -79,7 +78,7 @@ function hold(node: ClusterNode): void {
   shares.set(node, share)
 }
 
-/** Answers a second, half of them to puts, while each node has enough to do. */
+/** Measures responses per second with every node saturated. Half of the requests are puts. */
 async function capacity(kv: RingKvClient, nodes: number, seconds: number): Promise<number> {
   let answers = 0
   let isOver = false
@@ -114,12 +113,12 @@ async function isEven(cluster: Cluster): Promise<boolean> {
 const cluster = await Cluster.start({ shards: SHARDS })
 const perNode: number[] = []
 try {
-  console.log(`each node has ${SHARE * 100} % of a processor\n`)
-  console.log('| nodes | answers a second | by each node |')
+  console.log(`each node has ${SHARE * 100} % of a CPU\n`)
+  console.log('| nodes | responses/s | per node |')
   console.log('| --: | --: | --: |')
   for (const size of SIZES) {
     while (cluster.nodes.length < size) await cluster.join()
-    await eventually('replicas and leaders are even', () => isEven(cluster), MOVED_WITHIN_MS)
+    await eventually('replicas and leaders are balanced', () => isEven(cluster), MOVED_WITHIN_MS)
     const kv = await cluster.connect({ timeoutMs: 20_000 })
     await capacity(kv, size, WARM_SECONDS * (size / SIZES[0]!))
     for (const node of cluster.nodes) hold(node)
@@ -135,6 +134,6 @@ try {
 }
 const lost = 1 - perNode.at(-1)! / perNode[0]!
 console.log(
-  `\na node of ${SIZES.at(-1)!} does ${((1 - lost) * 100).toFixed(0)} % of what one of ${SIZES[0]!} does`,
+  `\nthroughput per node with ${SIZES.at(-1)!} nodes is ${((1 - lost) * 100).toFixed(0)}% of that with ${SIZES[0]!}`,
 )
 if (lost > LOSS_MAX) process.exitCode = 1

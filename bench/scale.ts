@@ -1,12 +1,12 @@
 /**
- * What an idle node costs in a cluster of a thousand (docs/performance.md). A thousand processes do
- * not fit on one machine, so this measures prices and multiplies them: what a node spends alone,
- * and what its transport spends on each thing that it exchanges with another node. The other nodes
- * are real transports, too, all in a second process, whose costs do not count.
+ * Estimates the CPU usage of an idle node in a cluster of 1,000. That many processes do not fit on
+ * one machine, so it measures unit costs and extrapolates: a node's own baseline, and its
+ * transport's cost for each kind of message that it exchanges with a peer. The peers are real
+ * transports in a second process, whose CPU time is not counted.
  *
  *   npm run bench:scale
  *
- * Exit code 1 when an idle node would use more than a tenth of a core.
+ * Exits with 1 if an idle node would use more than 10% of a core.
  */
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
@@ -27,12 +27,12 @@ import { Cluster } from '../test/e2e/harness/real-cluster.ts'
 import { idleShare } from './idle-share.ts'
 
 const NODES = 1000
-/** Nodes that have a copy of placement's log, and tell the others of changes. */
+/** Number of nodes that replicate the placement log and send map updates to the others. */
 const MAP_SOURCES = 5
 const IDLE_MAX = 0.1
 
 const PEERS = 64
-/** As often as the real beats. */
+/** The peer heartbeat interval of a real node, in milliseconds. */
 const INTERVAL_MS = 100
 const PHASE_MS = 10_000
 const SETTLE_MS = 20_000
@@ -44,7 +44,7 @@ const ANSWER = {
   ...{ notLeader: false, leader: HUB, wantFull: false, certain: true, identity: 'disk' },
   ...{ wallMicros: 1_700_000_000_000_000, mapVersion: 7, refusal: undefined },
 }
-/** A replica has moved: most changes of a map are so small. */
+/** A typical small map update: one replica has moved. */
 const CHANGE: MapUpdate = {
   version: 7,
   delta: Buffer.alloc(80),
@@ -97,7 +97,7 @@ function sendBeats({ outbox }: Member, peers: readonly NodeId[]): void {
   outbox.flush()
 }
 
-/** The process of the other nodes. */
+/** Runs the peers, in the child process. */
 async function crowd(hub: string): Promise<void> {
   const members = await Promise.all(others().map(memberOf))
   for (const { transport } of members) transport.setPeer(HUB, hub)
@@ -122,7 +122,7 @@ async function crowd(hub: string): Promise<void> {
     },
     ...{ standing: WELL, alarms: [], shards: [] },
   }
-  // Each at its own time, as real nodes do.
+  // Staggers the peers, as in a real cluster.
   members.forEach((member, at) => {
     setTimeout(
       () => {
@@ -148,7 +148,7 @@ function others(): NodeId[] {
   return Array.from({ length: PEERS }, (_, at) => nodeId(at + 2))
 }
 
-/** Share of a core that this process uses while `phase` goes on. */
+/** The fraction of a core that this process uses during `phase`. */
 async function shareIn(phase: Phase, run: () => void): Promise<number> {
   const timer = setInterval(run, INTERVAL_MS)
   await pause(3000)
@@ -160,11 +160,11 @@ async function shareIn(phase: Phase, run: () => void): Promise<number> {
 }
 
 interface Prices {
-  /** Processor time, seconds, of one that goes and one that comes. */
+  /** CPU seconds to send one heartbeat and receive one. */
   readonly beat: number
-  /** At placement's leader. */
+  /** CPU seconds per status report, on the placement leader. */
   readonly report: number
-  /** Where it is sent. */
+  /** CPU seconds per map update, on the sender. */
   readonly change: number
   readonly peerBytes: number
 }
@@ -193,7 +193,7 @@ async function prices(): Promise<Prices> {
   return { beat: priceOf(beats), report: priceOf(reports), change: priceOf(maps), peerBytes }
 }
 
-/** Share of a core that each of three nodes uses that have nothing to do. */
+/** The fraction of a core that each node of an idle three-node cluster uses. */
 async function alone(): Promise<number> {
   const cluster = await Cluster.start({ shards: 32 })
   try {
@@ -211,21 +211,23 @@ async function main(): Promise<void> {
   const percent = (share: number): string => (share * 100).toFixed(1)
   const shareOf = (peers: number): number => (beat * peers * 1000) / INTERVAL_MS
   const few = shareOf(FAR_BEATS)
-  console.log('| what | processor time, µs |')
+  console.log('| message | CPU time, µs |')
   console.log('| --- | --: |')
-  console.log(`| a beat to a node and one from it | ${micros(beat)} |`)
-  console.log(`| a report of a node, at the leader of placement | ${micros(report)} |`)
-  console.log(`| a change of the map, for each node that hears of it | ${micros(change)} |`)
-  console.log(`\neach other node needs ${(peerBytes / 1024).toFixed(0)} KiB of memory\n`)
+  console.log(`| heartbeat, sent and received | ${micros(beat)} |`)
+  console.log(`| status report, on the placement leader | ${micros(report)} |`)
+  console.log(`| map update, per recipient | ${micros(change)} |`)
+  console.log(`\neach peer needs ${(peerBytes / 1024).toFixed(0)} KiB of memory\n`)
   console.log(`| an idle node of ${NODES} | % of a core |`)
   console.log('| --- | --: |')
-  console.log(`| what it does alone | ${percent(own)} |`)
-  console.log(`| ${FAR_BEATS} beats at a time | ${percent(few)} |`)
+  console.log(`| baseline | ${percent(own)} |`)
+  console.log(`| ${FAR_BEATS} heartbeats per interval | ${percent(few)} |`)
   console.log(`| **together** | **${percent(own + few)}** |`)
-  console.log(`| if it sent ${NODES - 1} beats at a time | ${percent(own + shareOf(NODES - 1))} |`)
-  console.log(`| the leader of placement, besides | ${percent(report * (NODES - 1))} |`)
+  console.log(
+    `| with ${NODES - 1} heartbeats per interval | ${percent(own + shareOf(NODES - 1))} |`,
+  )
+  console.log(`| additional on the placement leader | ${percent(report * (NODES - 1))} |`)
   const told = (NODES / MAP_SOURCES) * change
-  console.log(`| each change of the map a second, at a node that tells it | ${percent(told)} |`)
+  console.log(`| one map update per second, on a sender | ${percent(told)} |`)
   if (own + few > IDLE_MAX) process.exitCode = 1
 }
 

@@ -1,6 +1,6 @@
 /**
- * Three nodes and a busy client in one process, on simulated time: everything but gRPC, disk and
- * RocksDB. The same work is done every time.
+ * Runs three nodes and a busy client in one process on simulated time, without gRPC, disk or
+ * RocksDB. Every run does the same work.
  */
 import { SeededRandom } from '../src/base/random.ts'
 import { pauseAfterLossMs } from '../src/client/api/pace.ts'
@@ -13,13 +13,13 @@ import { ClientFactory } from '../test/sim/world.ts'
 
 const NODES = 3
 const FILL_AT_ONCE = 500
-/**
- * About what a hop takes on a busy machine. Neighbouring packets travel at different speeds, as
- * real ones do.
- */
+/** Typical one-way latency on a busy machine, in milliseconds. It varies from packet to packet. */
 const HOP_MS = [2, 3, 4] as const
 
-/** Lets simulated time pass. Returns how many operations were done, and how many lost a race. */
+/**
+ * Advances simulated time. Returns the numbers of completed operations and of those aborted by
+ * contention.
+ */
 type Pass = (ms: number) => Promise<{ readonly done: number; readonly lost: number }>
 
 function planOf(workload: Workload, inFlight: number, keys: number): BenchPlan {
@@ -58,7 +58,7 @@ export async function startLoad(workload: Workload, inFlight: number, keys: numb
   let done = 0
   let lost = 0
 
-  /** Reads shall find something. */
+  /** Loads the keys, so that reads find values. */
   async function fill(): Promise<void> {
     let filled = 0
     for (let key = 0; key < plan.keys; key++) {

@@ -1,12 +1,12 @@
 /**
- * Does a node's memory level off? Three real nodes under a steady load for a long time: puts over
- * many keys, some reads, some deletes. Prints what each process uses, minute by minute: all of it,
- * the heap of JavaScript, and the buffers outside that heap.
+ * Soak test: checks that a node's memory levels off. Three real nodes run under a steady load of
+ * puts over many keys, with some reads and deletes. Every minute it prints each process's total
+ * memory, JavaScript heap and off-heap buffers.
  *
  *   npm run soak -- --minutes 20 --rate 300 --memory 512MiB
  *
- * Exit code 1 when a node used more than it may, or grew by more than a tenth in the last third,
- * or when a request was not served.
+ * Exits with 1 if a node exceeds its memory limit, if its memory grows by more than 10% in the last
+ * third of the run, or if a request fails.
  */
 import { spawn, type ChildProcess } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -74,7 +74,7 @@ interface Use {
   readonly outside: number
 }
 
-/** What a node uses, in MiB. */
+/** A node's memory usage, in MiB. */
 async function useOf(id: number): Promise<Use> {
   const answer = await fetch(`http://127.0.0.1:${BASE_PORT + 100 + id}/metrics`)
   const text = await answer.text()
@@ -97,7 +97,7 @@ function operation(kv: RingKvClient, number: number): Promise<unknown> {
   return kv.put(key, VALUE)
 }
 
-/** Begins operations at the rate until `untilMs`. */
+/** Starts operations at the configured rate until `untilMs`. */
 async function load(kv: RingKvClient, untilMs: number): Promise<void> {
   const startedMs = performance.now()
   let begun = 0
@@ -122,13 +122,15 @@ try {
   const untilMs = performance.now() + MINUTES * MINUTE_MS
   const loading = load(kv, untilMs)
   const seen: Use[][] = []
-  console.log(`limit ${LIMIT_BYTES / MIB} MiB a node; all (heap, outside the heap) in MiB`)
+  console.log(`limit ${LIMIT_BYTES / MIB} MiB per node; total (heap, off-heap) in MiB`)
   for (let minute = 1; minute <= MINUTES; minute++) {
     await pause(MINUTE_MS)
     const uses = await Promise.all(NODES.map(useOf))
     seen.push(uses)
     const shown = uses.map(({ all, heap, outside }) => `${all} (${heap}, ${outside})`)
-    console.log(`${minute} min  ${shown.join('  ')}  done ${counts.done} refused ${counts.refused}`)
+    console.log(
+      `${minute} min  ${shown.join('  ')}  done ${counts.done} rejected ${counts.refused}`,
+    )
   }
   await loading
   await kv.close()
@@ -137,7 +139,7 @@ try {
   const last = Math.max(...seen.at(-1)!.map(({ all }) => all))
   const isFlat = last <= before * GROWTH_MAX
   console.log(
-    `at most ${most} MiB; ${before} after two thirds, ${last} at the end; ${counts.failed} failed`,
+    `peak ${most} MiB; ${before} after two thirds, ${last} at the end; ${counts.failed} failed`,
   )
   console.log(`${counts.found} gets found a value`)
   if (most > LIMIT_BYTES / MIB || !isFlat || counts.failed + counts.refused > 0)

@@ -1,10 +1,11 @@
 /**
- * Keeps the hot paths from getting dearer unnoticed. It counts the steps that the code in src/
- * takes for an operation under a simulated load: calls of functions, and rounds of loops. The count
- * is the same on every machine, however busy. Exit code 1 if one is more than 5 % off steps.json.
+ * A deterministic performance regression check for the hot paths. It counts the steps (function
+ * calls and loop iterations) that the code in src/ executes per operation under a simulated load.
+ * The count does not depend on the machine or its load. Exits with 1 if a count differs from
+ * steps.json by more than 5%.
  *
  *   npm run check:steps
- *   npm run check:steps -- --write     records the counts; the commit says why they have changed
+ *   npm run check:steps -- --write     records new counts; explain the change in the commit
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import type { Profiler } from 'node:inspector'
@@ -16,12 +17,12 @@ const RECORD = 'bench/steps.json'
 const TOLERANCE = 0.05
 const IN_FLIGHT = 16
 const KEYS = 1_000
-/** As long as engine writes gather, so that each shard's is counted. */
+/** Matches the batching delay of engine writes, so that every shard's write is counted. */
 const PERIOD_MS = 2_000
 const SOURCES = new URL('../src/', import.meta.url).href
 const TWINS = `${SOURCES}storage/memory/`
 
-// Optimised code does not count all its calls, and when it is made is a matter of chance.
+// Optimized code does not count all calls, and the moment of optimization is nondeterministic.
 setFlagsFromString('--no-turbofan')
 setFlagsFromString('--no-maglev')
 const session = new Session()
@@ -29,7 +30,7 @@ session.connect()
 await session.post('Profiler.enable')
 await session.post('Profiler.startPreciseCoverage', { callCount: true, detailed: true })
 
-/** Since the last call. */
+/** Returns the steps executed since the previous call. */
 async function takeSteps(): Promise<number> {
   const { result } = await session.post('Profiler.takePreciseCoverage')
   return result
@@ -38,7 +39,7 @@ async function takeSteps(): Promise<number> {
     .reduce((sum, each) => sum + stepsOf(each), 0)
 }
 
-/** As often as its busiest block ran: that is the function itself, or the body of a loop. */
+/** The execution count of the function's hottest block: the function itself, or a loop body. */
 function stepsOf({ ranges }: Profiler.FunctionCoverage): number {
   return Math.max(...ranges.map(({ count }) => count))
 }
@@ -56,7 +57,7 @@ const recorded = JSON.parse(readFileSync(RECORD, 'utf8')) as Record<string, numb
 for (const [workload, steps] of Object.entries(counted)) {
   const expected = recorded[workload] ?? 0
   const isNear = Math.abs(steps - expected) < TOLERANCE * expected
-  const advice = isNear ? '' : ': if that is meant, run "npm run check:steps -- --write"'
+  const advice = isNear ? '' : ': if this is intended, run "npm run check:steps -- --write"'
   console.log(`${workload}: ${steps} steps, recorded ${expected}${advice}`)
   if (!isNear) process.exitCode = 1
 }

@@ -1,10 +1,9 @@
 /**
- * What a graceful stop costs clients: a cluster of three real nodes, and a put every 10 ms over all
- * shards. Each node in turn is stopped (SIGTERM) and started again. Prints how long the puts took
- * around the stops and around the starts, and every error.
+ * Measures the effect of a graceful shutdown on clients. Three real nodes receive a put every 10
+ * ms, spread over all shards. Each node in turn is stopped with SIGTERM and restarted. It prints
+ * put latencies around the stops and the starts, and every error.
  *
- * Run with `npm run bench:stops -- [STOPS] [BASE PORT]`, after `npm run build`. Needs a quiet
- * machine.
+ * Run with `npm run bench:stops -- [STOPS] [BASE PORT]` after `npm run build`, on an idle machine.
  */
 import { spawn, type ChildProcess } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -20,7 +19,7 @@ const NODES = 3
 const SHARDS = 32
 const PROBE_MS = 10
 const KEYS = 400
-/** After a restart, until leaders are home again. */
+/** Time for leaders to move back to a restarted node, in milliseconds. */
 const SETTLE_MS = 12_000
 
 const [stopsText = '10', baseText = '22000'] = process.argv.slice(2)
@@ -84,7 +83,7 @@ async function ready(admin: AdminClient): Promise<void> {
       const { shards, shardsWithLeader, nodesUp } = await admin.status()
       if (shards === SHARDS && shardsWithLeader === SHARDS && nodesUp === NODES) return
     } catch {
-      // Not up yet.
+      // The node is not up yet.
     }
     await pause(100)
   }
@@ -119,7 +118,7 @@ try {
     await pause(3_000)
     probe.stop()
     await running
-    show(`stop ${stop + 1} of node ${id}, ended after ${tookMs} ms`, probe.histogram)
+    show(`stop ${stop + 1} of node ${id}, exited after ${tookMs} ms`, probe.histogram)
     for (const [text, count] of probe.errors) process.stdout.write(`  ${count} × ${text}\n`)
     failed += [...probe.errors.values()].reduce((sum, count) => sum + count, 0)
     all.add(probe.histogram)
@@ -130,7 +129,7 @@ try {
     await pause(SETTLE_MS)
     home.stop()
     await homing
-    show(`  and its start, with leaders that come home`, home.histogram)
+    show(`  restart, while its leaders return`, home.histogram)
     for (const [text, count] of home.errors) process.stdout.write(`  ${count} × ${text}\n`)
   }
   await kv.close()

@@ -1,6 +1,6 @@
 /**
- * What TLS costs: puts and gets to a secure cluster of three nodes and to an insecure one, in
- * turns.
+ * Measures the overhead of TLS by alternating puts and gets between a secure and an insecure
+ * three-node cluster.
  *
  *   npm run bench:tls -- --rounds 10 --seconds 2
  */
@@ -74,7 +74,7 @@ try {
     process.stderr.write(`round ${round + 1} of ${values.rounds}\n`)
   }
   const rows = MEASURES.map((measure, at) => [titleOf(measure), shownSpread(spreadOf(shares[at]!))])
-  console.log(table(['workload', 'rate with TLS, of that without'], rows))
+  console.log(table(['workload', 'throughput, TLS / plaintext'], rows))
 } finally {
   for (const system of systems) await system.stop()
 }

@@ -1,10 +1,10 @@
 /**
- * How long puts take while something goes on in the cluster. Four real nodes hold some data, and a
- * client puts values at a steady pace, each counted from the moment when it was due. Meanwhile a
- * shard splits, leaders move, a replica is copied, and a node stops and starts. Prints percentiles
- * for each, and how often an event loop was late by more than 50 ms.
+ * Measures put latency during cluster operations. Four real nodes hold some data, and a client
+ * sends puts at a constant rate, timing each from its scheduled start. Meanwhile a shard splits,
+ * leaders move, a replica is copied, and a node restarts. For each phase it prints latency
+ * percentiles and the number of event-loop stalls above 50 ms.
  *
- *   npm run bench:trouble -- --seconds 15 [--rate 4000]     without a rate, half of the peak
+ *   npm run bench:trouble -- --seconds 15 [--rate 4000]     the default rate is half of the peak
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
@@ -38,7 +38,7 @@ const kv = await cluster.connect()
 const putAny = () => kv.put(`key-${random.integer(0, KEYS - 1)}`, VALUE)
 let perMs = 0
 
-/** Puts at the steady pace for as long as it takes, but no less than `forMs`. */
+/** Sends puts at the constant rate until the operation completes, and for at least `forMs`. */
 async function observe(
   title: string,
   forMs: number,
@@ -79,10 +79,10 @@ async function observe(
     50,
     lateNow.map(([id, now]) => since(lateBefore.get(id), now)),
   )
-  console.log(`${title.padEnd(24)} ${times}; ${late} times late; ${failed} failed`)
+  console.log(`${title.padEnd(24)} ${times}; ${late} stalls; ${failed} failed`)
 }
 
-/** Of the nodes that run, by their ids. */
+/** The event-loop lag of the running nodes, by node id. */
 async function lateness(): Promise<ReadonlyMap<number, Lateness>> {
   const all = new Map<number, Lateness>()
   for (const { id, running } of cluster.nodes) {
@@ -91,7 +91,7 @@ async function lateness(): Promise<ReadonlyMap<number, Lateness>> {
   return all
 }
 
-/** Latencies of as many puts as fit into the time. */
+/** Runs a closed loop of puts for `forMs`, and returns their latencies. */
 async function closedLoop(inFlight: number, forMs: number): Promise<Histogram> {
   const histogram = newHistogram()
   const endMs = performance.now() + forMs
@@ -123,9 +123,9 @@ try {
   const peak = Math.round(((await closedLoop(256, FOR_MS)).totalCount * 1000) / FOR_MS)
   const aloneMs = (await closedLoop(1, FOR_MS)).getValueAtPercentile(50) / 1000
   const rate = Number(values.rate ?? Math.round(peak / 2))
-  console.log(`a put alone takes ${aloneMs.toFixed(1)} ms; peak ${peak}/s, pace ${rate}/s`)
+  console.log(`a single put takes ${aloneMs.toFixed(1)} ms; peak ${peak}/s, offered ${rate}/s`)
   perMs = rate / 1000
-  await observe('nothing else', FOR_MS)
+  await observe('baseline', FOR_MS)
   await observe('a shard splits', FOR_MS, () => kvctl('shard', 'split', '1'))
   await observe('leaders move', FOR_MS, async () => {
     for (const { shard, leader, holders } of await shards()) {
@@ -140,7 +140,7 @@ try {
     await kvctl('shard', 'move', shard, ...move)
   })
   await observe('a node stops', FOR_MS, () => cluster.node(2).stop())
-  await observe('it starts again', FOR_MS, () => {
+  await observe('the node restarts', FOR_MS, () => {
     cluster.node(2).start()
     return Promise.resolve()
   })

@@ -1,7 +1,7 @@
 /**
- * A lock that is safe although its holder may be paused for any time: a lease that expires by
- * itself, and a fencing token that whatever the lock protects checks. docs/recipes/lock.md explains
- * each step.
+ * A distributed lock that stays safe even if its holder pauses indefinitely. It combines a lease,
+ * which expires automatically, with a fencing token, which the protected resource checks.
+ * docs/guide/locks.md explains each step.
  *
  *   npm start                                              # in one terminal
  *   npx tsx examples/lock.ts 127.0.0.1:7401                # in another
@@ -10,19 +10,21 @@ import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isConflict, isOutcomeUnknown, RingKv, type RingKvClient } from '../src/client/index.ts'
 
-/** What a holder has in hand. */
+/** One acquisition of a lock. */
 export interface Lease {
   readonly lock: string
-  /** Of this holding alone: two attempts of one program are two. */
+  /** Unique to this acquisition, even among attempts of the same process. */
   readonly holder: string
-  /** The timestamp of the lock's version: every later holding of this lock has a greater one. */
+  /**
+   * The fencing token: the timestamp of the lock's version. Every later lease has a greater one.
+   */
   readonly token: number
 }
 
-/** Refused because the lock is not held (any more): somebody else may hold it by now. */
+/** Thrown when the caller no longer holds the lock. Another client may have acquired it. */
 export class Fenced extends Error {}
 
-/** Takes the lock for `ttlMs` of cluster time; undefined if somebody holds it. */
+/** Acquires the lock for `ttlMs` of cluster time. Returns undefined if it is already held. */
 export async function acquire(
   kv: RingKvClient,
   lock: string,
@@ -35,7 +37,7 @@ export async function acquire(
   } catch (error) {
     if (isConflict(error)) return undefined
     if (!isOutcomeUnknown(error)) throw error
-    // It may have happened. What is there says whether it was us.
+    // The write may have taken effect. The stored holder shows whether it did.
     const entry = await kv.get(lock)
     if (entry?.value !== holder) return undefined
     return { lock, holder, token: entry.timestamp }
@@ -43,8 +45,7 @@ export async function acquire(
 }
 
 /**
- * Holds on for another `ttlMs`. The new lease has a new token; throws `Fenced` if the lock was
- * lost.
+ * Extends the lease by `ttlMs` from now, with a new token. Throws `Fenced` if the lock was lost.
  */
 export async function renew(kv: RingKvClient, lease: Lease, ttlMs: number): Promise<Lease> {
   const { lock, holder } = lease
@@ -60,7 +61,7 @@ export async function renew(kv: RingKvClient, lease: Lease, ttlMs: number): Prom
   }
 }
 
-/** Gives the lock back, if it is still held. */
+/** Releases the lock if this lease still holds it. */
 export async function release(kv: RingKvClient, lease: Lease): Promise<void> {
   await kv.transact(async (tx) => {
     const held = await tx.get(lease.lock)
@@ -69,9 +70,9 @@ export async function release(kv: RingKvClient, lease: Lease): Promise<void> {
 }
 
 /**
- * Writes what the lock protects, where that lives in RingKV too: in one transaction with a look at
- * the lock. It commits only while this very lease is the lock's newest version and has not expired,
- * however long the program was paused in between.
+ * Writes a protected key that is stored in RingKV, in a transaction that also reads the lock. The
+ * transaction commits only if this lease is still the lock's newest version and has not expired, no
+ * matter how long the process was paused.
  */
 export async function putFenced(
   kv: RingKvClient,
@@ -87,8 +88,8 @@ export async function putFenced(
 }
 
 /**
- * What the lock protects, where that lives elsewhere: it remembers the greatest token it has seen,
- * and refuses lower ones.
+ * A protected resource outside RingKV. It remembers the highest token that it has seen, and rejects
+ * lower ones.
  */
 export class FencedResource {
   readonly accepted: string[] = []
@@ -102,8 +103,8 @@ export class FencedResource {
 }
 
 /**
- * A holder stops for longer than its lease, another one takes over, and the first one's late writes
- * are refused.
+ * Demonstrates fencing: a holder pauses for longer than its lease, a second client takes over, and
+ * the first holder's late writes are rejected.
  */
 export async function tellStory(
   first: RingKvClient,
@@ -115,16 +116,18 @@ export async function tellStory(
   const printer = new FencedResource()
   const early = await acquire(first, lock, 2_000)
   say(`first   holds the lock, token ${early!.token}`)
-  say(`second  tries, too: ${(await acquire(second, lock, 2_000)) === undefined ? 'no' : 'yes'}`)
+  say(
+    `second  acquires it too: ${(await acquire(second, lock, 2_000)) === undefined ? 'no' : 'yes'}`,
+  )
   await putFenced(first, early!, 'report', 'by the first')
   printer.write(early!.token, 'first')
-  say('first   writes, and then stands still for longer than its lease')
+  say('first   writes, then pauses for longer than its lease')
   await pause(2_500)
   const late = await acquire(second, lock, 10_000)
   say(`second  holds the lock, token ${late!.token}`)
   await putFenced(second, late!, 'report', 'by the second')
   printer.write(late!.token, 'second')
-  say('first   goes on where it stood')
+  say('first   resumes')
   const toPrinter = (): void => printer.write(early!.token, 'first, late')
   for (const write of [
     () => putFenced(first, early!, 'report', 'by the first, late'),
@@ -132,10 +135,10 @@ export async function tellStory(
   ]) {
     try {
       await write()
-      say('first   writes: that must not be')
+      say('first   writes: fencing has failed')
     } catch (error) {
       if (!(error instanceof Fenced)) throw error
-      say(`first   is refused: ${error.message}`)
+      say(`first   is rejected: ${error.message}`)
     }
   }
   await release(second, late!)

@@ -1,7 +1,8 @@
 /**
- * Two tablets, one shopping list, one stock count. Both take the list along, lose their connection,
- * and edit it; each brings its edits back later in one atomic commit. What does not collide is
- * merged. What does is refused as a whole, explained, and settled by a person.
+ * Offline editing with two tablets that share a shopping list and a stock count. Both fetch the
+ * keys, go offline and edit them. Each later commits its edits atomically. Compatible edits are
+ * merged. If an edit conflicts, the whole commit is rejected with an explanation, and the user
+ * resolves it.
  *
  *   npm start                                                     # in one terminal
  *   npx tsx examples/offline-shopping-list.ts 127.0.0.1:7401      # in another
@@ -20,8 +21,8 @@ const STOCK = 'shopping:stock:oats'
 export type Connect = (actor: string) => Promise<RingKvClient>
 
 /**
- * The whole story. `connect` gives a connection in the name of a device; `say` is told what
- * happens.
+ * Runs the scenario. `connect` returns a client for the named device, and `print` receives the
+ * output.
  */
 export async function tellStory(connect: Connect, say: (line: string) => void): Promise<void> {
   const home = await connect('home')
@@ -29,7 +30,7 @@ export async function tellStory(connect: Connect, say: (line: string) => void): 
   await home.put(STOCK, 10n)
   say('at home      list: milk, eggs, bread      stock of oats: 10')
 
-  // Both take along what they need. From here on neither needs a connection.
+  // Both tablets fetch the keys. After that, they can edit without a connection.
   const kitchen = new OfflineSession({ actor: 'tablet-kitchen' })
   const hall = new OfflineSession({ actor: 'tablet-hall' })
   const [kitchenLine, hallLine] = [await connect(kitchen.actor), await connect(hall.actor)]
@@ -46,7 +47,7 @@ export async function tellStory(connect: Connect, say: (line: string) => void): 
   hall.increment(STOCK, 6n)
   say(`  hall       list: ${shown(hall)}   puts 6 oats in: ${String(hall.get(STOCK))}`)
 
-  // The tablet is switched off and on again: all that counts is in the exported text.
+  // Simulates a restart of the tablet: the exported text contains the session's whole state.
   const afterRestart = OfflineSession.import(kitchen.export())
 
   say('')
@@ -65,7 +66,7 @@ export async function tellStory(connect: Connect, say: (line: string) => void): 
   await commit('hall', hall, hallLine, say)
 
   say('')
-  say('Nothing of it was written. Whoever holds the tablet looks at both, and decides:')
+  say('Nothing was written. The user compares both versions and resolves the conflict:')
   await hall.takeTheirs(hallLine, [LIST])
   hall.put(LIST, changed(hall, 'six eggs', 'ten eggs'))
   await commit('hall', hall, hallLine, say)
@@ -84,7 +85,7 @@ async function commit(
     say(`             list: ${shown(session)}      stock of oats: ${String(session.get(STOCK))}`)
   } catch (error) {
     if (!isConflict(error)) throw error
-    say(`  ${name.padEnd(10)} refused: ${error.message}`)
+    say(`  ${name.padEnd(10)} rejected: ${error.message}`)
     for (const conflict of error.details!.conflicts) {
       for (const line of describeConflict(conflict).split('\n')) say(`    ${line}`)
     }
@@ -99,7 +100,7 @@ function shown(session: OfflineSession): string {
   return listOf(session).join(', ')
 }
 
-/** The list with one element in place of another. */
+/** Returns the list with the element `from` replaced by `to`. */
 function changed(session: OfflineSession, from: string, to: string): string[] {
   return listOf(session).map((element) => (element === from ? to : element))
 }

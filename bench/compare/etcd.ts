@@ -1,4 +1,7 @@
-/** etcd with three members and its default durability. Requests go straight to the leader. */
+/**
+ * Runs etcd with three members and its default durability. Requests are sent directly to the
+ * leader.
+ */
 import { spawn, spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -16,7 +19,9 @@ const { root } = protobuf.parse(`
 `)
 const [Put, Range] = ['Put', 'Range'].map((name) => root.lookupType(name))
 const EMPTY = new Uint8Array()
-/** Where the answer to `Status` has them: the header, in that the member, and the leader. */
+/**
+ * Field numbers in the `Status` response: the header, the member id within it, and the leader id.
+ */
 const [HEADER, MEMBER, LEADER] = [1, 2, 4] as const
 
 async function leads(address: string): Promise<boolean> {
@@ -28,7 +33,7 @@ async function leads(address: string): Promise<boolean> {
   return member !== undefined && member.equals(status.get(LEADER) ?? EMPTY)
 }
 
-/** The fields of a message as they are encoded: a member's id does not fit a number. */
+/** Returns the raw encoded fields of a message, because a member id does not fit in a number. */
 function fieldsOf(message: Uint8Array): ReadonlyMap<number, Buffer> {
   const reader = protobuf.Reader.create(message)
   const fields = new Map<number, Buffer>()
@@ -43,7 +48,7 @@ function fieldsOf(message: Uint8Array): ReadonlyMap<number, Buffer> {
   return fields
 }
 
-/** The address of the member that leads, once there is one. */
+/** Waits for a leader and returns its address. */
 function leaderOf(addresses: readonly string[]): Promise<string> {
   return eventually('etcd has a leader', async () => {
     for (const address of addresses) if (await leads(address)) return address
@@ -51,7 +56,7 @@ function leaderOf(addresses: readonly string[]): Promise<string> {
   })
 }
 
-/** Undefined where etcd is not installed. */
+/** Starts the cluster. Returns undefined if etcd is not installed. */
 export async function startEtcd(): Promise<System | undefined> {
   const about = spawnSync('etcd', ['--version'], { encoding: 'utf8' })
   if (about.status !== 0) return undefined
@@ -95,7 +100,7 @@ export async function startEtcd(): Promise<System | undefined> {
   const puts = await GrpcUnary.connect(leader, '/etcdserverpb.KV/Put')
   const ranges = await GrpcUnary.connect(leader, '/etcdserverpb.KV/Range')
   const ended = (done: (error?: Error) => void) => (message: Buffer | undefined) => {
-    done(message === undefined ? new Error('etcd has refused') : undefined)
+    done(message === undefined ? new Error('etcd rejected the request') : undefined)
   }
   const put: Begin = (done) => {
     const request = Put!.encode({ key: Buffer.from(anyKey()), value: anyValue() }).finish()

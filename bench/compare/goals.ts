@@ -4,12 +4,12 @@ import type { Block } from './measure.ts'
 import { advantage, spreadOf, table, type Found } from './report.ts'
 import type { Workload } from './system.ts'
 
-/** The floor is the worst that is acceptable: above the goal where less is better. */
+/** `floor` is the worst acceptable value. It is above the goal if lower is better. */
 type Goal = readonly [title: string, value: number | undefined, goal: number, floor: number]
 
 /**
- * A row for each goal that was measured, in Markdown.
- * @param coldRate puts a second of RingKV just after its start
+ * Returns a Markdown table with a row for each measured goal.
+ * @param coldRate RingKV's puts per second right after its start
  */
 export function goalsTable(found: readonly Found[], coldRate: number): string {
   const rows = goalsOf(found, coldRate).flatMap(([title, value, goal, floor]) => {
@@ -18,7 +18,7 @@ export function goalsTable(found: readonly Found[], coldRate: number): string {
     const met = meets(goal) ? 'goal' : meets(floor) ? 'floor' : '**neither**'
     return [[title, met, value.toFixed(value < 10 ? 2 : 0), String(goal), String(floor)]]
   })
-  return table(['what', 'met', 'measured', 'goal', 'floor'], rows)
+  return table(['metric', 'met', 'measured', 'goal', 'floor'], rows)
 }
 
 function goalsOf(found: readonly Found[], coldRate: number): readonly Goal[] {
@@ -48,7 +48,7 @@ function goalsOf(found: readonly Found[], coldRate: number): readonly Goal[] {
     ['rate, 256 in flight: txn2 / put', toPut('txn2', 256, rate), 0.4, 0.33],
     ['p50, 1 in flight: txn2 / put', toPut('txn2', 1, p50), 1.6, 2],
     ['puts/s: first 10 s / later', load && coldRate / spreadOf(load.map(rate)).median, 0.9, 0.8],
-    ['MiB of a node, at most', Math.max(...all.map((block) => block.peakMib)), 300, 400],
-    ['event loop, 256 puts: p99 below ms', load && p99Of(load.flatMap((b) => b.lateness)), 10, 15],
+    ['peak memory per node, MiB', Math.max(...all.map((block) => block.peakMib)), 300, 400],
+    ['event-loop lag p99, 256 puts, ms', load && p99Of(load.flatMap((b) => b.lateness)), 10, 15],
   ]
 }

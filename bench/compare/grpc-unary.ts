@@ -1,10 +1,10 @@
 /**
- * A client of one unary gRPC method that costs next to nothing, so that a benchmark on two cores
- * measures the server and not its client. Libraries make an object, some events and a stream for
- * every call; this writes the frames of HTTP/2 itself, all calls of a turn at once.
+ * A minimal client for one unary gRPC method, so that a benchmark on two cores measures the server
+ * and not the client. gRPC libraries allocate an object, events and a stream per call. This client
+ * writes HTTP/2 frames directly, and batches all calls of an event-loop turn into one write.
  *
- * It knows what it needs (RFC 9113, RFC 7541) and no more: one connection in plaintext, requests
- * whose headers are always the same, answers that either have a message or count as an error.
+ * It implements only the parts of RFC 9113 and RFC 7541 that it needs: one plaintext connection,
+ * and identical headers on every request. A response without a message counts as an error.
  */
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
@@ -44,7 +44,7 @@ export class GrpcUnary {
   private outbox: Buffer[] = []
   private rest: Buffer = Buffer.alloc(0)
   private nextStream = 1
-  /** Bytes of data that the server still takes. */
+  /** The remaining flow-control window of the connection, in bytes. */
   private window = WINDOW_FIRST
 
   private constructor(socket: Socket, address: string, path: string) {
@@ -61,7 +61,7 @@ export class GrpcUnary {
     this.write(PREFACE, frame(SETTINGS, 0, 0, settings), frame(WINDOW_UPDATE, 0, 0, window))
   }
 
-  /** @param path such as `/package.Service/Method` */
+  /** @param path the method's path, such as `/package.Service/Method` */
   static async connect(address: string, path: string): Promise<GrpcUnary> {
     const [host, port] = address.split(':')
     const socket = connect(Number(port), host)
@@ -69,7 +69,7 @@ export class GrpcUnary {
     return new GrpcUnary(socket, address, path)
   }
 
-  /** `answered` gets the message, or undefined if the call failed. */
+  /** Sends a request. `onResponse` receives the message, or undefined if the call failed. */
   call(request: Uint8Array, answered: Answered): void {
     const size = GRPC_HEADER + request.length
     if (size > this.window) {
@@ -82,7 +82,8 @@ export class GrpcUnary {
     this.calls.set(stream, { answered, message: undefined })
     const prefix = Buffer.alloc(GRPC_HEADER)
     prefix.writeUInt32BE(request.length, 1)
-    // The first request fills the server's table of headers; all others name its rows.
+    // The first request fills the server's HPACK dynamic table; later requests refer to it by
+    // index.
     const headers = stream === 1 ? this.firstHeaders : KNOWN_HEADERS
     this.write(
       frame(HEADERS, END_HEADERS, stream, headers),
@@ -155,9 +156,9 @@ function frame(
   return Buffer.concat([header, ...body])
 }
 
-/** `:method POST` and `:scheme http` are in the table that everybody has. */
+/** `:method POST` and `:scheme http`, from the HPACK static table. */
 const STATIC = [0x83, 0x86]
-/** The four headers that the first request adds to the table, the last one first. */
+/** Indexes of the four headers that the first request adds to the dynamic table, newest first. */
 const KNOWN_HEADERS = Buffer.from([...STATIC, 0x80 | 65, 0x80 | 64, 0x80 | 63, 0x80 | 62])
 
 function headersOf(address: string, path: string): Buffer {

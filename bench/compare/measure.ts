@@ -1,4 +1,7 @@
-/** Keeps one store busy for some seconds, and says how fast it was and what that cost. */
+/**
+ * Runs a workload against one system for a block of a few seconds, and measures throughput, latency
+ * and resource usage.
+ */
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Histogram } from 'hdr-histogram-js'
 import { newHistogram, recordMicros } from '../../src/cli/kvbench/histogram.ts'
@@ -11,43 +14,45 @@ export interface Measure {
   readonly inFlight: number
 }
 
-/** A part of a block. */
+/** The measurements of one interval of a block. */
 export interface Slice {
-  /** Operations a second. */
+  /** Operations per second. */
   readonly rate: number
-  /** Microseconds. */
+  /** The 99th percentile of latency, in microseconds. */
   readonly p99: number
 }
 
 export const SLICE_MS = 250
 
 export interface Block {
-  /** Operations a second. */
+  /** Operations per second. */
   readonly rate: number
-  /** Microseconds. */
+  /** Latencies, in microseconds. */
   readonly latencies: Histogram
-  /** One for each `SLICE_MS`. */
+  /** One slice per `SLICE_MS`. */
   readonly slices: readonly Slice[]
-  /** Processor time of an operation in microseconds: of all servers, and of the client. */
+  /** CPU time per operation in microseconds, of all servers together and of the client. */
   readonly serverMicros: number
   readonly clientMicros: number
-  /** For so long threads of the servers were ready to run and had no processor. */
+  /** Time that server threads spent runnable but waiting for a CPU, in microseconds. */
   readonly waitedMicros: number
-  /** The most that a server has had so far. */
+  /** The highest peak resident memory of any server so far, in MiB. */
   readonly peakMib: number
-  /** Of each server, also while nothing was counted. */
+  /** Event-loop lag of each server, including the unmeasured warm-up. */
   readonly lateness: readonly Lateness[]
-  /** From the first to the last, also those that were not measured. */
+  /** Total number of operations, including those that were not measured. */
   readonly operations: number
 }
 
 /**
- * RingKV gathers its engine's writes for two seconds. After that, those of the block before take
- * nothing from this one, and this one's own have begun.
+ * The unmeasured start of a block, in milliseconds. RingKV batches engine writes for two seconds;
+ * after that, the previous block's writes have finished and this block's have started.
  */
 const UNCOUNTED_MS = 2500
 
-/** @throws Error when an operation fails: a benchmark of refusals says nothing */
+/**
+ * @throws Error if an operation fails, because throughput that includes rejections is meaningless
+ */
 export async function runBlock(
   system: System,
   { workload, inFlight }: Measure,
@@ -104,7 +109,7 @@ export async function runBlock(
   }
 }
 
-/** What is recorded in `latencies` from now on: all of it, and slice by slice. */
+/** Collects what is recorded in `latencies` from now on, in total and per slice. */
 async function watch(
   latencies: Histogram,
   forMs: number,
@@ -129,7 +134,7 @@ interface Costs {
   readonly waited: number
 }
 
-/** Microseconds until now. */
+/** Cumulative CPU usage so far, in microseconds. */
 function costsOf({ pids }: System): Costs {
   const { user, system } = process.cpuUsage()
   const sumOf = (seconds: (pid: number) => number): number =>

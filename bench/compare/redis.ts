@@ -1,6 +1,6 @@
 /**
- * Redis that syncs its log after each round of commands, one server without replicas: what a single
- * disk can do, not what a cluster promises.
+ * Runs one Redis server without replicas, which syncs its append-only file after each batch of
+ * commands. It is a baseline for what one disk can do, and gives none of a cluster's guarantees.
  */
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
@@ -14,7 +14,7 @@ import { anyKey, anyValue, type Begin, type System } from './system.ts'
 
 const LINE_END = Buffer.from('\r\n')
 
-/** Commands in a pipeline, answered in their order. */
+/** A pipelined connection. Responses arrive in the order of the commands. */
 class Pipeline {
   private readonly socket: Socket
   private readonly waiting: ((error?: Error) => void)[] = []
@@ -59,7 +59,7 @@ class Pipeline {
   }
 }
 
-/** Undefined where Redis is not installed. */
+/** Starts the server. Returns undefined if Redis is not installed. */
 export async function startRedis(): Promise<System | undefined> {
   const about = spawnSync('redis-server', ['--version'], { encoding: 'utf8' })
   if (about.status !== 0) return undefined
@@ -73,7 +73,7 @@ export async function startRedis(): Promise<System | undefined> {
     ],
     { stdio: 'ignore' },
   )
-  const socket = await eventually('redis answers', async () => {
+  const socket = await eventually('Redis responds', async () => {
     const attempt = connect(port!, '127.0.0.1')
     return once(attempt, 'connect').then(
       () => attempt,

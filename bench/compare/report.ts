@@ -1,4 +1,4 @@
-/** What `bench:compare` found, as tables and pictures. */
+/** Formats the results of `bench:compare` as tables and charts. */
 import { cpus } from 'node:os'
 import type { Histogram } from 'hdr-histogram-js'
 import MarkdownIt from 'markdown-it'
@@ -6,7 +6,7 @@ import { newHistogram } from '../../src/cli/kvbench/histogram.ts'
 import { curveChart, type Curve } from '../chart.ts'
 import { SLICE_MS, type Block, type Measure, type Slice } from './measure.ts'
 
-/** All blocks of one workload, by the name of the store; those of one round have the same place. */
+/** All blocks of one workload, by system name. Blocks of the same round have the same index. */
 export interface Found {
   readonly measure: Measure
   readonly blocks: ReadonlyMap<string, readonly Block[]>
@@ -33,7 +33,7 @@ export function spreadOf(values: readonly number[]): Spread {
   return { least: sorted[0]!, median, most: sorted.at(-1)! }
 }
 
-/** How many times better RingKV was, round by round: in rate, and in latency. */
+/** RingKV's advantage in throughput or latency, as one ratio per round. */
 export function advantage(
   { blocks }: Found,
   other: string,
@@ -54,7 +54,7 @@ export function advantage(
   )
 }
 
-/** One row for each workload and store, in Markdown. */
+/** Returns a Markdown table with a row for each workload and system. */
 export function ratesTable(found: readonly Found[]): string {
   const rows = found.flatMap(({ measure, blocks }) =>
     [...blocks].map(([name, all]) => {
@@ -83,7 +83,10 @@ export function ratesTable(found: readonly Found[]): string {
   )
 }
 
-/** In Markdown, padded for a terminal. Two columns of words come first, then figures. */
+/**
+ * Returns a Markdown table, padded for a terminal. The first two columns are text, the rest
+ * numbers.
+ */
 export function table(titles: readonly string[], rows: readonly (readonly string[])[]): string {
   const widths = titles.map((title, at) =>
     Math.max(3, title.length, ...rows.map((row) => row[at]!.length)),
@@ -104,7 +107,7 @@ export function shownSpread(spread: Spread | undefined): string {
   return `${median.toFixed(2)} (${least.toFixed(2)}–${most.toFixed(2)})`
 }
 
-/** Latency by percentile, as HdrHistogram plots it. */
+/** Plots latency by percentile, in the style of HdrHistogram. */
 export function latencyFigure({ measure, blocks }: Found): string {
   const curves = [...blocks].map(([name, all]): Curve => {
     const latencies = sumOf(all)
@@ -119,26 +122,26 @@ export function latencyFigure({ measure, blocks }: Found): string {
   return curveChart(`${titleOf(measure)}: latency by percentile`, 'ms', curves)
 }
 
-/** The greatest latencies over time, one round behind the other, so that a bad moment shows. */
+/** Plots tail latency over time, with the rounds concatenated, to reveal spikes. */
 export function timeFigure({ measure, blocks }: Found): string {
   const curves = [...blocks].map(([name, all]) => overTime(name, all, ({ p99 }) => p99 / 1000))
   return curveChart(`${titleOf(measure)}: p99 over time`, 'ms', curves, 's')
 }
 
-/** How stores that have just started reach their speed. */
+/** Plots throughput after a cold start. */
 export function startFigure(cold: ReadonlyMap<string, Block>): string {
   const curves = [...cold].map(([name, block]) => overTime(name, [block], ({ rate }) => rate))
-  return curveChart('puts to a store that has just started', 'puts/s', curves, 's')
+  return curveChart('puts after a cold start', 'puts/s', curves, 's')
 }
 
-/** Leaves out slices in which nothing was answered: the axis is logarithmic. */
+/** Omits slices without a response, because the axis is logarithmic. */
 function overTime(name: string, blocks: readonly Block[], figure: (of: Slice) => number): Curve {
   const slices = blocks.flatMap((block) => block.slices)
   const points = slices.map((slice, at) => [((at + 1) * SLICE_MS) / 1000, figure(slice)] as const)
   return { name, points: points.filter(([, y]) => y > 0) }
 }
 
-/** A page that stands alone, so links to other documents become their words. */
+/** Renders a standalone HTML page. Links to other documents are replaced by their text. */
 export function htmlPage(markdown: string, figures: readonly string[]): string {
   const renderer = new MarkdownIt()
   renderer.renderer.rules['link_open'] = renderer.renderer.rules['link_close'] = () => ''

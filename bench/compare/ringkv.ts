@@ -1,4 +1,6 @@
-/** RingKV with three nodes and three replicas, through its client, as kvbench uses it. */
+/**
+ * Runs RingKV with three nodes and three replicas, and drives it through the SDK as kvbench does.
+ */
 import { resolve } from 'node:path'
 import { SeededRandom } from '../../src/base/random.ts'
 import { VERSION } from '../../src/base/version.ts'
@@ -12,11 +14,11 @@ import { latenessAt } from '../lateness.ts'
 import { KEYS, VALUE_BYTES, type Begin, type System, type Workload } from './system.ts'
 
 export interface RingKvSystem extends System {
-  /** How many entries all logs have got so far. */
+  /** Returns the total number of entries in all Raft logs so far. */
   readonly entries: () => Promise<number>
 }
 
-/** As many as a cluster of three nodes has unless somebody says so. */
+/** The default number of shards for three nodes. */
 const SHARDS = defaultInitialShards(3)
 const TIMEOUT_MS = 10_000
 
@@ -26,7 +28,9 @@ const PLAN: BenchPlan = {
   ...{ connections: 1, timeoutMs: TIMEOUT_MS, seed: 1 },
 }
 
-/** The nodes of another checkout, in which `npm run build` has run. The client is this one's. */
+/**
+ * Starts the nodes of another checkout, which must be built. The client comes from this checkout.
+ */
 export async function startOtherBuild(checkout: string): Promise<System> {
   const system = await startRingKv({ program: resolve(checkout, 'dist', 'cli', 'kvd.js') })
   return { ...system, name: 'other build', version: `in ${checkout}` }

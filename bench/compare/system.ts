@@ -1,22 +1,22 @@
-/** What `bench:compare` needs of each store that it measures. */
+/** The interface that `bench:compare` requires of each system under test. */
 import { SeededRandom } from '../../src/base/random.ts'
 import type { Lateness } from '../lateness.ts'
 
-/** The workloads of kvbench that stores are compared by. */
+/** The kvbench workloads used for the comparison. */
 export type Workload = 'put' | 'get' | 'txn' | 'txn2'
 
-/** Begins one operation; `done` is called when it has ended. */
+/** Starts one operation, and calls `done` when it completes. */
 export type Begin = (done: (error?: Error) => void) => void
 
 export interface System {
   readonly name: string
-  /** As it names itself. */
+  /** The version that the system reports. */
   readonly version: string
-  /** Its processes, for what they cost. */
+  /** The ids of the server processes, for measuring their resource usage. */
   readonly pids: readonly number[]
-  /** Undefined = it has no such thing. Keys and values are the same for all. */
+  /** Returns undefined for an unsupported workload. All systems use the same keys and values. */
   readonly begin: (workload: Workload) => Begin | undefined
-  /** Of each process, where the store has event loops. */
+  /** Event-loop lag of each process, if the system has event loops. */
   readonly lateness?: () => Promise<readonly Lateness[]>
   readonly stop: () => Promise<void>
 }

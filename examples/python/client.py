@@ -29,7 +29,7 @@ def error_of(failure):
 
 
 def call(method, request, attempts=10):
-    """Tries one node after the other. A write needs a header: then it happens at most once."""
+    """Retries across the nodes. A write's header makes it take effect at most once."""
     for attempt in range(1, attempts + 1):
         try:
             return getattr(nodes[attempt % len(nodes)], method)(request, timeout=TIMEOUT_S)
@@ -71,7 +71,7 @@ transfer = [
 response = call("Transact", kv.TransactRequest(header=header(), compare=[enough], then=transfer))
 print("transfer:", response.succeeded, [result.written.value.int for result in response.results])
 
-# A write with the context of a read conflicts with a write that came in between.
+# A write with the context of a read conflicts with any write since that read.
 context = get(b"greeting").context
 put(b"greeting", kv.Value(string="hi"))
 try:
@@ -80,7 +80,7 @@ except grpc.RpcError as failure:
     conflict = error_of(failure).conflicts[0]
     print("conflict:", conflict.theirs.value.string, "against", conflict.mine.value.string)
 
-# The same request again, as after a lost response: the id makes it count once.
+# Resend a request, as after a lost response. The operation id deduplicates it.
 deposit = kv.IncrementRequest(header=header(), key=b"account:b", by=5)
 call("Increment", deposit)
 call("Increment", deposit)
