@@ -1,6 +1,10 @@
 #!/bin/sh
-# Gives nodes their certificate: all three files at once, or none. A running node takes them without a restart.
-# PORTS, USER_NAME. CA, CERTIFICATE and KEY: the texts of the files.
+# Installs the TLS files of nodes. All three files are replaced atomically, by switching a symbolic
+# link. A running node reloads them without a restart.
+#
+#   PORTS                 the gRPC ports of the nodes
+#   USER_NAME             the system user that runs the nodes
+#   CA, CERTIFICATE, KEY  the contents of the files
 set -eu
 : "${PORTS:?}" "${USER_NAME:?}" "${CA:?}" "${CERTIFICATE:?}" "${KEY:?}"
 
@@ -16,7 +20,7 @@ for port in $PORTS; do
   sync "$part"/* "$part"
   ln -s "$part" "$part.link"
   mv -T "$part.link" "$port.tls"
-  # The files before these, and what an interruption has left.
+  # Remove the previous files, and leftovers of interrupted runs.
   for other in ".$port.tls."*; do
     if [ "$other" != "$part" ]; then rm -rf "$other"; fi
   done

@@ -1,6 +1,11 @@
 #!/bin/sh
-# Measures what a host is like, and changes nothing. Prints a line for each fact: its name, what it is about, values.
-# NODES: PORT:HTTP of each. DATA: their directories. PEERS: HOST:PORT of nodes on other hosts. WRITES: how many to time.
+# Collects facts about a host for "ringkv-deploy check", without changing it. Prints one line per
+# fact: its name, its subject ("-" for the host), and its values.
+#
+#   NODES   PORT:HTTP_PORT of each node
+#   DATA    the data directories of the nodes
+#   PEERS   HOST:PORT of the nodes on other hosts
+#   WRITES  the number of synchronous writes to time
 set -u
 : "${NODES:?}" "${DATA:?}" "${PEERS=}" "${WRITES:?}"
 export LC_ALL=C
@@ -32,7 +37,7 @@ for folder in /lib /lib64 /usr/lib /usr/lib64 /usr/lib/x86_64-linux-gnu; do
 done
 echo "libatomic - $atomic"
 
-# 0A is LISTEN; the port stands behind the last colon of the local address.
+# State 0A is LISTEN. The port follows the last colon of the local address.
 listening() {
   cat /proc/net/tcp /proc/net/tcp6 2>/dev/null |
     awk -v port="$(printf '%04X' "$1")" '$4 == "0A" && $2 ~ ":" port "$" { found = 1 } END { exit !found }'
@@ -49,11 +54,11 @@ for node in $NODES; do
   done
 done
 
-# A refused connection has come through as well: nothing listens there yet.
+# A refused connection also proves that the host is reachable: its node is not running yet.
 reach() {
-  # shellcheck disable=SC2016 # for bash to expand
-  answer=$(timeout 3 bash --norc -c 'exec 3<>"/dev/tcp/$1/$2"' reach "${1%:*}" "${1##*:}" 2>&1)
-  case $?:$answer in
+  # shellcheck disable=SC2016 # expanded by the inner bash
+  output=$(timeout 3 bash --norc -c 'exec 3<>"/dev/tcp/$1/$2"' reach "${1%:*}" "${1##*:}" 2>&1)
+  case $?:$output in
     0:* | *'Connection refused'*) echo "reach $1 yes" ;;
     *) echo "reach $1 no" ;;
   esac
@@ -65,7 +70,7 @@ else
   for peer in $PEERS; do echo "reach $peer unknown"; done
 fi
 
-# Seconds of small durable writes, one a line.
+# Prints the duration of each small synchronous write in seconds, one per line.
 time_writes() {
   count=0
   while [ "$count" -lt "$WRITES" ]; do
@@ -83,13 +88,13 @@ for data in $DATA; do
   else
     echo "data $data empty"
   fi
-  # Of the directory itself, or the nearest one above it that is there.
-  place=$data
-  while [ ! -d "$place" ]; do place=$(dirname "$place"); done
-  df -Pk "$place" | awk -v data="$data" 'NR == 2 { print "space", data, $4, $1, $6 }'
-  mount=$(df -Pk "$place" | awk 'NR == 2 { print $6 }')
+  # Measure the directory itself, or its nearest existing ancestor.
+  existing=$data
+  while [ ! -d "$existing" ]; do existing=$(dirname "$existing"); done
+  df -Pk "$existing" | awk -v data="$data" 'NR == 2 { print "space", data, $4, $1, $6 }'
+  mount=$(df -Pk "$existing" | awk 'NR == 2 { print $6 }')
   awk -v data="$data" -v mount="$mount" '$2 == mount { type = $3; options = $4 } END { print "mount", data, type, options }' /proc/mounts
-  if probe=$(mktemp "$place/.ringkv-check.XXXXXX" 2>/dev/null); then
+  if probe=$(mktemp "$existing/.ringkv-check.XXXXXX" 2>/dev/null); then
     time_writes "$probe" | sort -g | awk -v data="$data" '
       { seconds[NR] = $1 }
       END { if (NR) print "sync", data, seconds[int((NR + 1) / 2)] * 1e6, seconds[int(NR * 0.99 + 0.5)] * 1e6 }'

@@ -1,14 +1,19 @@
 #!/bin/sh
-# Keeps administrators apart: one at a time holds the lock of this host, and has to renew it. It also ends with a restart.
-# ACTION: take (also renews), seize (whoever has it) or release. TOKEN: who asks. HOLDER: a line that tells others
-# about them. LIFE: seconds. Prints "held", or "busy" and the line of the holder.
+# The host's deployment lock, which stops administrators from making concurrent changes. The lock is
+# a lease: it expires unless it is renewed, and a reboot releases it. Prints "held", or "busy"
+# followed by the description of the current holder.
+#
+#   ACTION  take (acquire or renew), seize (acquire even if held) or release
+#   TOKEN   a unique id of the caller
+#   HOLDER  a one-line description of the caller, shown to other administrators
+#   LIFE    the duration of the lease, in seconds
 set -eu
 : "${ACTION:?}" "${TOKEN:?}" "${HOLDER:?}" "${LIFE:?}"
 
 lock=/run/ringkv-deploy
 exec 9>"$lock.guard"
 flock 9
-# Seconds since the start of the machine: nobody sets this clock.
+# Use the uptime, which is monotonic, rather than the wall clock.
 now=$(cut -d. -f1 /proc/uptime)
 if [ -s "$lock" ] && [ "$ACTION" != seize ]; then
   {

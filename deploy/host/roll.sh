@@ -1,7 +1,10 @@
 #!/bin/sh
-# Restarts a node, with another version if one is given. One call does it all, and nothing stops it half way: the node
-# also starts again when the administrator's machine is gone meanwhile.
-# PORT. VERSION: empty = the current one. USER_NAME: the system user of the nodes.
+# Restarts a node, optionally with another version. The whole restart is one script that ignores
+# hangups, so the node starts again even if the SSH connection is lost.
+#
+#   PORT       the node's gRPC port
+#   VERSION    the version to switch to; empty keeps the current one
+#   USER_NAME  the system user that runs the nodes
 set -u
 : "${PORT:?}" "${VERSION=}" "${USER_NAME:?}"
 trap '' HUP PIPE
@@ -12,13 +15,13 @@ if [ -n "$VERSION" ]; then
   export VERSION USER_NAME
   sh "/opt/ringkv/$VERSION/deploy/host/use.sh" || status=1
 fi
-# Who has been stopped by hand comes back for good.
+# Re-enable a node that an administrator had stopped, so that it also starts at boot.
 systemctl enable --quiet "ringkv@$PORT"
 systemctl start --no-block "ringkv@$PORT" || status=1
-# It reads its configuration now; see configure.sh.
+# The node has reread its configuration: clear the marker that configure.sh set.
 rm -f "/etc/ringkv/$PORT.changed"
 
-# Two versions stay, so that there is a way back, and those that other nodes here still run.
+# Delete old versions. Keep the current one, the previous one for rollback, and any still in use.
 cd /opt/ringkv || exit
 for version in *; do
   case $version in "$(readlink current)" | "$(readlink previous)") continue ;; esac

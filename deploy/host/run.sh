@@ -1,5 +1,5 @@
 #!/bin/sh
-# Runs a program of this installation, such as kvd or kvctl, with the Node.js that came with it, else the system's.
+# Runs a program of this installation, such as kvd, with the bundled Node.js or else the system's.
 set -eu
 root=$(cd "$(dirname "$0")/../.." && pwd -P)
 program=$1

@@ -1,6 +1,8 @@
 #!/bin/sh
-# Starts, stops or restarts nodes. Where that fails it shows what they wrote.
-# ACTION: start, stop or restart. PORTS.
+# Starts, stops or restarts nodes. On failure, prints the node's last log lines.
+#
+#   ACTION  start, stop or restart
+#   PORTS   the gRPC ports of the nodes
 set -u
 : "${ACTION:?}" "${PORTS:?}"
 
@@ -11,23 +13,23 @@ explain() {
 
 for port in $PORTS; do
   unit=ringkv@$port
-  # At the next start of the machine a node comes back, unless it was stopped by hand.
+  # A node starts at boot unless an administrator has stopped it.
   if [ "$ACTION" = stop ]; then
     systemctl disable --quiet "$unit"
     systemctl stop "$unit" || explain "$unit"
   else
     systemctl enable --quiet "$unit"
-    # It is ready only when others are: nobody waits for that here.
+    # Do not wait for readiness, which depends on the other nodes.
     systemctl "$ACTION" --no-block "$unit" || explain "$unit"
-    # It reads its configuration now; see configure.sh.
+    # The node has reread its configuration: clear the marker that configure.sh set.
     rm -f "/etc/ringkv/$port.changed"
   fi
 done
 [ "$ACTION" != stop ] || exit 0
 
-# A node that cannot start at all mostly ends at once.
-looks=0
-while [ "$looks" -lt 15 ]; do
+# A node that cannot start usually exits immediately, so poll for about three seconds.
+polls=0
+while [ "$polls" -lt 15 ]; do
   waiting=
   for port in $PORTS; do
     case $(systemctl is-active "ringkv@$port") in
@@ -38,5 +40,5 @@ while [ "$looks" -lt 15 ]; do
   done
   [ -n "$waiting" ] || break
   sleep 0.2
-  looks=$((looks + 1))
+  polls=$((polls + 1))
 done

@@ -158,7 +158,7 @@ describe('the host scripts', () => {
     chmodSync(file, 0o755)
   }
 
-  function run(name: 'erase' | 'mend', variables: Readonly<Record<string, string>>): string {
+  function run(name: 'erase' | 'repair', variables: Readonly<Record<string, string>>): string {
     const environment = { PATH: `${folder}:${process.env['PATH'] ?? ''}` }
     const input = hostScript({ name, variables })
     return execFileSync('sh', ['-s'], { input, env: environment, encoding: 'utf8', stdio: 'pipe' })
@@ -169,7 +169,7 @@ describe('the host scripts', () => {
       'apt-get',
       `[ "$1" = update ] || [ -e "${folder}/knows" ] || { : >"${folder}/knows"; exit 1; }`,
     )
-    run('mend', { WANTED: 'libatomic' })
+    run('repair', { WANTED: 'libatomic' })
     assert.deepEqual(readFileSync(join(folder, 'calls'), 'utf8').trim().split('\n'), [
       'apt-get install -qy libatomic1',
       'apt-get update -q',
@@ -182,9 +182,9 @@ describe('the host scripts', () => {
     const identity = join(folder, 'node.json')
     writeFileSync(identity, '{"clusterId": "other", "nodeId": 1}')
     const variables = { NODES: `1:${folder}`, CLUSTER: 'test' }
-    assert.throws(() => run('erase', variables), /belongs to the cluster other/)
+    assert.throws(() => run('erase', variables), /belongs to cluster other/)
     stand('systemctl')
-    assert.throws(() => run('erase', { ...variables, CLUSTER: 'other' }), /runs still/)
+    assert.throws(() => run('erase', { ...variables, CLUSTER: 'other' }), /is still running/)
     assert.match(readFileSync(identity, 'utf8'), /other/)
   })
 })

@@ -45,7 +45,7 @@ export function isRunning({ unitState }: NodeState): boolean {
 
 export function lookScript({ nodes }: Host): Script {
   const all = nodes.map(({ port, data }) => `${port}:${data}`).join(' ')
-  return { name: 'look', variables: { NODES: all } }
+  return { name: 'inspect', variables: { NODES: all } }
 }
 
 export function readHostState(text: string, { nodes }: Host): HostState {

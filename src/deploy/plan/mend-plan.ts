@@ -19,7 +19,7 @@ export function planMending(hosts: readonly Host[], findings: readonly Finding[]
     if (wanted.length === 0) return []
     const variables = { WANTED: wanted.map(({ check }) => MENDABLE[check]!).join(' ') }
     const title = `fix ${wanted.map(({ check }) => check).join(', ')}`
-    return [{ host, title, script: { name: 'mend', variables } as const }]
+    return [{ host, title, script: { name: 'repair', variables } as const }]
   })
   return steps.length === 0 ? [] : [steps]
 }

@@ -1,14 +1,15 @@
 #!/bin/sh
-# Mends what check.sh has found, for good: also after a restart of the machine.
-# WANTED: some of libatomic, clock, files, hugepages.
+# Fixes problems that check.sh has found. The fixes persist across reboots.
+#
+#   WANTED  the fixes to apply: any of libatomic, clock, files and hugepages
 set -eu
 : "${WANTED:?}"
 
-# Its name for apt and zypper, and for others.
+# Installs a package, named $1 for apt and zypper, and $2 for dnf and yum.
 install() {
   if command -v apt-get >/dev/null 2>&1; then
     export DEBIAN_FRONTEND=noninteractive
-    # A machine that was never updated knows of no packages.
+    # A fresh machine may have no package index yet.
     apt-get install -qy "$1" >/dev/null || { apt-get update -q >/dev/null && apt-get install -qy "$1" >/dev/null; }
   elif command -v dnf >/dev/null 2>&1; then
     dnf install -qy "$2"
@@ -17,7 +18,7 @@ install() {
   elif command -v zypper >/dev/null 2>&1; then
     zypper --quiet --non-interactive install "$1"
   else
-    echo "install $1 by hand: there is none of apt-get, dnf, yum, zypper" >&2
+    echo "install $1 manually: none of apt-get, dnf, yum or zypper was found" >&2
     exit 1
   fi
 }

@@ -1,6 +1,8 @@
 #!/bin/sh
-# Says what is installed on a host, and changes nothing. Files come as base64, "-" where there is none.
-# NODES: PORT:DATA of each node.
+# Reports what is installed and running on a host, without changing it. File contents are printed in
+# base64, or as "-" if the file is missing or empty.
+#
+#   NODES  PORT:DATA_DIRECTORY of each node
 set -u
 : "${NODES:?}"
 
@@ -13,7 +15,7 @@ for manifest in /opt/ringkv/*/dist/cli/kvd.js; do
   if [ ! -L "/opt/ringkv/$version" ]; then echo "version $version"; fi
 done
 if [ -L /opt/ringkv/current ]; then echo "current $(readlink /opt/ringkv/current)"; fi
-# The version that a node runs, which is not the current one until it has been restarted.
+# Prints the version that a node is running, which differs from "current" until the node restarts.
 running() {
   pid=$(systemctl show --property MainPID --value "ringkv@$1" 2>/dev/null)
   tr '\0' '\n' 2>/dev/null <"/proc/${pid:-0}/cmdline" | sed -n 's|^/opt/ringkv/\([^/]*\)/dist/cli/kvd.js$|\1|p'
@@ -25,7 +27,7 @@ for node in $NODES; do
   echo "config $port $(file "/etc/ringkv/$port.yaml")"
   echo "unit $port $(file "/etc/systemd/system/ringkv@$port.service.d/node.conf")"
   echo "identity $port $(file "${node#*:}/node.json")"
-  # Without its key a certificate is none.
+  # A certificate without its private key counts as missing.
   if [ -s "/etc/ringkv/$port.tls/node.key" ]; then
     echo "ca $port $(file "/etc/ringkv/$port.tls/ca.crt")"
     echo "certificate $port $(file "/etc/ringkv/$port.tls/node.crt")"
