@@ -1,11 +1,11 @@
 /**
- * Child processes with a bound on their time. Each leads a process group of its own, so that none
- * leaves another behind.
+ * Runs child processes with a time limit. Each leads its own process group, so that killing it also
+ * kills its descendants.
  */
 import { spawn, type ChildProcess } from 'node:child_process'
 
 export interface Ended {
-  /** Exit code; `stopped`: it had said enough; `hangs`: its time was up. */
+  /** The exit code, `stopped` if `enough` became true, or `hangs` if the time limit was reached. */
   readonly how: number | 'stopped' | 'hangs'
   /** Standard output and error together. */
   readonly output: string
@@ -13,7 +13,7 @@ export interface Ended {
 
 const running = new Set<ChildProcess>()
 
-/** Runs node with `args`, until it ends, `enough` is true of its output, or its time is up. */
+/** Runs Node.js with `args` until it exits, `enough` is true of its output, or time runs out. */
 export function runNode(
   directory: string,
   args: readonly string[],
@@ -58,6 +58,6 @@ function kill({ pid }: ChildProcess): void {
   try {
     process.kill(-pid, 'SIGKILL')
   } catch {
-    // It has ended by itself.
+    // It has already exited.
   }
 }

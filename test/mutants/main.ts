@@ -1,9 +1,10 @@
 /**
- * `npm run sim:mutants`: tries every mutant, a line each. Exit code 1 when one is not caught.
+ * `npm run sim:mutants`: runs every mutant and prints one line for each. Exits with code 1 if any
+ * is not caught.
  *
- *   --only a,b   these mutants
- *   --list       say which there are, and try none
- *   --write      put the results into docs/MUTANTS.md
+ *   --only a,b   run only these mutants
+ *   --list       list the mutants without running them
+ *   --write      write the results to docs/internals/mutants.md
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -15,7 +16,7 @@ import { Trials, type Verdict } from './trial.ts'
 import { Workspace } from './workspace.ts'
 
 const PROJECT = join(import.meta.dirname, '..', '..')
-const DOCUMENT = join(PROJECT, 'docs', 'MUTANTS.md')
+const DOCUMENT = join(PROJECT, 'docs', 'internals', 'mutants.md')
 const INTERRUPTED = 130
 
 const { values } = parseArgs({

@@ -1,33 +1,33 @@
 /**
- * A mutant is the code with one safety rule switched off: a textual patch of one source file.
- * Production code knows nothing of it. That a test or the simulator fails with the patch, and
- * passes without it, proves that the rule is guarded.
+ * Mutation testing. A mutant is a textual patch of one source file that disables one safety rule;
+ * production code has no hooks for it. If a test or the simulator fails with the patch and passes
+ * without it, the rule is covered.
  */
 
-/** What `test/sim/main.ts` is told. Seeds are tried in order until one fails. */
+/** Options for `test/sim/main.ts`. Seeds are tried in order until one fails. */
 export interface SimOptions {
-  /** At most so many seeds; default 20. */
+  /** The maximum number of seeds; default 20. */
   readonly seeds?: number
-  /** The first of them; default 1. */
+  /** The first seed; default 1. */
   readonly from?: number
   /** Simulated seconds under faults for each seed; default 10. */
   readonly seconds?: number
   readonly nodes?: number
   readonly shards?: number
-  /** Kinds of faults; default: as each seed draws them. */
+  /** The kinds of faults to inject; by default, each seed chooses its own. */
   readonly faults?: readonly string[]
   readonly workloads?: readonly string[]
 }
 
-/** At least one of them; what is named has to catch the mutant, each by itself. */
+/** At least one must be set. If both are, each must catch the mutant independently. */
 interface Catchers {
   readonly sim?: SimOptions
-  /** Files of unit tests, relative to the project. */
+  /** Unit test files, relative to the project root. */
   readonly tests?: readonly string[]
 }
 
 export interface Mutant {
-  /** Unique, in kebab-case: what the mutant does wrong. */
+  /** A unique kebab-case name that describes the injected bug. */
   readonly name: string
   /** The rule that it breaks. */
   readonly rule: string
@@ -38,16 +38,13 @@ export interface Mutant {
   readonly caughtBy: Catchers
 }
 
-/** Mutants of one subject, in the order in which they are run and documented. */
+/** The mutants of one subject, in the order in which they are run and documented. */
 export interface MutantGroup {
   readonly title: string
   readonly mutants: readonly Mutant[]
 }
 
-/**
- * The file's text with the mutant in it; undefined if the mutant is stale: its text does not occur
- * exactly once.
- */
+/** Applies the patch to `source`. Returns undefined unless `find` occurs exactly once. */
 export function mutated({ find, put }: Mutant, source: string): string | undefined {
   const at = source.indexOf(find)
   if (at < 0 || source.includes(find, at + 1)) return undefined

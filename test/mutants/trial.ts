@@ -1,7 +1,7 @@
 /**
- * Tries a mutant: runs what should catch it, and says what happened. Something counts as caught
- * only if the same thing passes without the mutant, and only if the mutant runs at all: one that
- * does not parse, or that names what is not there, proves nothing.
+ * Runs the checks that should catch a mutant, and returns a verdict. A mutant counts as caught only
+ * if the same check passes without it, and only if the mutated code runs: a syntax error or an
+ * undefined name proves nothing.
  */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -11,15 +11,13 @@ import type { Mutant, SimOptions } from './mutant.ts'
 import type { Workspace } from './workspace.ts'
 
 export type Verdict =
-  /** `how`: which seed or test, in words. */
+  /** `how` describes the seed or test. */
   | { readonly kind: 'caught'; readonly how: string }
   | { readonly kind: 'survived'; readonly how: string }
-  /**
-   * Nothing was proven: the mutant is stale or broken, or what should catch it fails without it.
-   */
+  /** Inconclusive: the mutant is stale or broken, or its check also fails without it. */
   | { readonly kind: 'error'; readonly how: string }
 
-/** After this no further seed is begun. */
+/** The simulator starts no further seed after this many minutes. */
 const SIM_MINUTES = 8
 const SIM_HANGS_AFTER_MS = (SIM_MINUTES + 4) * 60_000
 const TESTS_HANG_AFTER_MS = 5 * 60_000
@@ -27,13 +25,13 @@ const TEST_TIMEOUT_MS = 20_000
 const DEFAULT_SEEDS = 20
 const DEFAULT_SECONDS = 10
 
-/** Errors of a program that is not one. */
+/** Matches errors that show that the mutated code is not a valid program. */
 const BROKEN =
   /^.*(?:SyntaxError|TransformError|ERR_MODULE_NOT_FOUND|does not provide an export|ReferenceError: \S+ is not defined).*$/m
 
 export class Trials {
   private readonly workspace: Workspace
-  /** What has been run without mutants, and whether it passed. */
+  /** Whether each check passes without a mutant, cached by name. */
   private readonly baselines = new Map<string, Promise<boolean>>()
 
   constructor(workspace: Workspace) {
@@ -138,7 +136,7 @@ export class Trials {
         ...['--seconds', String(seconds), '--real-minutes', String(SIM_MINUTES)],
       ],
       SIM_HANGS_AFTER_MS,
-      // The violation follows the seed, the command to replay it ends the report.
+      // The report starts with the failed seed and ends with the replay command.
       (output) => /^seed \d+ FAILED[^]*^replay:/m.test(output),
     )
   }
@@ -176,7 +174,7 @@ interface Failure {
   readonly message: string
 }
 
-const STALE: Verdict = { kind: 'error', how: 'stale: its text is not in the file exactly once' }
+const STALE: Verdict = { kind: 'error', how: 'stale: its text does not occur exactly once' }
 
 function firstFailure(report: string, directory: string): Failure | undefined {
   let text: string

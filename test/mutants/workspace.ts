@@ -1,6 +1,6 @@
 /**
- * A copy of the project in a temporary directory, where mutants are put into files and taken out
- * again. The project's own files are never touched, so that it may be worked on meanwhile.
+ * A temporary copy of the project in which mutants are applied and reverted. The project's own
+ * files are never modified, so they can be edited during a run.
  */
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -24,7 +24,7 @@ export class Workspace {
     symlinkSync(join(project, 'node_modules'), join(this.directory, 'node_modules'))
   }
 
-  /** Puts the mutant in. False if it is stale. */
+  /** Applies the mutant. Returns false if it is stale. */
   put(mutant: Mutant): boolean {
     const path = join(this.directory, mutant.where)
     const source = readFileSync(path, 'utf8')
@@ -35,7 +35,7 @@ export class Workspace {
     return true
   }
 
-  /** Takes it out again. */
+  /** Reverts the applied mutant. */
   restore(): void {
     if (this.pristine === undefined) return
     writeFileSync(this.pristine.path, this.pristine.source)

@@ -1,4 +1,4 @@
-/** Who may do what in a secure cluster (docs/SECURITY.md). */
+/** Authentication and role-based access control in a secure cluster. */
 import type { MutantGroup } from '../mutant.ts'
 
 const RIGHTS = 'test/server/access/rights.test.ts'
@@ -9,19 +9,19 @@ const IDS = 'test/cluster/bound-ids.test.ts'
 const LOGINS = 'test/server/access/login-limiter.test.ts'
 
 export const ACCESS_GROUP: MutantGroup = {
-  title: 'Users and rights',
+  title: 'Authentication and RBAC',
   mutants: [
     {
-      name: 'narrow-right-for-a-wide-range',
-      rule: 'a range is refused unless a right covers all of its keys',
+      name: 'narrow-permission-covers-wide-range',
+      rule: 'a range request is denied unless a permission covers all of its keys',
       where: 'src/placement/rights.ts',
       find: 'if (startsWith(start, prefix.start) && isWithin(end, prefix.end)) return true',
       put: 'if (startsWith(start, prefix.start)) return true',
       caughtBy: { tests: [RIGHTS] },
     },
     {
-      name: 'sessions-outlive-rights',
-      rule: 'what a user has open ends when its rights change',
+      name: 'sessions-outlive-permissions',
+      rule: "a user's open sessions are closed when the user's permissions change",
       where: 'src/server/access/access-control.ts',
       find: 'if (changed.size > 0) this.options.changed(changed)',
       put: 'if (changed.size > this.byUser.size) this.options.changed(changed)',
@@ -29,7 +29,7 @@ export const ACCESS_GROUP: MutantGroup = {
     },
     {
       name: 'tokens-outlive-passwords',
-      rule: 'a token is void when its user has got another password',
+      rule: "an access token becomes invalid when its user's password changes",
       where: 'src/server/access/access-control.ts',
       find: 'return since === rights.user.since && tokenKeys.some(({ id }) => id === key)',
       put: 'return since <= rights.user.since && tokenKeys.some(({ id }) => id === key)',
@@ -37,7 +37,7 @@ export const ACCESS_GROUP: MutantGroup = {
     },
     {
       name: 'tokens-outlive-stolen-keys',
-      rule: 'tokens are void when the certificate of a node is revoked',
+      rule: 'access tokens become invalid when a node certificate is revoked',
       where: 'src/server/access/access-control.ts',
       find: 'return since === rights.user.since && tokenKeys.some(({ id }) => id === key)',
       put: 'return since === rights.user.since && (key === undefined || tokenKeys.length < 3)',
@@ -45,39 +45,39 @@ export const ACCESS_GROUP: MutantGroup = {
     },
     {
       name: 'join-tokens-used-twice',
-      rule: 'a join token is good for one data directory',
+      rule: 'a join token is valid for only one data directory',
       where: 'src/placement/invitations.ts',
       find: 'return takenBy === undefined || takenBy === directory',
       put: 'return takenBy === undefined || directory.length === takenBy.length',
       caughtBy: { tests: [INVITATIONS] },
     },
     {
-      name: 'administrators-come-back',
-      rule: 'who was shut out changes no users, whatever node it asks',
+      name: 'revoked-administrator-changes-users',
+      rule: 'an administrator who has lost access cannot change users, even through a stale node',
       where: 'src/placement/apply-access.ts',
       find: 'if (by !== undefined && !isOwnPassword(change, by) && !maySecure(rules, by)) {',
       put: 'if (by !== undefined && rules.users.length === 0) {',
       caughtBy: { tests: [RULES] },
     },
     {
-      name: 'passwords-from-before',
-      rule: 'an old password that holds no longer changes nothing, whatever node is asked',
+      name: 'old-password-accepted',
+      rule: 'a replaced password cannot authorize a password change, even through a stale node',
       where: 'src/placement/apply-access.ts',
       find: 'if (was !== undefined && !isDone && !isSame(before, was)) {',
       put: 'if (was !== undefined && before === undefined) {',
       caughtBy: { tests: [CLUSTER] },
     },
     {
-      name: 'tokens-before-their-key',
-      rule: 'a token is signed by a key that all nodes know',
+      name: 'token-signed-by-unpropagated-key',
+      rule: 'access tokens are signed only with a key that all nodes know',
       where: 'src/server/access/access-control.ts',
       find: 'const knownMs = this.options.nowMs() - KEY_NEWS_MS',
       put: 'const knownMs = this.options.nowMs() + KEY_NEWS_MS',
       caughtBy: { tests: [CLUSTER] },
     },
     {
-      name: 'nobody-with-all-rights',
-      rule: 'somebody keeps all rights, whatever is asked',
+      name: 'last-root-user-removed',
+      rule: 'at least one user always has the root role',
       where: 'src/placement/apply-access.ts',
       find: 'if (!next.users.some(({ roles }) => roles.includes(ROOT))) {',
       put: 'if (next.users.length === 0) {',
@@ -93,7 +93,7 @@ export const ACCESS_GROUP: MutantGroup = {
     },
     {
       name: 'resolve-ignores-the-user',
-      rule: 'Resolve looks an operation id up under the calling user',
+      rule: 'Resolve looks up an operation id under the calling user',
       where: 'src/server/gateway/transactions.ts',
       find: 'context.storedId(from, decodeOperationId(body.id, from.client))',
       put: 'decodeOperationId(body.id, from.client)',
@@ -101,7 +101,7 @@ export const ACCESS_GROUP: MutantGroup = {
     },
     {
       name: 'minted-ids-unbound',
-      rule: 'ids that a gateway mints are bound to the user as well',
+      rule: 'ids that a gateway generates are also bound to the user',
       where: 'src/server/gateway/context.ts',
       find: 'const id = this.storedId(from, minted)',
       put: 'const id = minted',
@@ -132,8 +132,8 @@ export const ACCESS_GROUP: MutantGroup = {
       caughtBy: { tests: [IDS] },
     },
     {
-      name: 'founded-before-the-version',
-      rule: 'a new cluster has its version before its first shards',
+      name: 'shards-created-before-version',
+      rule: 'a new cluster sets its cluster version before it creates its first shards',
       where: 'src/server/control/version-care.ts',
       find: 'if (reachable > view.clusterVersion.number && !this.isAsking) return false',
       put: 'if (reachable < 0) return false',

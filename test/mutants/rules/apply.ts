@@ -1,17 +1,15 @@
-/**
- * What happens at apply: identity, outcomes, locks, stamps (design docs/design/05-transactions.md).
- */
+/** Rules that the shard state machine enforces at apply: deduplication, locks and timestamps. */
 import type { MutantGroup } from '../mutant.ts'
 
 const PARTICIPANT = 'test/txn/participant-rules.test.ts'
 const OUTCOMES = 'test/shard/state/outcomes.test.ts'
 
 export const IDENTITY: MutantGroup = {
-  title: 'One identity for every write',
+  title: 'Deduplication of writes',
   mutants: [
     {
       name: 'no-outcome-table',
-      rule: 'the outcome of a write is recorded, a copy of it takes no effect',
+      rule: 'the outcome of a write is recorded, so that a duplicate has no effect',
       where: 'src/shard/commands/write.ts',
       find: "      record(context, command, { kind: 'applied', at: stamp, succeeded: true, outcomes })\n",
       put: '',
@@ -35,7 +33,7 @@ export const IDENTITY: MutantGroup = {
     },
     {
       name: 'commit-forgotten-too-early',
-      rule: 'a commit is kept until every participant is known to have applied it',
+      rule: 'a commit record is kept until every participant is known to have applied it',
       where: 'src/shard/state/outcomes.ts',
       find: "    if (record.outcome.kind === 'committed' && !record.forgotten) return false\n",
       put: '',
@@ -43,7 +41,7 @@ export const IDENTITY: MutantGroup = {
     },
     {
       name: 'no-low-water-mark',
-      rule: 'below the low-water mark nothing is evaluated',
+      rule: "a command below its client's low-water mark is not evaluated",
       where: 'src/shard/state/outcomes.ts',
       find: 'return client !== undefined && id.sequence < markAt(client, shardTime)',
       put: 'return false',
@@ -51,7 +49,7 @@ export const IDENTITY: MutantGroup = {
     },
     {
       name: 'mark-dropped-early',
-      rule: 'the mark stays until the greatest expiry of its client has passed',
+      rule: "a low-water mark is kept until the latest expiry of its client's ids has passed",
       where: 'src/shard/state/outcomes.ts',
       find: 'return client.greatestExpiry < shardTime ? 0 : client.mark',
       put: 'return client.greatestExpiry < shardTime + 30_000_000 ? 0 : client.mark',
@@ -59,15 +57,15 @@ export const IDENTITY: MutantGroup = {
     },
     {
       name: 'expiry-not-checked',
-      rule: 'past its expiry an id is not evaluated any more',
+      rule: 'a command whose id has expired is not evaluated',
       where: 'src/shard/evaluation/answers.ts',
       find: "return stamp > id.expiry ? 'OUTCOME_EXPIRED' : undefined",
       put: 'return undefined',
       caughtBy: { tests: [PARTICIPANT] },
     },
     {
-      name: 'mark-and-expiry-before-known',
-      rule: 'known is asked before mark and expiry',
+      name: 'mark-and-expiry-checked-before-outcome',
+      rule: 'the recorded outcome is checked before the low-water mark and the expiry',
       where: 'src/shard/evaluation/answers.ts',
       find: `  const found = state.outcomes.find(id, stamp)
   if (found !== undefined) return participantReply(outcomeAnswer(found))
@@ -84,8 +82,8 @@ export const IDENTITY: MutantGroup = {
       caughtBy: { tests: [PARTICIPANT] },
     },
     {
-      name: 'refusal-not-recorded',
-      rule: 'a refusal at apply writes the refusal row in the same entry',
+      name: 'rejection-not-recorded',
+      rule: 'a rejection at apply writes an abort record in the same entry',
       where: 'src/shard/evaluation/answers.ts',
       find: "  record(context, command, { kind: 'refused', code, message: recordable(message) })\n",
       put: '',
@@ -93,7 +91,7 @@ export const IDENTITY: MutantGroup = {
     },
     {
       name: 'vote-evaluated-again',
-      rule: 'a recorded vote is answered again, not evaluated again',
+      rule: 'a repeated prepare returns the recorded vote without being evaluated again',
       where: 'src/shard/evaluation/answers.ts',
       find: `  if (held !== undefined) return participantReply(voteOf(held, participants))
   const code = lostCode(context, id)`,
@@ -102,8 +100,8 @@ export const IDENTITY: MutantGroup = {
       caughtBy: { tests: [PARTICIPANT] },
     },
     {
-      name: 'refused-vote-evaluated-again',
-      rule: 'a recorded no is answered again, not evaluated again',
+      name: 'rejected-vote-evaluated-again',
+      rule: 'a repeated prepare returns a recorded rejection without being evaluated again',
       where: 'src/shard/evaluation/answers.ts',
       find: `  if (found !== undefined) return participantReply(outcomeAnswer(found))
   const held = state.prepared.find(id)`,
@@ -112,32 +110,32 @@ export const IDENTITY: MutantGroup = {
       caughtBy: { tests: [PARTICIPANT] },
     },
     {
-      name: 'unlogged-refusal-after-second-send',
-      rule: 'an unlogged refusal is final only if the id was never sent before',
+      name: 'unlogged-rejection-after-resend',
+      rule: 'a rejection that is not logged is final only if the id was never sent before',
       where: 'src/server/routing/attempt.ts',
       find: 'const mayTellClient = !this.log || this.request.step || this.request.command === undefined',
       put: 'const mayTellClient = true as boolean',
       caughtBy: { tests: ['test/server/routing/shard-router.test.ts'] },
     },
     {
-      name: 'full-disk-refuses-a-repeat',
-      rule: 'a full disk refuses no repeat of what happened as something that did not',
+      name: 'full-disk-rejects-applied-retry',
+      rule: 'a full disk never reports the retry of an applied write as not applied',
       where: 'src/server/replica/proposals.ts',
       find: 'const maybeLogged = log || this.isKnown(command)',
       put: 'const maybeLogged = log',
       caughtBy: { tests: ['test/cluster/full-disks.test.ts'] },
     },
     {
-      name: 'repeat-waits-for-a-lock',
-      rule: 'what is on record is answered from there, whoever holds the key now',
+      name: 'retry-waits-for-a-lock',
+      rule: "a retry with a recorded outcome gets that outcome without waiting for the key's lock",
       where: 'src/server/replica/leader.ts',
       find: 'if (block !== undefined && !this.isOnRecord(call)) {',
       put: 'if (block !== undefined) {',
       caughtBy: { tests: ['test/server/replica/kv-replica.test.ts'] },
     },
     {
-      name: 'late-repeat-did-not-happen',
-      rule: 'who waits too long for a lock hears "nothing happened" only if no copy is in the log',
+      name: 'timed-out-retry-reported-as-not-applied',
+      rule: 'a lock wait that times out is reported as not applied only if no copy is in the log',
       where: 'src/server/replica/waiting.ts',
       find: 'const maybeLogged = this.isKnown(call.command)',
       put: 'const maybeLogged = false',
@@ -145,7 +143,7 @@ export const IDENTITY: MutantGroup = {
     },
     {
       name: 'one-series-of-ids',
-      rule: 'an unknown outcome does not make the shards remember all later writes of its client',
+      rule: 'an unknown outcome does not force the shards to keep the outcomes of all later writes of its client',
       where: 'src/base/operation-ids.ts',
       find: 'all.find((series) => !series.isHeldUp(nowMs))',
       put: 'all.find(() => nowMs >= 0)',
@@ -153,55 +151,55 @@ export const IDENTITY: MutantGroup = {
     },
     {
       name: 'mark-of-another-series',
-      rule: 'a request carries the low-water mark of its own series of ids',
+      rule: 'a request carries the low-water mark of its own id series',
       where: 'src/base/operation-ids.ts',
       find: 'return this.seriesOf(id).lowWater',
       put: 'return Math.max(this.seriesOf(id).lowWater, this.current.lowWater)',
       caughtBy: { tests: ['test/base/operation-ids.test.ts'] },
     },
     {
-      name: 'minted-ids-never-seen',
-      rule: 'a gateway tells the shards which outcomes of the ids that it mints it has seen',
+      name: 'minted-ids-never-acknowledged',
+      rule: 'a gateway acknowledges the outcomes of the ids that it generates',
       where: 'src/server/gateway/context.ts',
       find: 'lowWater: this.ids.lowWater(sent)',
       put: 'lowWater: 0',
       caughtBy: { tests: ['test/cluster/unknown-outcomes.test.ts'] },
     },
     {
-      name: 'minted-doubt-forgotten',
-      rule: 'an unknown outcome of an id that a gateway has minted can be asked for',
+      name: 'minted-unknown-outcome-acknowledged',
+      rule: 'an unknown outcome of a gateway-generated id remains resolvable',
       where: 'src/server/gateway/unary-writer.ts',
       find: 'if (isInDoubt) this.ids.giveUp(id)',
       put: 'if (isInDoubt) this.ids.settle(id)',
       caughtBy: { tests: ['test/cluster/unknown-outcomes.test.ts'] },
     },
     {
-      name: 'held-call-sent-after-its-end',
-      rule: 'a call that has ended while the client held it is never sent',
+      name: 'finished-call-still-sent',
+      rule: 'a call that finishes while it is queued in the client is never sent',
       where: 'src/client/dispatch/held-calls.ts',
       find: 'if (call.finished) continue',
       put: 'if (call.sends > 0) continue',
       caughtBy: { tests: ['test/client/overload.test.ts'] },
     },
     {
-      name: 'deposed-commands-stay-in-line',
-      rule: 'the commands of a deposed leader leave the line that probes stand in',
+      name: 'deposed-commands-stay-in-backlog',
+      rule: 'the commands of a deposed leader are removed from the backlog that probes measure',
       where: 'src/server/replica/proposals.ts',
       find: 'this.replica.environment.commits.leave(count)',
       put: 'this.replica.environment.commits.leave(count - open.length)',
       caughtBy: { tests: ['test/cluster/commit-line.test.ts'] },
     },
     {
-      name: 'full-table-takes-no-marks',
-      rule: 'a full outcome table takes a command whose low-water mark relieves it',
+      name: 'full-table-rejects-marks',
+      rule: 'a full outcome table accepts a command whose low-water mark frees space',
       where: 'src/shard/state/outcomes.ts',
       find: 'return oldest !== undefined && oldest < lowWater',
       put: 'return oldest !== undefined && oldest < 0',
       caughtBy: { tests: ['test/cluster/unknown-outcomes.test.ts'] },
     },
     {
-      name: 'resent-not-said',
-      rule: 'a client says that it has sent an id before',
+      name: 'resent-flag-not-set',
+      rule: 'a client flags a request whose id it has sent before',
       where: 'src/client/dispatch/dispatcher.ts',
       find: 'header.resent = call.sends > 0 || call.uncertain',
       put: 'header.resent = false',
@@ -217,15 +215,15 @@ export const IDENTITY: MutantGroup = {
     },
     {
       name: 'fence-in-the-wrong-shard',
-      rule: 'ownership is checked at apply, of fences too',
+      rule: 'key ownership is checked at apply, also for fences',
       where: 'src/shard/commands/resolve.ts',
       find: '    if (!rangeContains(state.descriptor.range, each)) return STALE_EPOCH\n',
       put: '',
       caughtBy: { tests: [PARTICIPANT] },
     },
     {
-      name: 'late-call-is-handled',
-      rule: 'a unary call that comes after its deadline does nothing: its client was told so',
+      name: 'expired-call-executed',
+      rule: 'a unary call that arrives after its deadline is not executed',
       where: 'src/net/session/kv-service.ts',
       find: 'leftMs !== undefined && leftMs <= 0',
       put: 'leftMs !== undefined && leftMs <= -Infinity',
@@ -239,7 +237,7 @@ export const LOCKS: MutantGroup = {
   mutants: [
     {
       name: 'no-shared-locks',
-      rule: 'what a prepare has read is locked against writes',
+      rule: 'a prepare takes shared locks on the keys that it has read',
       where: 'src/txn/locks.ts',
       find: 'lock.shared = appended(lock.shared, holder)',
       put: 'appended(lock.shared, holder)',
@@ -247,7 +245,7 @@ export const LOCKS: MutantGroup = {
     },
     {
       name: 'no-exclusive-locks',
-      rule: 'what a prepare writes is locked against everybody',
+      rule: 'a prepare takes exclusive locks on the keys that it writes',
       where: 'src/txn/locks.ts',
       find: '      lock.exclusive = holder\n',
       put: '',
@@ -255,7 +253,7 @@ export const LOCKS: MutantGroup = {
     },
     {
       name: 'no-range-locks',
-      rule: 'a range that a prepare has read is locked against writes',
+      rule: 'a prepare locks the ranges that it has read against writes',
       where: 'src/txn/locks.ts',
       find: '    for (const range of footprint.ranges) this.ranges.push({ ...range, holder })\n',
       put: '',
@@ -263,7 +261,7 @@ export const LOCKS: MutantGroup = {
     },
     {
       name: 'write-ignores-locks-at-apply',
-      rule: 'locks are checked at apply, of one-shard entries too',
+      rule: 'single-shard writes also check locks at apply',
       where: 'src/shard/commands/write.ts',
       find: '    if (block !== undefined) return lockedReply(block)\n',
       put: '',
@@ -271,7 +269,7 @@ export const LOCKS: MutantGroup = {
     },
     {
       name: 'transaction-ignores-write-locks-at-apply',
-      rule: 'a transaction checks the locks of what it writes at apply',
+      rule: 'at apply, a transaction checks the locks on the keys that it writes',
       where: 'src/shard/evaluation/transaction-work.ts',
       find: "    if (block !== undefined) return { kind: 'locked', block }\n",
       put: '',
@@ -279,7 +277,7 @@ export const LOCKS: MutantGroup = {
     },
     {
       name: 'transaction-ignores-read-locks-at-apply',
-      rule: 'a transaction checks the locks of what it reads at apply',
+      rule: 'at apply, a transaction checks the locks on the keys that it reads',
       where: 'src/shard/evaluation/transaction-work.ts',
       find: "return block === undefined ? entry : { kind: 'locked', block }",
       put: 'return entry',
@@ -287,7 +285,7 @@ export const LOCKS: MutantGroup = {
     },
     {
       name: 'transaction-ignores-range-locks-at-apply',
-      rule: 'a transaction checks the locks of ranges that it reads at apply',
+      rule: 'at apply, a transaction checks the locks in the ranges that it reads',
       where: 'src/shard/evaluation/transaction-work.ts',
       find: "return block === undefined ? undefined : { kind: 'locked', block }",
       put: 'return undefined',
@@ -295,15 +293,15 @@ export const LOCKS: MutantGroup = {
     },
     {
       name: 'locks-lost-at-restart',
-      rule: 'locks are rebuilt from the prepare records at start',
+      rule: 'locks are rebuilt from the prepare records at startup',
       where: 'src/shard/state/seal.ts',
       find: '    else batch.put(key, encodePrepareRecord(record, incarnation))\n',
       put: '',
       caughtBy: { tests: [PARTICIPANT] },
     },
     {
-      name: 'stands-in-line-twice',
-      rule: 'a command that comes back while it waits for a lock stands in line once',
+      name: 'lock-waiter-queued-twice',
+      rule: 'a command that is retried while it waits for a lock is queued only once',
       where: 'src/server/replica/waiting.ts',
       find: '    this.queues.cancel(waiter)\n',
       put: '',
@@ -318,8 +316,8 @@ export const LOCKS: MutantGroup = {
       caughtBy: { tests: ['test/txn/waiting.test.ts'] },
     },
     {
-      name: 'wait-die-ignores-the-line',
-      rule: 'wait-die: nor for an older one ahead in line',
+      name: 'wait-die-ignores-the-queue',
+      rule: 'wait-die: a prepare does not wait behind an older queued transaction',
       where: 'src/txn/waiting.ts',
       find: 'return ahead?.age !== undefined && isOlder(ahead.age, ahead.id, age, id)',
       put: 'return ahead === waiter',
@@ -327,15 +325,15 @@ export const LOCKS: MutantGroup = {
     },
     {
       name: 'repeated-prepare-waits-for-itself',
-      rule: 'a repeated prepare goes on with the copy that took the key',
+      rule: 'a repeated prepare does not wait for the lock that its own earlier copy took',
       where: 'src/txn/waiting.ts',
       find: '      if (waiter.id === holder.id) {\n',
       put: '      if (waiter.id === "") {\n',
       caughtBy: { tests: ['test/txn/waiting.test.ts'] },
     },
     {
-      name: 'wait-die-looks-once',
-      rule: 'wait-die is re-checked when the holder changes',
+      name: 'wait-die-checked-once',
+      rule: 'wait-die is checked again when the lock holder changes',
       where: 'src/txn/waiting.ts',
       find: '      this.changeHolder(line, holder)\n      this.lookAgain(line)\n',
       put: '      this.changeHolder(line, holder)\n',
@@ -345,27 +343,27 @@ export const LOCKS: MutantGroup = {
 }
 
 export const STAMPS: MutantGroup = {
-  title: 'Stamps and the ceiling',
+  title: 'Timestamps and the read-timestamp bound',
   mutants: [
     {
-      name: 'clock-not-at-c-after-commit',
-      rule: 'after Commit(c) the clock is at or above c, also where only reads were',
+      name: 'clock-below-commit-timestamp',
+      rule: 'after a commit, the clock is at or above the commit timestamp, also on read-only participants',
       where: 'src/shard/commands/commit.ts',
       find: '  if (at > state.clockFloor) state.clockFloor = at\n',
       put: '',
       caughtBy: { tests: [PARTICIPANT] },
     },
     {
-      name: 'c-not-merged-before-proposing',
-      rule: 'a leader merges c before it proposes Commit(c)',
+      name: 'commit-timestamp-not-merged',
+      rule: 'a leader merges the commit timestamp into its clock before it proposes the commit',
       where: 'src/server/replica/proposals.ts',
       find: "    if (command.kind === 'commit') this.replica.environment.clock.merge(command.at)\n",
       put: '',
       caughtBy: { tests: ['test/server/replica/proposals.test.ts'] },
     },
     {
-      name: 'new-leader-below-the-ceiling',
-      rule: 'a new leader stamps above the ceiling',
+      name: 'new-leader-below-read-bound',
+      rule: 'a new leader assigns timestamps above the read-timestamp bound',
       where: 'src/server/replica/proposals.ts',
       find: 'const floor = Math.max(machine.lastStamp, machine.clockFloor, machine.ceiling)',
       put: 'const floor = Math.max(machine.lastStamp, machine.clockFloor)',
@@ -373,7 +371,7 @@ export const STAMPS: MutantGroup = {
     },
     {
       name: 'own-commands-below-the-log',
-      rule: 'what a leader logs by itself has later stamps than its log, too',
+      rule: 'commands that a leader proposes by itself also get timestamps above its log',
       where: 'src/server/replica/proposals.ts',
       find: '    this.followLog()\n    const stamp',
       put: '    const stamp',
@@ -381,22 +379,22 @@ export const STAMPS: MutantGroup = {
     },
     {
       name: 'new-leader-below-its-log',
-      rule: 'a new leader stamps above every stamp and every c in its log',
+      rule: 'a new leader assigns timestamps above every write and commit timestamp in its log',
       where: 'src/server/replica/proposals.ts',
       find: '    environment.clock.merge(timestamp(floor))\n',
       put: '',
       caughtBy: { tests: ['test/server/replica/kv-replica.test.ts'] },
     },
     {
-      name: 'ceiling-falls',
-      rule: 'the ceiling never falls',
+      name: 'read-bound-decreases',
+      rule: 'the read-timestamp bound never decreases',
       where: 'src/shard/machine.ts',
       find: '    if (batch.ceiling > state.ceiling) state.ceiling = batch.ceiling\n',
       put: '    state.ceiling = batch.ceiling\n',
       caughtBy: { tests: [PARTICIPANT] },
     },
     {
-      name: 'newer-rules-guessed-at',
+      name: 'unknown-evaluation-version-applied',
       rule: 'an entry is evaluated by the rules of its version, or not at all',
       where: 'src/shard/entries/command-codec.ts',
       find: 'if (evaluationVersion > newest) {',
@@ -404,24 +402,24 @@ export const STAMPS: MutantGroup = {
       caughtBy: { tests: ['test/shard/machine.test.ts'] },
     },
     {
-      name: 'shard-time-includes-the-ceiling',
-      rule: 'shard time is made of stamps, never of the ceiling',
+      name: 'shard-time-includes-read-bound',
+      rule: 'shard time advances with write timestamps, never with the read-timestamp bound',
       where: 'src/shard/evaluation/answers.ts',
       find: 'if (stamp > id.expiry || state.outcomes.isAnswered(id, stamp)) {',
       put: 'if (Math.max(stamp, state.ceiling) > id.expiry || state.outcomes.isAnswered(id, stamp)) {',
       caughtBy: { tests: ['test/txn/refusal-rows.test.ts'] },
     },
     {
-      name: 'outcomes-expire-by-the-ceiling',
-      rule: 'outcomes expire by shard time, not by the ceiling',
+      name: 'outcomes-expire-by-read-bound',
+      rule: 'outcomes expire by shard time, not by the read-timestamp bound',
       where: 'src/shard/machine.ts',
       find: '    state.outcomes.sweep(state.lastStamp)\n',
       put: '    state.outcomes.sweep(timestamp(Math.max(state.lastStamp, state.ceiling)))\n',
       caughtBy: { tests: [PARTICIPANT] },
     },
     {
-      name: 'closed-above-the-ceiling',
-      rule: 'closed timestamps hold only up to the ceiling',
+      name: 'closed-above-read-bound',
+      rule: 'a closed timestamp is valid only up to the read-timestamp bound',
       where: 'src/shard/machine.ts',
       find: 'return timestamp(Math.min(closed.at(appliedIndex).timestamp, ceiling))',
       put: 'return timestamp(Math.max(closed.at(appliedIndex).timestamp, 0 * ceiling))',
@@ -429,7 +427,7 @@ export const STAMPS: MutantGroup = {
     },
     {
       name: 'closed-before-its-index',
-      rule: 'a closed timestamp holds only where its index is applied',
+      rule: 'a closed timestamp is valid only on a replica that has applied its index',
       where: 'src/shard/state/closed-timestamps.ts',
       find: 'if (this.newest !== undefined && this.newest.index <= appliedIndex) {',
       put: 'if (this.newest !== undefined && appliedIndex >= 0) {',

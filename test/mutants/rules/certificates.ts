@@ -1,4 +1,4 @@
-/** Who is who in a secure cluster (docs/SECURITY.md). */
+/** Mutual TLS: which certificates are trusted, and how they are renewed and revoked. */
 import type { MutantGroup } from '../mutant.ts'
 
 const SERVICES = 'test/net/peer/node-certificates.test.ts'
@@ -11,16 +11,16 @@ export const CERTIFICATES_GROUP: MutantGroup = {
   title: 'Certificates',
   mutants: [
     {
-      name: 'users-taken-for-nodes',
-      rule: 'what nodes say among themselves is open to certificates of nodes only',
+      name: 'user-certificate-accepted-as-node',
+      rule: 'the node-to-node services accept only node certificates',
       where: 'src/net/peer/peer-identity.ts',
       find: 'if (isNodeCertificate(certificate) && !isRevoked) {',
       put: 'if (certificate !== undefined && !isRevoked) {',
       caughtBy: { tests: [SERVICES] },
     },
     {
-      name: 'revoked-nodes-answered',
-      rule: 'a revoked certificate of a node opens nothing',
+      name: 'revoked-node-accepted',
+      rule: 'a revoked node certificate grants no access',
       where: 'src/net/peer/peer-identity.ts',
       find: 'if (isNodeCertificate(certificate) && !isRevoked) {',
       put: 'if (isNodeCertificate(certificate)) {',
@@ -28,7 +28,7 @@ export const CERTIFICATES_GROUP: MutantGroup = {
     },
     {
       name: 'connections-outlive-revocation',
-      rule: 'what is open with a certificate ends when it is revoked',
+      rule: 'open connections are closed when their certificate is revoked',
       where: 'src/net/grpc/revocations.ts',
       find: 'if (this.revoked.add(certificates)) this.scheduler',
       put: 'if (this.revoked.add(certificates) && certificates.length > 1) this.scheduler',
@@ -36,7 +36,7 @@ export const CERTIFICATES_GROUP: MutantGroup = {
     },
     {
       name: 'mismatched-pair-used',
-      rule: 'new certificate files are used only when key and certificate fit together',
+      rule: 'new certificate files are used only if the key matches the certificate',
       where: 'src/security/credentials.ts',
       find: 'if (!own!.checkPrivateKey(parseKey(key, files.key))) {',
       put: "if (parseKey(key, files.key).type !== 'private') {",
@@ -44,7 +44,7 @@ export const CERTIFICATES_GROUP: MutantGroup = {
     },
     {
       name: 'second-ca-too-early',
-      rule: 'no host shows a certificate of a second CA before all nodes trust that',
+      rule: 'no host presents a certificate from a new CA before all nodes trust that CA',
       where: 'src/deploy/plan/rotate-authority.ts',
       find: 'if (rotation.begun() === 1) await distribute(current)',
       put: '',
@@ -52,7 +52,7 @@ export const CERTIFICATES_GROUP: MutantGroup = {
     },
     {
       name: 'unverified-certificates-accepted',
-      rule: 'a certificate counts only if a trusted CA has signed it',
+      rule: 'a certificate is accepted only if a trusted CA has signed it',
       where: 'src/net/grpc/verified-peer.ts',
       find: 'if (!socket.authorized) return undefined',
       put: '',

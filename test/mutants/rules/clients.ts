@@ -1,14 +1,14 @@
-/** Cluster identity and honest outcomes in the SDK (docs/design/07-interfaces.md). */
+/** Cluster identity checks and accurate outcome reporting in the SDK. */
 import type { MutantGroup } from '../mutant.ts'
 
 const IDENTITY = 'test/client/cluster-identity.test.ts'
 
 export const CLIENTS: MutantGroup = {
-  title: 'The client library',
+  title: 'The SDK',
   mutants: [
     {
       name: 'client-accepts-any-cluster',
-      rule: 'a client uses no node of another cluster',
+      rule: 'a client never uses a node of another cluster',
       where: 'src/client/dispatch/cluster-pin.ts',
       find: 'if (id !== undefined && id !== this.id) throw',
       put: "if (id === '' && id !== this.id) throw",
@@ -16,7 +16,7 @@ export const CLIENTS: MutantGroup = {
     },
     {
       name: 'node-ignores-expected-cluster',
-      rule: 'a node executes no call that names another cluster',
+      rule: 'a node does not execute a call that names another cluster',
       where: 'src/net/grpc/cluster-id.ts',
       find: 'if (expected === own) listener',
       put: "if (expected !== '') listener",

@@ -1,4 +1,4 @@
-/** The commit protocol over several shards (design docs/design/05-transactions.md and 12). */
+/** Two-phase commit with parallel commits, its recovery, and read validation. */
 import type { MutantGroup } from '../mutant.ts'
 
 const PARTICIPANT = 'test/txn/participant-rules.test.ts'
@@ -9,11 +9,11 @@ const READ_TIMESTAMPS = 'test/cluster/read-timestamps.test.ts'
 const TWICE = 'test/cluster/sent-twice.test.ts'
 
 export const COMMIT: MutantGroup = {
-  title: 'Commit over several shards',
+  title: 'Cross-shard commit',
   mutants: [
     {
       name: 'fence-writes-nothing',
-      rule: 'a fence writes a refusal row',
+      rule: 'a fence writes an abort record',
       where: 'src/shard/evaluation/answers.ts',
       find: '  return refuseForGood(context, id, code, message)\n',
       put: "  return participantReply({ kind: 'refused', refusal: refusal(code, message) })\n",
@@ -21,7 +21,7 @@ export const COMMIT: MutantGroup = {
     },
     {
       name: 'abort-writes-nothing',
-      rule: 'an Abort that meets a prepare record leaves a refusal row',
+      rule: 'an Abort that finds a prepare record leaves an abort record',
       where: 'src/shard/commands/abort.ts',
       find: `    return refuseForGood(context, id, command.refusal.code, command.refusal.message)`,
       put: `    return participantReply({
@@ -32,23 +32,23 @@ export const COMMIT: MutantGroup = {
     },
     {
       name: 'commit-without-all-votes',
-      rule: 'a transaction is committed only when all have voted yes',
+      rule: 'a transaction commits only when all participants have voted yes',
       where: 'src/txn/votes.ts',
       find: "    if (this.unknown > 0) return 'open'\n",
       put: "    if (this.unknown > 1) return 'open'\n    if (this.unknown === 1 && this.prepared > 0) return 'commit'\n",
       caughtBy: { sim: { workloads: ['bank', 'lists'] } },
     },
     {
-      name: 'c-of-the-last-vote',
-      rule: 'c is at or above every prepare stamp, those of readers included',
+      name: 'commit-timestamp-from-last-vote',
+      rule: 'the commit timestamp is at or above every prepare timestamp, including those of read-only participants',
       where: 'src/txn/votes.ts',
       find: 'if (fact.stamp > this.stamp) this.stamp = fact.stamp',
       put: 'this.stamp = fact.stamp',
       caughtBy: { sim: { workloads: ['bank', 'lists'] } },
     },
     {
-      name: 'c-at-the-least-expiry',
-      rule: 'c at or past the least expiry read means abort',
+      name: 'commit-at-earliest-expiry',
+      rule: 'a transaction aborts if its commit timestamp reaches the earliest expiry of the values that it read',
       where: 'src/txn/votes.ts',
       find: 'if (this.stamp >= this.leastExpiry) {',
       put: 'if (this.stamp > this.leastExpiry) {',
@@ -56,7 +56,7 @@ export const COMMIT: MutantGroup = {
     },
     {
       name: 'expiry-not-in-the-vote',
-      rule: 'a vote carries the least expiry of what was read or built on',
+      rule: 'a vote carries the earliest expiry of the values that were read or modified',
       where: 'src/shard/evaluation/transaction-work.ts',
       find: '        this.leastExpiry = lesserExpiry(this.leastExpiry, evaluated.builtOnExpiry)\n',
       put: '',
@@ -64,7 +64,7 @@ export const COMMIT: MutantGroup = {
     },
     {
       name: 'aborted-without-proof',
-      rule: 'aborted is said only after an Abort met a prepare record, or a refusal row was found',
+      rule: 'an abort is reported only after an Abort found a prepare record, or an abort record was found',
       where: 'src/txn/votes.ts',
       find: "return this.prepared > 0 ? 'abort-unproven' : 'expired'",
       put: `if (this.prepared === 0) return 'expired'
@@ -73,8 +73,8 @@ export const COMMIT: MutantGroup = {
       caughtBy: { tests: [RECOVERY] },
     },
     {
-      name: 'gone-told-as-aborted',
-      rule: 'nothing found past expiry is OUTCOME_EXPIRED, never aborted',
+      name: 'expired-reported-as-aborted',
+      rule: 'finding no record after the id has expired yields OUTCOME_EXPIRED, never an abort',
       where: 'src/txn/recovery.ts',
       find: `    } else if (!this.proven) {
       this.tell({ kind: 'expired' })`,
@@ -83,8 +83,8 @@ export const COMMIT: MutantGroup = {
       caughtBy: { tests: [RECOVERY] },
     },
     {
-      name: 'no-vote-counts-as-no',
-      rule: 'an answer without a vote is not a refusal',
+      name: 'missing-vote-counts-as-no',
+      rule: 'a response without a vote is not a rejection',
       where: 'src/txn/votes.ts',
       find: `      case 'no-vote':
         this.standing[index] = 'gone'`,
@@ -94,8 +94,8 @@ export const COMMIT: MutantGroup = {
       caughtBy: { tests: [RECOVERY, COORDINATOR] },
     },
     {
-      name: 'unlogged-refusal-counts-as-vote',
-      rule: 'a refusal outside the log is no vote: fence first',
+      name: 'unlogged-rejection-counts-as-vote',
+      rule: 'a rejection that is not logged is not a vote, so the participant is fenced first',
       where: 'src/txn/coordinator.ts',
       find: `      const recovery = this.handOver(nowMs, finalRefusal(refusal))
       recovery.startWith(nowMs, ticket, this.votesByMs)`,
@@ -104,7 +104,7 @@ export const COMMIT: MutantGroup = {
     },
     {
       name: 'late-vote-counts-as-no',
-      rule: 'a late vote is not a no: recover',
+      rule: 'a late vote starts recovery instead of counting as no',
       where: 'src/txn/coordinator.ts',
       find: '    else if (nowMs >= this.votesByMs) this.recover(nowMs)\n',
       put: `    else if (nowMs >= this.votesByMs) {
@@ -117,7 +117,7 @@ export const COMMIT: MutantGroup = {
     },
     {
       name: 'prepare-record-expires',
-      rule: 'a prepare record is never dropped before its outcome',
+      rule: 'a prepare record is never dropped before its outcome is known',
       where: 'src/shard/machine.ts',
       find: '    state.heads.unpin()\n',
       put: `    state.heads.unpin()
@@ -128,16 +128,16 @@ export const COMMIT: MutantGroup = {
       caughtBy: { tests: [PARTICIPANT] },
     },
     {
-      name: 'void-promise-keeps-its-row',
-      rule: 'the row of a promise that was kept or is void goes, or a restart takes its locks again',
+      name: 'resolved-prepare-keeps-its-row',
+      rule: 'the row of a resolved prepare record is deleted, so that a restart does not take its locks again',
       where: 'src/txn/participant.ts',
       find: 'if (!this.unwritten.delete(record)) this.voided.push(id)',
       put: 'this.unwritten.delete(record)',
       caughtBy: { tests: ['test/shard/model.test.ts'] },
     },
     {
-      name: 'promise-without-a-row',
-      rule: 'a promise that is open when the engine is written has its row there',
+      name: 'open-prepare-not-persisted',
+      rule: 'a prepare record that is still open at an engine write is persisted with that write',
       where: 'src/txn/participant.ts',
       find: '    this.unwritten.set(record, true)\n',
       put: '',
@@ -145,15 +145,15 @@ export const COMMIT: MutantGroup = {
     },
     {
       name: 'vote-under-another-list',
-      rule: 'a prepare record under another list is no vote: recover by that list',
+      rule: 'a prepare record with a different participant list is not a vote, and is recovered with that list',
       where: 'src/txn/participant.ts',
       find: 'if (asked.length > 0 && !sameParticipants(asked, participants)) {',
       put: 'if (asked.length > 0 && participants.length === 0) {',
       caughtBy: { tests: [PARTICIPANT] },
     },
     {
-      name: 'coordinator-takes-any-list',
-      rule: 'a coordinator counts no vote under another list',
+      name: 'coordinator-accepts-any-list',
+      rule: 'a coordinator does not count a vote for a different participant list',
       where: 'src/txn/coordinator.ts',
       find: `        if (sameParticipants(answer.participants, this.options.participants)) {
           this.learn(nowMs, ticket, answer)`,
@@ -163,7 +163,7 @@ export const COMMIT: MutantGroup = {
     },
     {
       name: 'outcome-only-under-its-list',
-      rule: 'an outcome is the answer under any list',
+      rule: 'a recorded outcome applies regardless of the participant list',
       where: 'src/txn/recovery.ts',
       find: "      if (answer.kind === 'committed') this.foundCommit(nowMs, answer)\n",
       put: '',
@@ -171,7 +171,7 @@ export const COMMIT: MutantGroup = {
     },
     {
       name: 'commit-record-ignored',
-      rule: 'a commit found anywhere is the outcome',
+      rule: 'a commit record on any participant decides the outcome',
       where: 'src/txn/recovery.ts',
       find: `    if (answer.kind === 'committed') {
       this.round.close(index)
@@ -186,7 +186,7 @@ export const COMMIT: MutantGroup = {
     },
     {
       name: 'resent-is-prepared',
-      rule: 'what says that it was sent before is resolved, and not prepared',
+      rule: 'a transaction that is flagged as resent is resolved, not prepared',
       where: 'src/server/gateway/transaction-plan.ts',
       find: "  if (resent && !isReadOnly(transaction)) return { kind: 'resolve' }\n",
       put: '',
@@ -194,23 +194,23 @@ export const COMMIT: MutantGroup = {
     },
     {
       name: 'replaced-keyspace-denies-a-commit',
-      rule: 'a commit whose keyspace was dropped and made again is refused only if no earlier sending of it has happened',
+      rule: 'a commit to a dropped and recreated keyspace is rejected only if no earlier attempt has committed',
       where: 'src/server/gateway/transactions.ts',
       find: "    else this.run(call, { kind: 'resolve', otherwise: outdated })",
       put: '    else throw outdated',
       caughtBy: { tests: ['test/cluster/transaction-keyspaces.test.ts'] },
     },
     {
-      name: 'abort-forgets-why',
-      rule: 'every participant of a refused transaction has on record what its client was told',
+      name: 'abort-loses-error-code',
+      rule: 'every participant of a rejected transaction records the error that the client received',
       where: 'src/txn/recovery.ts',
       find: "ABORT_CODES.find((code) => code === refusal.code) ?? 'RETRY'",
       put: "ABORT_CODES.find((code) => code === 'RETRY')!",
       caughtBy: { tests: [TWICE] },
     },
     {
-      name: 'known-id-is-answered-anew',
-      rule: 'a repeat of what another sending committed is answered from the record, not from what was read for it',
+      name: 'duplicate-gets-fresh-results',
+      rule: 'a duplicate of a committed transaction is answered from the record, not from its own reads',
       where: 'src/server/gateway/several-run.ts',
       find: 'if (written === undefined) call.repeat(outcome)',
       put: 'if (written === undefined) call.happened({ succeeded, results: [], timestamp: at })',
@@ -218,31 +218,31 @@ export const COMMIT: MutantGroup = {
     },
     {
       name: 'reading-branch-leaves-no-record',
-      rule: 'a one-shot transaction that can write leaves a record, even if the branch that it comes to only reads',
+      rule: 'a one-shot transaction that can write leaves a record, even if the chosen branch only reads',
       where: 'src/server/gateway/transaction-plan.ts',
       find: 'if (isReadOnly({ then, otherwise })) {',
       put: 'if (!operations.some(isWrite)) {',
       caughtBy: { tests: [TWICE] },
     },
     {
-      name: 'strays-stay',
-      rule: 'what was prepared under a list that never commits is aborted',
+      name: 'stray-prepares-not-aborted',
+      rule: 'prepares under a participant list that can never commit are aborted',
       where: 'src/txn/recovery.ts',
       find: '    if (!isOwn) this.leave(this.present())\n',
       put: '',
       caughtBy: { tests: [RECOVERY] },
     },
     {
-      name: 'commit-goes-to-strays',
-      rule: 'a commit of one shard is delivered to no participant of another sending',
+      name: 'commit-sent-to-stray-prepares',
+      rule: 'a single-shard commit is not delivered to participants of another attempt',
       where: 'src/txn/recovery.ts',
       find: '    const own = participants\n',
       put: '    const own = participants.length === 0 ? this.list : participants\n',
       caughtBy: { tests: [RECOVERY] },
     },
     {
-      name: 'refusal-of-one-branch-proves',
-      rule: 'a refusal proves an abort of the id only with a record of the witness',
+      name: 'rejection-proves-abort-without-anchor',
+      rule: 'a rejection proves that the id is aborted only together with a record at the anchor participant',
       where: 'src/txn/recovery.ts',
       find: '        if (this.hasWitness) this.proveAborted(this.refusal)\n',
       put: '        this.proveAborted(this.refusal)\n',
@@ -250,7 +250,7 @@ export const COMMIT: MutantGroup = {
     },
     {
       name: 'votes-of-two-plans',
-      rule: 'votes for two plans do not make a commit',
+      rule: 'votes for two different plans do not add up to a commit',
       where: 'src/txn/votes.ts',
       find: '        if (this.prepared > 0 && fact.plan !== this.plan) this.firstRefusal ??= CROSSED_REFUSAL\n',
       put: '',
@@ -258,7 +258,7 @@ export const COMMIT: MutantGroup = {
     },
     {
       name: 'results-of-another-plan',
-      rule: 'a gateway answers with the results of votes for its own plan only',
+      rule: 'a gateway returns only the results of votes for its own plan',
       where: 'src/txn/coordinator.ts',
       find: 'if (ticket >= this.results.length || vote.plan !== plan) return',
       put: 'if (ticket >= this.results.length || vote.plan < plan) return',
@@ -277,7 +277,7 @@ export const COMMIT: MutantGroup = {
     },
     {
       name: 'reads-not-validated',
-      rule: 'every version read must still be the newest at commit',
+      rule: 'every version that was read must still be the newest at commit',
       where: 'src/shard/evaluation/transaction-work.ts',
       find: '      if (validity.kind === \'changed\') return lostRace(`key "${shown(keyText(check.key))}"`)\n',
       put: "      if (validity.kind === 'changed') continue\n",
@@ -285,7 +285,7 @@ export const COMMIT: MutantGroup = {
     },
     {
       name: 'ranges-not-validated',
-      rule: 'every range read must still be as it was at commit',
+      rule: 'every range that was read must be unchanged at commit',
       where: 'src/shard/evaluation/transaction-work.ts',
       find: "      if (validity.kind === 'changed') return lostRace('a range')\n",
       put: "      if (validity.kind === 'changed') continue\n",
@@ -296,7 +296,7 @@ export const COMMIT: MutantGroup = {
     },
     {
       name: 'absence-past-the-gc-point',
-      rule: 'absence is validated by the GC point',
+      rule: 'a read of an absent key fails validation once the GC point has passed the read',
       where: 'src/shard/reads/validation.ts',
       find: 'return check.timestamp === 0 && gcPoint <= check.readAt ? VALID : changed(keyspace, key)',
       put: 'return check.timestamp === 0 ? VALID : changed(keyspace, key)',
@@ -304,7 +304,7 @@ export const COMMIT: MutantGroup = {
     },
     {
       name: 'absence-despite-a-tombstone',
-      rule: 'absence is validated by the tombstone',
+      rule: 'a read of an absent key is validated against its tombstone',
       where: 'src/shard/reads/validation.ts',
       find: 'if (version.timestamp !== check.timestamp) return changed(keyspace, key)',
       put: `if (version.timestamp !== check.timestamp && version.value !== undefined) {
@@ -314,15 +314,15 @@ export const COMMIT: MutantGroup = {
     },
     {
       name: 'range-deletion-not-seen',
-      rule: 'a range is validated also against what was deleted in it',
+      rule: 'range validation also detects deletions',
       where: 'src/shard/reads/validation.ts',
       find: '    if (head.timestamp > check.readAt) return changed(keyspace, key)\n',
       put: '',
       caughtBy: { tests: [PARTICIPANT, 'test/shard/machine.test.ts', 'test/shard/model.test.ts'] },
     },
     {
-      name: 'gc-past-what-is-to-come',
-      rule: 'what is still to be written is not collected already',
+      name: 'gc-point-passes-future-writes',
+      rule: 'the GC point stays below every timestamp that can still be written',
       where: 'src/shard/commands/collect.ts',
       find: 'const point = timestamp(Math.min(command.point, least - 1))',
       put: 'const point = timestamp(command.point)',
@@ -340,7 +340,7 @@ export const COMMIT: MutantGroup = {
       },
     },
     {
-      name: 'sent-forward-did-not-happen',
+      name: 'sent-forward-reported-as-not-applied',
       rule: 'a forwarded command that was sent and got no response has an unknown outcome',
       where: 'src/net/peer/forward-queue.ts',
       find: 'localRefusal(code, message, request.command !== undefined)',

@@ -1,7 +1,4 @@
-/**
- * Comparison, resolution, offline edits, the conflict log (design
- * docs/design/04-versions-and-conflicts.md).
- */
+/** Conflict detection and resolution, offline edits, and the conflict log. */
 import type { MutantGroup } from '../mutant.ts'
 
 const COMPARISON = 'test/shard/comparison.test.ts'
@@ -13,7 +10,7 @@ export const CONFLICTS: MutantGroup = {
   mutants: [
     {
       name: 'context-of-any-key',
-      rule: 'a context may be used on its own key only',
+      rule: 'a context is valid only for its own key',
       where: 'src/versions/context.ts',
       find: '  if (sum !== checksum(keyspace, key, bytes, end)) return undefined\n',
       put: '  if (sum === checksum(keyspace, key, bytes, end) + 1) return undefined\n',
@@ -21,7 +18,7 @@ export const CONFLICTS: MutantGroup = {
     },
     {
       name: 'duplicate-applied-again',
-      rule: 'an own dot that the key has is answered as applied, without effect',
+      rule: 'an edit whose dot the key already has is reported as applied, and has no effect',
       where: 'src/versions/evaluate.ts',
       find: 'if (isDuplicate(current, incoming.actor, ownDots)) {',
       put: 'if (isDuplicate(current, incoming.actor, []) && current) {',
@@ -37,23 +34,23 @@ export const CONFLICTS: MutantGroup = {
     },
     {
       name: 'chain-counted-twice',
-      rule: 'an edit whose chain came in since its context is not merged: BASE_GONE',
+      rule: "an edit is rejected with BASE_GONE, not merged, if its actor's earlier edits arrived after its context",
       where: 'src/versions/evaluate.ts',
       find: "  if (actor !== '' && mayHaveLaterDot(head.clock, base?.clock ?? EMPTY_CLOCK, actor)) return 'gone'\n",
       put: "  if (mayHaveLaterDot(head.clock, head.clock, actor)) return 'gone'\n",
       caughtBy: { tests: [COMPARISON] },
     },
     {
-      name: 'resolved-and-refused',
-      rule: 'what a refused transaction had resolved is not logged as having happened',
+      name: 'rejected-resolution-logged',
+      rule: 'conflict resolutions of a rejected transaction are not logged as applied',
       where: 'src/shard/evaluation/transaction-work.ts',
       find: '      context.dropResolved()\n',
       put: '',
       caughtBy: { tests: [LOG] },
     },
     {
-      name: 'resolved-when-prepared',
-      rule: 'what a prepare resolved is logged when it commits',
+      name: 'prepared-resolution-not-logged',
+      rule: 'conflict resolutions of a prepare are logged when it commits',
       where: 'src/shard/commands/prepare.ts',
       find: '    conflicts: context.takeConflicts(),\n',
       put: '    conflicts: [],\n',
@@ -61,23 +58,23 @@ export const CONFLICTS: MutantGroup = {
     },
     {
       name: 'conflict-log-loses-mine',
-      rule: 'a refused or losing value is whole in the conflict log',
+      rule: 'the conflict log keeps a rejected or losing value in full',
       where: 'src/shard/rows/conflict-codec.ts',
       find: '      theirs: theirs && cutSide(theirs, SIDE_BOUNDS),\n',
       put: '      theirs: theirs && cutSide(theirs, SIDE_BOUNDS),\n      mine: cutSide(explanation.mine, SIDE_BOUNDS),\n',
       caughtBy: { tests: [LOG] },
     },
     {
-      name: 'one-shard-explains',
-      rule: 'the conflicts of all participants are told',
+      name: 'conflicts-of-one-shard-only',
+      rule: 'the conflicts of all participants are reported',
       where: 'src/txn/coordinator.ts',
       find: 'if (answer.refusal.conflicts.length > 0) this.learnConflicts(nowMs, ticket, answer)',
       put: 'if (answer.refusal.conflicts.length < 0) this.learnConflicts(nowMs, ticket, answer)',
       caughtBy: { tests: ['test/cluster/conflicts.test.ts'] },
     },
     {
-      name: 'conflict-told-again-with-a-newer-context',
-      rule: 'a refusal that is told again brings the context of the version that the write met',
+      name: 'repeated-conflict-has-newer-context',
+      rule: 'a repeated rejection carries the context of the version that the write conflicted with',
       where: 'src/server/gateway/repeated-conflicts.ts',
       find: 'newestAt(timestamp(own.at - 1), (newest) => {',
       put: 'newestAt(timestamp(0), (newest) => {',
@@ -85,15 +82,15 @@ export const CONFLICTS: MutantGroup = {
     },
     {
       name: 'dots-in-doubt-forgotten',
-      rule: 'a dot that may have reached the store is brought along with every later edit',
+      rule: 'a dot that may have reached the store is sent with every later edit',
       where: 'src/client/offline/offline-session.ts',
       find: 'if (error instanceof RingKvError && !isOutcomeUnknown(error)) {',
       put: 'if (error instanceof RingKvError) {',
       caughtBy: { tests: [OFFLINE] },
     },
     {
-      name: 'dated-anew-unkept',
-      rule: 'an offline edit is sent with the date that the program has kept',
+      name: 'unsaved-date-sent',
+      rule: 'an offline edit is sent with the date that the application has saved',
       where: 'src/client/offline/offline-session.ts',
       find: 'state: sending(state) }))',
       put: 'state: sending(redated(state, kv.core.dispatcher.clusterClock.now())) }))',
@@ -101,7 +98,7 @@ export const CONFLICTS: MutantGroup = {
     },
     {
       name: 'redone-twice',
-      rule: 'what the store has of an edit is not made again on top of it',
+      rule: 'operations of an edit that the store already has are not applied again',
       where: 'src/client/offline/offline-key.ts',
       find: 'filter((operation) => firstDateOf(operation) > known)',
       put: 'filter((operation) => firstDateOf(operation) > known - known)',
@@ -109,7 +106,7 @@ export const CONFLICTS: MutantGroup = {
     },
     {
       name: 'first-date-forgotten',
-      rule: 'an edit that was made again is known by its first date, too: an earlier commit may still bring it',
+      rule: 'a redone edit is also identified by its original date, because an earlier commit may still deliver it',
       where: 'src/client/offline/offline-key.ts',
       find: 'return firstDate ?? date',
       put: 'return firstDate === undefined ? date : date',
@@ -117,7 +114,7 @@ export const CONFLICTS: MutantGroup = {
     },
     {
       name: 'follower-skips-reads',
-      rule: 'a read of a locked key stops its transaction also where nobody gets the reply',
+      rule: 'a read of a locked key also stops its transaction on replicas that produce no reply',
       where: 'src/shard/evaluation/transaction-work.ts',
       find: "if (operation.op === 'get') {",
       put: "if (operation.op === 'get') { if (!this.context.answers) continue",

@@ -1,7 +1,4 @@
-/**
- * What may be collected, and when its rows may go (design docs/design/05-transactions.md "Garbage";
- * docs/decisions/0012).
- */
+/** MVCC garbage collection: which versions may be collected, and when their rows may be deleted. */
 import type { MutantGroup } from '../mutant.ts'
 
 const GARBAGE = 'test/shard/garbage.test.ts'
@@ -9,11 +6,11 @@ const MACHINE = 'test/shard/machine.test.ts'
 const CLUSTER = 'test/cluster/garbage.test.ts'
 
 export const GARBAGE_GROUP: MutantGroup = {
-  title: 'Garbage',
+  title: 'MVCC garbage collection',
   mutants: [
     {
-      name: 'gc-point-falls',
-      rule: 'a GC point never falls',
+      name: 'gc-point-decreases',
+      rule: 'a GC point never decreases',
       where: 'src/shard/state/shard-state.ts',
       find: '    if (point <= this.gcPoint(keyspace)) return\n',
       put: '',
@@ -21,7 +18,7 @@ export const GARBAGE_GROUP: MutantGroup = {
     },
     {
       name: 'gc-past-a-prepared-write',
-      rule: 'what a prepared transaction will commit is not collected already',
+      rule: 'the GC point stays below the timestamp of every prepared transaction',
       where: 'src/shard/commands/collect.ts',
       find: '  for (const held of state.prepared.all()) if (held.stamp < least) least = held.stamp\n',
       put: '',
@@ -29,7 +26,7 @@ export const GARBAGE_GROUP: MutantGroup = {
     },
     {
       name: 'collected-base-merges',
-      rule: 'a version superseded at or below the GC point is no base, whether or not its bytes are gone',
+      rule: 'a version superseded at or below the GC point is not a merge base, even if its row still exists',
       where: 'src/shard/evaluation/entry-context.ts',
       find: 'found?.version.timestamp !== at || found.supersededAt <= gcPoint',
       put: 'found?.version.timestamp !== at',
@@ -37,7 +34,7 @@ export const GARBAGE_GROUP: MutantGroup = {
     },
     {
       name: 'collected-head-is-a-base',
-      rule: 'a head that was collected is no base, whether or not its row is gone',
+      rule: 'a collected head is not a merge base, even if its row still exists',
       where: 'src/shard/evaluation/entry-context.ts',
       find: "return isCollected(head, gcPoint) ? 'gone' : head",
       put: 'return head',
@@ -45,15 +42,15 @@ export const GARBAGE_GROUP: MutantGroup = {
     },
     {
       name: 'another-version-is-the-base',
-      rule: 'a base is the very version that the context names',
+      rule: 'a merge base is exactly the version that the context names',
       where: 'src/shard/evaluation/entry-context.ts',
       find: 'found?.version.timestamp !== at || found.supersededAt <= gcPoint',
       put: 'found === undefined || found.supersededAt <= gcPoint',
       caughtBy: { tests: [MACHINE] },
     },
     {
-      name: 'row-goes-with-its-first-version',
-      rule: 'a row of history stays until its last version is collected',
+      name: 'history-row-deleted-early',
+      rule: 'a history row is kept until its last version is collected',
       where: 'src/shard/state/seal.ts',
       find: 'entry, at, versions[next - 1]!.supersededAt)',
       put: 'entry, at, versions[first]!.supersededAt)',
@@ -61,15 +58,15 @@ export const GARBAGE_GROUP: MutantGroup = {
     },
     {
       name: 'collected-head-kept-as-history',
-      rule: 'a collected head leaves no row in history',
+      rule: 'a collected head leaves no history row',
       where: 'src/shard/state/shard-state.ts',
       find: 'entry.hasHead && !(unusual && isCollected(unusual, gcPoint))',
       put: 'entry.hasHead',
       caughtBy: { tests: [MACHINE, GARBAGE] },
     },
     {
-      name: 'expiring-head-taken-for-usual',
-      rule: 'only a head that never expires is replaced or written without a look at it',
+      name: 'expiring-head-treated-as-simple',
+      rule: 'only a head without an expiry is replaced or written without being decoded',
       where: 'src/versions/version-codec.ts',
       find: '(flags & ~FLAG_AUTHOR)',
       put: '(flags & ~FLAG_AUTHOR & ~FLAG_EXPIRY)',
@@ -77,15 +74,15 @@ export const GARBAGE_GROUP: MutantGroup = {
     },
     {
       name: 'another-head-removed',
-      rule: 'a head is removed only if it is still the version that was named',
+      rule: 'a sweep removes a head only if it is still the listed version',
       where: 'src/shard/state/garbage.ts',
       find: '    if (version?.timestamp !== row.timestamp) return\n',
       put: '    if (version === undefined) return\n',
       caughtBy: { tests: [GARBAGE] },
     },
     {
-      name: 'head-removed-unseen',
-      rule: 'a head that may have changed since it was read is looked at again',
+      name: 'head-removed-without-recheck',
+      rule: 'a head that may have changed since it was read is checked again before removal',
       where: 'src/shard/state/garbage.ts',
       find: 'if (entry === undefined && (!asked || state.heads.mayHaveChanged(askedAt))) {',
       put: 'if (entry === undefined && !asked) {',
@@ -93,7 +90,7 @@ export const GARBAGE_GROUP: MutantGroup = {
     },
     {
       name: 'recent-lists-forgotten',
-      rule: 'a list that a read could not see is not taken for none',
+      rule: 'a garbage list that a concurrent read could not see is not treated as absent',
       where: 'src/shard/state/garbage.ts',
       find: '      this.recent.push({ sequence, keyspace, due })\n',
       put: '',
@@ -101,7 +98,7 @@ export const GARBAGE_GROUP: MutantGroup = {
     },
     {
       name: 'garbage-unknown-after-restart',
-      rule: 'a restart forgets no garbage',
+      rule: 'pending garbage is still collected after a restart',
       where: 'src/shard/state/garbage.ts',
       find: '    for (const keyspace of state.gcPoints.keys()) this.oldest.set(keyspace, UNKNOWN)\n',
       put: '',
@@ -109,7 +106,7 @@ export const GARBAGE_GROUP: MutantGroup = {
     },
     {
       name: 'snapshot-without-garbage-lists',
-      rule: 'a snapshot carries the lists of garbage with the garbage',
+      rule: 'a snapshot includes the garbage lists',
       where: 'src/shard/snapshot.ts',
       find: "    shardTableBounds('garbage', segment, descriptor.shard),\n",
       put: '',
@@ -117,31 +114,31 @@ export const GARBAGE_GROUP: MutantGroup = {
     },
     {
       name: 'retention-ignored',
-      rule: 'history is kept for the retention of its keyspace',
+      rule: 'history is kept for the retention period of its keyspace',
       where: 'src/server/replica/gc-points.ts',
       find: 'Math.min(now, this.knownUpTo) - rules.retentionMicros',
       put: 'Math.min(now, this.knownUpTo)',
       caughtBy: { tests: [CLUSTER] },
     },
     {
-      name: 'holds-ignored',
-      rule: 'no point passes what a hold keeps',
+      name: 'protected-timestamps-ignored',
+      rule: 'the GC point never passes a protected timestamp',
       where: 'src/server/replica/gc-points.ts',
       find: '      if (concerns && hold.expiresAt + DOUBT_MICROS > now) point = Math.min(point, hold.readAt)\n',
       put: '',
       caughtBy: { tests: [CLUSTER] },
     },
     {
-      name: 'holds-unheard-of',
-      rule: 'what somebody may hold since placement was last heard is not collected',
+      name: 'unknown-protected-timestamps-ignored',
+      rule: 'versions that may have been protected since the last contact with the placement group are not collected',
       where: 'src/server/replica/gc-points.ts',
       find: 'Math.min(now, this.knownUpTo) - rules.retentionMicros',
       put: 'now - rules.retentionMicros',
       caughtBy: { tests: [CLUSTER] },
     },
     {
-      name: 'hold-out-of-retention',
-      rule: 'a hold is taken only where nothing can be collected yet',
+      name: 'protected-timestamp-outside-retention',
+      rule: 'a timestamp can be protected only while it is within retention',
       where: 'src/placement/apply-holds.ts',
       find: '  if (readAt < oldest) {',
       put: '  if (readAt < 0) {',
@@ -149,15 +146,15 @@ export const GARBAGE_GROUP: MutantGroup = {
     },
     {
       name: 'collected-past-read',
-      rule: 'a reader below the GC point is told so, never given what is left of the past',
+      rule: 'a read below the GC point fails instead of returning incomplete history',
       where: 'src/shard/reads/reads.ts',
       find: "  if (at < gcPoint) return { kind: 'too-old', gcPoint }\n",
       put: '',
       caughtBy: { sim: { workloads: ['aging'], seconds: 25, faults: ['crash', 'depose'] } },
     },
     {
-      name: 'living-value-removed',
-      rule: 'a head that lives is not removed',
+      name: 'live-value-removed',
+      rule: 'a live head is never removed',
       where: 'src/shard/state/garbage.ts',
       find: '    if (state.isCollected(keyspace, version)) {',
       put: '    if (true as boolean) {',

@@ -1,4 +1,4 @@
-/** All mutants, by subject; and the rules that have none, with the reason. */
+/** All mutants by subject, and the safety rules that have no mutant, each with the reason. */
 import type { MutantGroup } from '../mutant.ts'
 import { ACCESS_GROUP } from './access.ts'
 import { IDENTITY, LOCKS, STAMPS } from './apply.ts'
@@ -53,7 +53,7 @@ export const GROUPS: readonly MutantGroup[] = [
 ]
 
 export const WITHOUT_MUTANT: readonly string[] = [
-  'A replica runs under the id that its log names until it is destroyed, whatever its descriptor says: the two differ only when a voter that was replaced hears of that from a leader which does not know it yet, and no run has shown that.',
-  'A transaction of one shard whose keys a split has parted on the way is recovered, not prepared: what was logged of it under the old epoch has either been applied before the split, and then both halves know its outcome, or never has an effect, so preparing it would come to the same; test/cluster/split.test.ts watches the answer.',
-  'A wiped node does not make its key-value replicas again: two checks stand one behind the other (node.ts, births.ts), so no single patch breaks the rule; test/cluster/replica-ids.test.ts watches it.',
+  'A replica keeps the id in its Raft log until it is destroyed, regardless of its descriptor. The two differ only if a replaced voter learns of its replacement from a leader that does not know of it yet, and no simulator run reaches that state.',
+  'A single-shard transaction whose keys are separated by a concurrent split is recovered rather than prepared. Anything logged under the old epoch was either applied before the split, so that both halves know the outcome, or never takes effect. Preparing it would therefore give the same result. test/cluster/split.test.ts checks the response.',
+  'A node with a wiped disk does not recreate its key-value replicas. Two independent checks enforce this, at node startup and in the replica lifecycle, so no single patch breaks the rule. test/cluster/replica-ids.test.ts covers it.',
 ]

@@ -1,4 +1,4 @@
-/** Pointers and the rows of large values (docs/decisions/0048). */
+/** Key-value separation: large values are stored in their own rows, and history points to them. */
 import type { MutantGroup } from '../mutant.ts'
 
 const ROWS = 'test/shard/rows/large-rows.test.ts'
@@ -9,7 +9,7 @@ export const LARGE_VALUES_GROUP: MutantGroup = {
   mutants: [
     {
       name: 'pointer-to-an-older-head',
-      rule: 'a head from before the rule has no large row to point to',
+      rule: 'a head written before value separation was enabled has no large-value row to point to',
       where: 'src/shard/rows/large-rows.ts',
       find: 'at > rule.since',
       put: 'at >= rule.since',
@@ -17,23 +17,23 @@ export const LARGE_VALUES_GROUP: MutantGroup = {
     },
     {
       name: 'large-rule-changes',
-      rule: 'the rule of a replica never changes',
+      rule: "a replica's large-value rule never changes once it is set",
       where: 'src/shard/machine.ts',
       find: 'state.large ??=',
       put: 'state.large =',
       caughtBy: { tests: [ROWS] },
     },
     {
-      name: 'pointer-to-an-unsealed-head',
-      rule: 'a version that no batch had as a head has no large row',
+      name: 'pointer-to-an-unstaged-head',
+      rule: 'a version that was never staged as a head has no large-value row',
       where: 'src/shard/state/shard-state.ts',
       find: 'if (entry.sequence !== UNSEALED) entry.replaced',
       put: 'entry.replaced',
       caughtBy: { tests: [ROWS] },
     },
     {
-      name: 'value-passes-for-a-pointer',
-      rule: 'no value of a client is taken for a pointer',
+      name: 'value-mistaken-for-pointer',
+      rule: "a client's value is never mistaken for a pointer",
       where: 'src/shard/rows/large-rows.ts',
       find: 'start !== firstVersionOffset(key, value)',
       put: 'false',
@@ -41,7 +41,7 @@ export const LARGE_VALUES_GROUP: MutantGroup = {
     },
     {
       name: 'large-row-outlives-history',
-      rule: 'a large row goes with its row of history',
+      rule: 'a large-value row is deleted with its history row',
       where: 'src/shard/state/garbage.ts',
       find: "row.kind === 'pointer'",
       put: 'false',
@@ -49,7 +49,7 @@ export const LARGE_VALUES_GROUP: MutantGroup = {
     },
     {
       name: 'large-row-outlives-its-head',
-      rule: 'a large row goes with a head that is swept',
+      rule: 'a large-value row is deleted when its head is swept',
       where: 'src/shard/state/garbage.ts',
       find: 'if (pointer !== undefined)',
       put: 'if (false)',
@@ -57,23 +57,23 @@ export const LARGE_VALUES_GROUP: MutantGroup = {
     },
     {
       name: 'large-row-of-a-collected-head',
-      rule: 'a large row goes when its collected head is overwritten',
+      rule: 'a large-value row is deleted when its collected head is overwritten',
       where: 'src/shard/state/seal.ts',
       find: '    batch.delete(largeKeyFor(rowKey, replaced.at))\n',
       put: '',
       caughtBy: { tests: [ROWS] },
     },
     {
-      name: 'large-row-goes-under-a-get',
-      rule: 'a get whose large row went meanwhile is made again',
+      name: 'large-row-deleted-during-get',
+      rule: 'a get is retried if its large-value row was deleted concurrently',
       where: 'src/server/context/joined-engine.ts',
       find: 'isWhole || again === undefined',
       put: 'true',
       caughtBy: { tests: [JOINED] },
     },
     {
-      name: 'large-row-goes-under-a-scan',
-      rule: 'a scan whose large row went meanwhile is made again',
+      name: 'large-row-deleted-during-scan',
+      rule: 'a scan is retried if a large-value row was deleted concurrently',
       where: 'src/server/context/joined-engine.ts',
       find: '!isWhole && again !== undefined',
       put: 'false',
@@ -81,7 +81,7 @@ export const LARGE_VALUES_GROUP: MutantGroup = {
     },
     {
       name: 'unread-value-fills-a-page',
-      rule: 'a page that is cut has its bytes, or a scan would take it for the last',
+      rule: 'a page is cut only by bytes that it contains, so that a scan does not mistake it for the last page',
       where: 'src/server/context/joined-engine.ts',
       find: 'neededTarget(row, range)?.bytes',
       put: 'targetOf(row.key, row.value)?.bytes',
@@ -89,7 +89,7 @@ export const LARGE_VALUES_GROUP: MutantGroup = {
     },
     {
       name: 'large-rows-before-their-version',
-      rule: 'no pointer is written while some node could not read it',
+      rule: 'no pointer is written until every node can read it',
       where: 'src/server/cluster/cluster-state.ts',
       find: 'step.largeBytes',
       put: 'stepAt(this.release, Infinity).largeBytes',

@@ -1,4 +1,4 @@
-/** Exchanging a shard's members (design docs/design/06-placement.md "Replacing a replica"). */
+/** Replacing the replicas of a shard through joint consensus, and destroying removed replicas. */
 import type { MutantGroup } from '../mutant.ts'
 
 const CHANGES = 'test/server/replica/member-changes.test.ts'
@@ -8,27 +8,27 @@ const CLUSTER = 'test/cluster/replace.test.ts'
 const GROUP = 'test/cluster/placement-group.test.ts'
 
 export const MEMBERS: MutantGroup = {
-  title: 'Members of a shard',
+  title: 'Shard membership changes',
   mutants: [
     {
-      name: 'overtaken-change-applied',
-      rule: 'a change of the members is void when another change or a split came between',
+      name: 'stale-change-applied',
+      rule: 'a membership change has no effect if another change or a split was applied first',
       where: 'src/shard/membership.ts',
       find: '  if (!sameEpoch(epoch, before.epoch)) return undefined\n',
       put: '',
       caughtBy: { tests: [DESCRIPTOR] },
     },
     {
-      name: 'joint-counts-as-settled',
-      rule: 'an exchange of voters leaves the membership unsettled',
+      name: 'joint-counts-as-finalized',
+      rule: 'a voter swap marks the membership as not finalized',
       where: 'src/shard/membership.ts',
       find: "      replicas = withRole(replicas, id, 'outgoing')\n      settled = false",
       put: "      replicas = withRole(replicas, id, 'outgoing')",
       caughtBy: { tests: [DESCRIPTOR] },
     },
     {
-      name: 'destroyed-unsettled',
-      rule: 'a replica is destroyed only when every earlier membership is left for good',
+      name: 'destroyed-before-finalized',
+      rule: 'a replica is destroyed only after the membership that excludes it is finalized',
       where: 'src/server/store/replica-removal.ts',
       find: '    onMap.settled &&\n',
       put: '',
@@ -36,15 +36,15 @@ export const MEMBERS: MutantGroup = {
     },
     {
       name: 'destroyed-by-an-old-map',
-      rule: 'a replica is destroyed only by a map that is as new as what it has applied',
+      rule: 'a replica is destroyed only based on a map that is at least as new as its applied descriptor',
       where: 'src/server/store/replica-removal.ts',
       find: '    onMap.epoch.config >= descriptor.epoch.config &&\n',
       put: '',
       caughtBy: { tests: [REMOVAL] },
     },
     {
-      name: 'rows-deleted-before-the-log-says-so',
-      rule: 'the log records that a replica is gone before its rows are deleted',
+      name: 'rows-deleted-before-removal-logged',
+      rule: 'the log records the removal of a replica before its rows are deleted',
       where: 'src/server/store/replica-removal.ts',
       find: '    await raftLog.drop(shard, replicaId(replica + 1))\n',
       put: '',
@@ -52,15 +52,15 @@ export const MEMBERS: MutantGroup = {
     },
     {
       name: 'swap-needs-the-new-voter',
-      rule: 'voters are exchanged only where the others can go on without the new one',
+      rule: 'voters are swapped only if the other voters form a quorum without the new one',
       where: 'src/server/replica/member-changes.ts',
       find: 'return active.length < needed',
       put: 'return active.length < needed - 1',
       caughtBy: { tests: [CHANGES] },
     },
     {
-      name: 'swap-before-the-last-is-settled',
-      rule: 'voters are exchanged only when the last exchange is settled',
+      name: 'swap-before-previous-finalized',
+      rule: 'voters are swapped only after the previous swap is finalized',
       where: 'src/server/replica/member-changes.ts',
       find: "if (!descriptor.settled) return 'the last exchange of voters is not settled'",
       put: '',
@@ -68,23 +68,23 @@ export const MEMBERS: MutantGroup = {
     },
     {
       name: 'leader-removes-itself',
-      rule: 'a leader that is to go hands over first',
+      rule: 'a leader that is to be removed transfers leadership first',
       where: 'src/server/replica/member-changes.ts',
       find: '      return this.handOver(staying)',
       put: "      return { kind: 'swap', add, remove }",
       caughtBy: { tests: [CHANGES] },
     },
     {
-      name: 'unknown-leader-is-not-answered',
-      rule: 'a replica answers whoever leads, also if it has not heard of that member yet',
+      name: 'unknown-leader-ignored',
+      rule: 'a replica responds to the leader even if it does not yet know it as a member',
       where: 'src/server/replica/kv-replica.ts',
       find: 'return this.memberNode(replica) ?? this.strangers.get(replica)',
       put: 'return this.memberNode(replica)',
       caughtBy: { tests: [CLUSTER] },
     },
     {
-      name: 'founds-again',
-      rule: 'a founder that has left the placement group never founds again',
+      name: 'bootstraps-again',
+      rule: 'an initial member that has left the placement group never bootstraps it again',
       where: 'src/server/node/node.ts',
       find: ' && !host.hasLeftPlacement',
       put: '',
@@ -92,7 +92,7 @@ export const MEMBERS: MutantGroup = {
     },
     {
       name: 'trusts-its-own-old-map',
-      rule: 'a source of the map is left that does not have what the placement leader has',
+      rule: 'a node abandons a map source that lags behind the placement leader',
       where: 'src/server/cluster/map-feed.ts',
       find: 'isOwnSource() && !this.trails',
       put: 'isOwnSource()',

@@ -1,20 +1,20 @@
-/** Who belongs to a cluster (docs/design/06-placement.md "Joining"). */
+/** Node identity: copied data directories and changed addresses. */
 import type { MutantGroup } from '../mutant.ts'
 
 export const MEMBERSHIP: MutantGroup = {
-  title: 'Membership',
+  title: 'Cluster membership',
   mutants: [
     {
       name: 'copied-directory-serves',
-      rule: 'of processes on copies of one data directory only the newest may run',
+      rule: 'of the processes that run on copies of one data directory, only the newest may continue',
       where: 'src/placement/apply-nodes.ts',
       find: 'boot.counter < newest.counter || (boot.counter === newest.counter && boot.id !== newest.id)',
       put: 'boot.counter < newest.counter && boot.id === newest.id',
       caughtBy: { tests: ['test/placement/apply-nodes.test.ts'] },
     },
     {
-      name: 'older-address-believed',
-      rule: 'of two addresses of a node that of its newer life counts',
+      name: 'older-address-accepted',
+      rule: 'of two addresses of a node, the one from the later boot wins',
       where: 'src/server/peers/contact-book.ts',
       find: 'known.bootCounter >= news.bootCounter',
       put: 'known.address === news.address',

@@ -1,4 +1,6 @@
-/** Which replicas move (docs/design/06-placement.md "Who decides"). */
+/**
+ * Placement decisions: which replicas are removed or repaired, and recovery of the placement group.
+ */
 import type { MutantGroup } from '../mutant.ts'
 
 const DECIDING = 'test/placement/decide/deciding.test.ts'
@@ -10,23 +12,23 @@ export const PLACEMENT: MutantGroup = {
   mutants: [
     {
       name: 'placement-member-removed',
-      rule: 'no node is removed that holds the placement group',
+      rule: 'a node is not removed while it is a member of the placement group',
       where: 'src/placement/apply-nodes.ts',
       find: '    shards.push(PLACEMENT_SHARD)\n',
       put: '',
       caughtBy: { tests: [NODES] },
     },
     {
-      name: 'missed-replica-removed',
-      rule: 'a replica that nothing replaces goes only if enough voters live without it',
+      name: 'unreplaced-replica-removed',
+      rule: 'a replica without a replacement is removed only if enough live voters remain',
       where: 'src/placement/apply-shards.ts',
       find: '  return left < wanted\n',
       put: '  return left < wanted - 3\n',
       caughtBy: { tests: [SHARDS] },
     },
     {
-      name: 'wrong-replica-leads-on',
-      rule: 'no replica is made anew from one that holds something wrong',
+      name: 'divergent-replica-keeps-leading',
+      rule: 'a replica is never rebuilt from a divergent one',
       where: 'src/placement/decide/urgent.ts',
       find: 'if (leading !== undefined && observations',
       put: 'if (leading !== undefined && shard < 0 && observations',
@@ -34,23 +36,23 @@ export const PLACEMENT: MutantGroup = {
     },
     {
       name: 'alarm-outlives-replica',
-      rule: 'a replica is not held to be wrong for what an earlier one on its node held',
+      rule: 'a replica is not marked as divergent because of an earlier replica on the same node',
       where: 'src/server/check/replica-checks.ts',
       find: 'node === 0 || this.isHere(check, node)',
       put: 'node >= 0',
       caughtBy: { tests: ['test/cluster/replica-check.test.ts'] },
     },
     {
-      name: 'old-era-goes-on',
-      rule: 'a placement replica of an earlier era takes part in nothing',
+      name: 'old-recovery-epoch-continues',
+      rule: 'a placement replica from an earlier recovery epoch stops participating',
       where: 'src/server/store/placement-host.ts',
       find: 'if (placement === undefined || era <= eraOf(placement.descriptor)) return',
       put: 'if (placement === undefined || era >= 0) return',
       caughtBy: { tests: ['test/cluster/placement-recovery.test.ts'] },
     },
     {
-      name: 'ids-come-again',
-      rule: 'no id is allotted twice, also if the majority that allotted it is lost',
+      name: 'ids-reused-after-recovery',
+      rule: 'no id is allocated twice, even if the quorum that allocated it is lost',
       where: 'src/placement/era.ts',
       find: 'next[name] += jump',
       put: 'next[name] += 0',

@@ -1,12 +1,12 @@
-/** What must not end or freeze a node (docs/design/10-operations.md). */
+/** Fault containment in the node process: exceptions, failed assertions and file descriptors. */
 import type { MutantGroup } from '../mutant.ts'
 
 export const PROCESS_GROUP: MutantGroup = {
-  title: 'The process',
+  title: 'The node process',
   mutants: [
     {
       name: 'failed-write-is-internal',
-      rule: 'a write that fails by an exception after it was sent has an unknown outcome',
+      rule: 'a write that fails with an exception after it was sent has an unknown outcome',
       where: 'src/net/session/client-request.ts',
       find: 'this.mayBeLogged = true',
       put: 'this.mayBeLogged = false',
@@ -14,7 +14,7 @@ export const PROCESS_GROUP: MutantGroup = {
     },
     {
       name: 'replica-survives-failed-assertion',
-      rule: 'a failed assertion in a replica ends the node, even within one request',
+      rule: 'a failed assertion in a replica terminates the node, even within a single request',
       where: 'src/server/replica/environment.ts',
       find: 'if (error instanceof AssertionError) environment.fatal(error)',
       put: 'if (error instanceof RingKvError) environment.fatal(error)',

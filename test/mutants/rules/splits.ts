@@ -1,4 +1,4 @@
-/** Splits (design docs/design/06-placement.md "Split"; docs/design/05-transactions.md and 12). */
+/** Shard splits: the state that the right-hand shard inherits, and how its replicas are created. */
 import type { MutantGroup } from '../mutant.ts'
 
 const SPLIT = 'test/shard/split.test.ts'
@@ -12,15 +12,15 @@ export const SPLITS: MutantGroup = {
   mutants: [
     {
       name: 'outcomes-not-inherited',
-      rule: 'a split copies the outcomes to both heirs',
+      rule: 'a split copies the outcomes to both halves',
       where: 'src/shard/state/outcomes.ts',
       find: '        if (record === undefined) continue\n        const { client, sequence, expiry, outcome, forgotten } = record\n        const own',
       put: "        if (record === undefined || record.outcome.kind !== 'refused') continue\n        const { client, sequence, expiry, outcome, forgotten } = record\n        const own",
       caughtBy: { tests: [SPLIT] },
     },
     {
-      name: 'refusal-rows-not-inherited',
-      rule: 'a split copies refusal rows, fences too',
+      name: 'abort-records-not-inherited',
+      rule: 'a split copies abort records, including fences',
       where: 'src/shard/state/outcomes.ts',
       find: '        if (record === undefined) continue\n        const { client, sequence, expiry, outcome, forgotten } = record\n        const own',
       put: "        if (record === undefined || record.outcome.kind === 'refused') continue\n        const { client, sequence, expiry, outcome, forgotten } = record\n        const own",
@@ -36,15 +36,15 @@ export const SPLITS: MutantGroup = {
     },
     {
       name: 'clock-not-inherited',
-      rule: 'the child has the clock of the parent: nothing is stamped below a commit',
+      rule: "the right-hand shard inherits the parent's clock, so it never writes below a commit timestamp",
       where: 'src/shard/commands/split.ts',
       find: '    ...state.meta(),\n    descriptor,',
       put: '    ...state.meta(),\n    clockFloor: (state.lastStamp - state.lastStamp) as typeof state.lastStamp,\n    descriptor,',
       caughtBy: { tests: [SPLIT] },
     },
     {
-      name: 'ceiling-not-inherited',
-      rule: 'the child has the ceiling of the parent: its leaders stamp above it',
+      name: 'read-bound-not-inherited',
+      rule: "the right-hand shard inherits the parent's read-timestamp bound, and its leaders write above it",
       where: 'src/shard/commands/split.ts',
       find: '    ...state.meta(),\n    descriptor,',
       put: '    ...state.meta(),\n    ceiling: state.lastStamp,\n    descriptor,',
@@ -52,7 +52,7 @@ export const SPLITS: MutantGroup = {
     },
     {
       name: 'split-with-locks',
-      rule: 'a split takes effect only while nothing is prepared',
+      rule: 'a split takes effect only while no transaction is prepared',
       where: 'src/shard/commands/split.ts',
       find: 'if (state.prepared.size > 0) return',
       put: 'if (state.prepared.size > 1_000_000) return',
@@ -76,7 +76,7 @@ export const SPLITS: MutantGroup = {
     },
     {
       name: 'split-in-a-joint-membership',
-      rule: 'a split takes effect only while the membership is one set',
+      rule: 'a split does not take effect in a joint configuration',
       where: 'src/shard/commands/split.ts',
       find: '  if (votersOutgoing.length + learnersNext.length > 0) return false\n',
       put: '',
@@ -84,23 +84,23 @@ export const SPLITS: MutantGroup = {
     },
     {
       name: 'parents-replica-ids',
-      rule: 'the replicas of the child get new ids',
+      rule: 'the replicas of the right-hand shard get new ids',
       where: 'src/shard/commands/split.ts',
       find: 'heirs.set(replica, replicaId(nextReplica + i))',
       put: 'heirs.set(replica, replicaId(i < 0 ? 0 : replica))',
       caughtBy: { tests: [SPLIT] },
     },
     {
-      name: 'commands-behind-a-split',
-      rule: 'what follows a split in its own entry has no effect either',
+      name: 'commands-after-a-split',
+      rule: 'commands that follow a split in the same entry have no effect',
       where: 'src/shard/machine.ts',
       find: '      if (!this.isCurrent(batch)) {',
       put: '      if (context.split === undefined && !this.isCurrent(batch)) {',
       caughtBy: { tests: [SPLIT] },
     },
     {
-      name: 'stranger-commit-never-forgotten',
-      rule: 'a commit goes at its expiry in the heir that no participant names',
+      name: 'nonparticipant-commit-never-forgotten',
+      rule: 'the half that is not a participant drops an inherited commit record when it expires',
       where: 'src/shard/commands/split.ts',
       find: 'half.outcomes.forgetStrangers(half.descriptor.range, half.lastStamp)',
       put: 'half.outcomes.sweep(half.lastStamp)',
@@ -108,7 +108,7 @@ export const SPLITS: MutantGroup = {
     },
     {
       name: 'dirty-heads-stay-with-the-parent',
-      rule: 'heads that the engine does not have go over to the child',
+      rule: 'heads that are not yet in the engine move to the right-hand shard',
       where: 'src/shard/commands/split.ts',
       find: 'heads: state.heads.splitOff(range.start),',
       put: 'heads: state.heads.splitOff(2 ** 32),',
@@ -116,23 +116,23 @@ export const SPLITS: MutantGroup = {
     },
     {
       name: 'garbage-of-the-other-half',
-      rule: 'a sweep removes rows of its own tokens only',
+      rule: 'a sweep deletes only rows in its own token range',
       where: 'src/shard/state/garbage.ts',
       find: '      if (!rangeContains(descriptor.range, row.token)) continue\n',
       put: '      if (!rangeContains({ start: 0, end: descriptor.range.end * 2 ** 32 }, row.token)) continue\n',
       caughtBy: { tests: [SPLIT] },
     },
     {
-      name: 'garbage-lists-gone-before-they-are-copied',
-      rule: 'lists of garbage stay until the child has copied its part',
+      name: 'garbage-lists-deleted-before-copy',
+      rule: 'garbage lists are kept until the right-hand shard has copied its part',
       where: 'src/shard/commands/split.ts',
       find: '  state.garbage.keepListsFor(shard)\n',
       put: '',
       caughtBy: { tests: [SPLIT] },
     },
     {
-      name: 'parent-answers-while-it-splits',
-      rule: "the parent's leader is silent from proposing the split until it has applied",
+      name: 'parent-serves-during-split',
+      rule: "the parent's leader serves no reads between proposing and applying the split",
       where: 'src/server/replica/read.ts',
       find: "    else if (place.isSilent) place.wait(this, 'split')\n",
       put: '',
@@ -140,7 +140,7 @@ export const SPLITS: MutantGroup = {
     },
     {
       name: 'halves-in-two-batches',
-      rule: "the parent's shrunk rows and the child's first ones go into one engine batch",
+      rule: "the parent's narrowed state and the right-hand shard's initial state are written in one engine batch",
       where: 'src/server/replica/kv-replica.ts',
       find: 'for (const child of this.unborn.splice(0)) child.seal(sequence, batch)',
       put: 'this.unborn.splice(0)',
@@ -148,7 +148,7 @@ export const SPLITS: MutantGroup = {
     },
     {
       name: 'child-log-from-the-beginning',
-      rule: "the child's log starts at the split's entry",
+      rule: "the right-hand shard's log starts at the index of the split",
       where: 'src/server/store/births.ts',
       find: 'const { shard, appliedIndex: index, appliedTerm: term } = machine',
       put: 'const { shard } = machine\n  const { index, term } = FOUNDING_POSITION',
@@ -156,7 +156,7 @@ export const SPLITS: MutantGroup = {
     },
     {
       name: 'child-acts-before-its-log-is-durable',
-      rule: "the child's hard state is durable before it acts",
+      rule: "the right-hand shard's hard state is durable before it acts",
       where: 'src/server/store/births.ts',
       find: '    await this.startLog(machine, id)\n    this.creating',
       put: '    void this.startLog(machine, id)\n    this.creating',
@@ -164,15 +164,15 @@ export const SPLITS: MutantGroup = {
     },
     {
       name: 'child-log-before-its-rows',
-      rule: 'what the child begins with is durable before its log is: else a snapshot of the parent could leave a log without its state',
+      rule: "the right-hand shard's initial state is durable before its log, or a snapshot of the parent could leave a log without state",
       where: 'src/server/store/births.ts',
       find: '    await driver.pump.caughtUp()\n    await engine.flush()\n',
       put: '',
       caughtBy: { tests: [HOST] },
     },
     {
-      name: 'removed-child-comes-back',
-      rule: 'a replica that was removed is not made again by a split, as when that is replayed',
+      name: 'removed-child-recreated',
+      rule: 'a replayed split does not recreate a removed replica',
       where: 'src/server/store/births.ts',
       find: '      raftLog.smallestAcceptable(shard) > place.replica\n    ) {',
       put: '      raftLog.smallestAcceptable(shard) < 0\n    ) {',
@@ -180,15 +180,15 @@ export const SPLITS: MutantGroup = {
     },
     {
       name: 'child-before-its-parent-has-shrunk',
-      rule: 'messages for a child wait until the replica here that owns its tokens has shrunk',
+      rule: 'messages for a right-hand shard wait until the local replica that owns its range has split',
       where: 'src/server/store/births.ts',
       find: ' || this.owns(descriptor.range)) return',
       put: ' || this.owns === undefined) return',
       caughtBy: { tests: [HOST] },
     },
     {
-      name: 'child-of-a-child-that-is-being-made',
-      rule: 'a replica that is being made owns its tokens already: messages for its children wait',
+      name: 'child-of-a-child-being-created',
+      rule: 'a replica that is being created already owns its range, so messages for its right-hand shards wait',
       where: 'src/server/store/births.ts',
       find: '    for (const own of this.creating.values()) if (rangesOverlap(own, range)) return true\n',
       put: '',
@@ -196,7 +196,7 @@ export const SPLITS: MutantGroup = {
     },
     {
       name: 'hole-in-the-ring',
-      rule: 'the halves of a split come to the map together',
+      rule: 'both halves of a split enter the shard map together',
       where: 'src/placement/apply-shards.ts',
       find: '  dropHoles(state, accepted)\n',
       put: '',

@@ -1,4 +1,4 @@
-/** Log, engine, checkpoints and snapshots (design docs/design/03-storage.md). */
+/** The write-ahead log, the storage engine, checkpoints, snapshots and caches. */
 import type { MutantGroup } from '../mutant.ts'
 
 export const STORAGE: MutantGroup = {
@@ -13,8 +13,8 @@ export const STORAGE: MutantGroup = {
       caughtBy: { tests: ['test/storage/wal-format.test.ts'] },
     },
     {
-      name: 'corruption-taken-for-torn-tail',
-      rule: 'a bad frame is a torn tail only if no valid frame follows anywhere',
+      name: 'corruption-mistaken-for-torn-tail',
+      rule: 'an invalid frame is a torn tail only if no valid frame follows it',
       where: 'src/storage/wal-recovery.ts',
       find: 'if (later === undefined) return offset',
       put: 'if (later !== -1) return offset',
@@ -22,7 +22,7 @@ export const STORAGE: MutantGroup = {
     },
     {
       name: 'lost-log-end-not-noticed',
-      rule: 'a log that ends before what was durable when the engine was written is no torn tail',
+      rule: 'a log that ends before the position that the engine recorded as durable is corrupt, not torn',
       where: 'src/server/store/store.ts',
       find: '    await checkLogEnd(engine, raftLog)\n',
       put: '',
@@ -37,8 +37,8 @@ export const STORAGE: MutantGroup = {
       caughtBy: { tests: ['test/storage/raft-log-recovery.test.ts'] },
     },
     {
-      name: 'freed-without-writing-again',
-      rule: 'what still counts in a file is written again before the file goes',
+      name: 'freed-without-rewrite',
+      rule: 'live records are rewritten before their log file is freed',
       where: 'src/storage/log-reclaim.ts',
       find: 'if (!records.needsRewrite(freed)) continue',
       put: 'if (freed > 0) continue',
@@ -46,7 +46,7 @@ export const STORAGE: MutantGroup = {
     },
     {
       name: 'freed-name-not-durable',
-      rule: 'the name of a freed file is gone durably before the next one goes',
+      rule: 'the rename of a freed log file is durable before the next file is freed',
       where: 'src/storage/wal-files.ts',
       find: `      await fileSystem.rename(file.path, path)
       await fileSystem.syncDirectory(directory)
@@ -57,7 +57,7 @@ export const STORAGE: MutantGroup = {
     },
     {
       name: 'append-reported-before-written',
-      rule: 'an append of the log resolves only when its frame is durable',
+      rule: 'a log append resolves only when its frame is durable',
       where: 'src/storage/wal.ts',
       find: '    await file.write(bytes, offset)\n    this.sequence++\n    this.offset += bytes.length\n    return { generation, offset }',
       put: '    void file.write(bytes, offset)\n    this.sequence++\n    this.offset += bytes.length\n    return { generation, offset }',
@@ -65,14 +65,14 @@ export const STORAGE: MutantGroup = {
     },
     {
       name: 'failed-write-retried',
-      rule: 'a failed write of the log is final: nothing is acknowledged after it',
+      rule: 'a failed log write is final: nothing is acknowledged after it',
       where: 'src/storage/wal.ts',
       find: '        this.queue.unshift(frame)\n        this.fail(logWriteFailed(this.current.path, error))\n        break',
       put: '        for (const each of frame.listeners) each.failed(logWriteFailed(this.current.path, error))\n        continue',
       caughtBy: { tests: ['test/storage/raft-log.test.ts'] },
     },
     {
-      name: 'short-write-taken-for-whole',
+      name: 'short-write-treated-as-complete',
       rule: 'a short write is continued until all bytes are written or the disk reports an error',
       where: 'src/storage/file-system.ts',
       find: 'if (count === bytes.length) return undefined',
@@ -89,7 +89,7 @@ export const STORAGE: MutantGroup = {
     },
     {
       name: 'durable-without-flush-before',
-      rule: 'durably applied is only what was written before flush was called',
+      rule: 'only entries that were written before a flush started count as durably applied',
       where: 'src/server/multiraft/engine-batches.ts',
       find: '      lane.target.durablyApplied(index)\n',
       put: '      lane.target.durablyApplied(Math.max(index, lane.writtenIndex))\n',
@@ -97,7 +97,7 @@ export const STORAGE: MutantGroup = {
     },
     {
       name: 'checkpoint-without-flush',
-      rule: 'the log is truncated only behind what survives a power loss',
+      rule: 'the log is truncated only up to state that survives a power loss',
       where: 'src/server/multiraft/engine-batches.ts',
       find: '    await this.engine.flush()\n',
       put: '',
@@ -124,7 +124,7 @@ export const STORAGE: MutantGroup = {
     },
     {
       name: 'snapshot-rows-not-flushed',
-      rule: 'snapshot install: rows are flushed before the mark is written',
+      rule: 'snapshot install: the rows are flushed before the install marker is written',
       where: 'src/server/snapshot/receiver.ts',
       find: `metaUnder(meta, fresh)))
       await engine.flush()`,
@@ -133,7 +133,7 @@ export const STORAGE: MutantGroup = {
     },
     {
       name: 'snapshot-acknowledged-before-installed',
-      rule: 'snapshot install: it is acknowledged when `meta` is durable',
+      rule: 'snapshot install: the snapshot is acknowledged only when `meta` is durable',
       where: 'src/server/multiraft/log-writer.ts',
       find: 'else this.installs.install(group, snapshot, responses)',
       put: `else {
@@ -149,7 +149,7 @@ export const STORAGE: MutantGroup = {
     },
     {
       name: 'snapshot-mark-not-redone',
-      rule: 'snapshot install: a mark newer than `meta` redoes the last steps',
+      rule: 'snapshot install: if the marker is newer than `meta`, the final steps are redone',
       where: 'src/server/snapshot/receiver.ts',
       find: 'if (!isMadeGood && indexOf(staged) === mark.index) await this.activate(shard, true)',
       put: 'void isMadeGood',
@@ -157,7 +157,7 @@ export const STORAGE: MutantGroup = {
     },
     {
       name: 'snapshot-redone-over-newer-state',
-      rule: 'snapshot install: a mark that is not newer than `meta` redoes nothing',
+      rule: 'snapshot install: if the marker is not newer than `meta`, nothing is redone',
       where: 'src/server/snapshot/receiver.ts',
       find: 'if (!isMadeGood && indexOf(staged)',
       put: 'if (indexOf(staged)',
@@ -189,7 +189,7 @@ export const STORAGE: MutantGroup = {
     },
     {
       name: 'dirty-rows-over-a-snapshot',
-      rule: 'what was not written yet is dropped when a snapshot replaces the state',
+      rule: 'pending writes are dropped when a snapshot replaces the state',
       where: 'src/server/multiraft/engine-batches.ts',
       find: 'if (lane.removed || (lane.held && lane.target.state.owesRows !== true)) continue',
       put: 'if (lane.removed) continue',
@@ -197,7 +197,7 @@ export const STORAGE: MutantGroup = {
     },
     {
       name: 'stale-cache-fill',
-      rule: 'a cache fill is discarded if apply touched the key after the fetch began',
+      rule: 'a cache fill is discarded if apply modified the key after the fetch started',
       where: 'src/shard/state/head-cache.ts',
       find: '    if (this.evictedChange > beganAt) return\n',
       put: '',
@@ -205,7 +205,7 @@ export const STORAGE: MutantGroup = {
     },
     {
       name: 'fill-over-a-newer-head',
-      rule: 'a cache fill never replaces what apply has made',
+      rule: 'a cache fill never replaces a head that apply has written',
       where: 'src/shard/state/head-cache.ts',
       find: `      if (pin) this.pin(present)
       return`,
@@ -215,8 +215,8 @@ export const STORAGE: MutantGroup = {
       caughtBy: { tests: ['test/shard/state/head-cache.test.ts'] },
     },
     {
-      name: 'page-used-again-too-early',
-      rule: 'a page of the journals is used again only when all its notes are replayed',
+      name: 'page-reused-too-early',
+      rule: 'a version buffer page is reused only after all its entries are replayed',
       where: 'src/shard/state/journal.ts',
       find: 'if (--page.notes > 0) return',
       put: 'page.notes--',
@@ -224,23 +224,23 @@ export const STORAGE: MutantGroup = {
     },
     {
       name: 'version-is-a-view-of-its-page',
-      rule: 'only copies leave a page of the journals',
+      rule: 'versions are copied out of a version buffer page, never referenced',
       where: 'src/shard/state/journal.ts',
       find: 'Buffer.from(writer.view(starts[note], ends[note]))',
       put: 'writer.view(starts[note], ends[note])',
       caughtBy: { tests: ['test/shard/state/journal.test.ts'] },
     },
     {
-      name: 'write-overtakes-notes',
-      rule: 'a version that is not noted comes behind the notes of its key',
+      name: 'write-overtakes-buffered-versions',
+      rule: "a version that bypasses the version buffer is ordered after its key's buffered versions",
       where: 'src/shard/state/head-entry.ts',
       find: '    this.journal?.replay()\n    const packed',
       put: '    const packed',
       caughtBy: { tests: ['test/shard/state/journal.test.ts'] },
     },
     {
-      name: 'history-without-notes',
-      rule: 'the history of a key includes its notes',
+      name: 'history-omits-buffered-versions',
+      rule: 'the history of a key includes its buffered versions',
       where: 'src/shard/state/head-entry.ts',
       find: '    this.journal?.replay()\n    return this.past',
       put: '    return this.past',

@@ -1,15 +1,17 @@
-/** Nodes of different versions in one cluster (docs/design/14-versions.md). */
+/**
+ * The cluster version and its feature gates, which let nodes of different releases run together.
+ */
 import type { MutantGroup } from '../mutant.ts'
 
 const CLUSTER = 'test/cluster/versions.test.ts'
 const MACHINE = 'test/placement/cluster-version.test.ts'
 
 export const VERSIONS: MutantGroup = {
-  title: 'Versions living together',
+  title: 'Mixed-version clusters',
   mutants: [
     {
       name: 'new-rules-at-once',
-      rule: 'leaders have entries evaluated by rules that every node knows',
+      rule: 'leaders propose entries only with evaluation rules that every node supports',
       where: 'src/server/cluster/cluster-state.ts',
       find: 'step.evaluation',
       put: 'stepAt(this.release, this.release.speaks.newest).evaluation',
@@ -17,7 +19,7 @@ export const VERSIONS: MutantGroup = {
     },
     {
       name: 'version-over-old-node',
-      rule: 'the version rises only to what every node speaks',
+      rule: 'the cluster version is raised only to one that every node supports',
       where: 'src/placement/cluster-version.ts',
       find: '    .filter((report) => speaks(report.speaks, to))\n',
       put: '',
@@ -25,7 +27,7 @@ export const VERSIONS: MutantGroup = {
     },
     {
       name: 'version-over-restart',
-      rule: 'what a node said in an earlier life does not count',
+      rule: 'a version report from an earlier boot of a node does not count',
       where: 'src/placement/cluster-version.ts',
       find: 'life.node === id && life.boot === boot.counter',
       put: 'life.node === id',
@@ -33,23 +35,23 @@ export const VERSIONS: MutantGroup = {
     },
     {
       name: 'old-software-registers',
-      rule: 'the registry takes no node that does not speak the version',
+      rule: 'a node that does not support the cluster version cannot register',
       where: 'src/placement/apply-nodes.ts',
       find: "unspoken === undefined ? undefined : refuse('UNIMPLEMENTED', unspoken)",
       put: "unspoken !== '' ? undefined : refuse('UNIMPLEMENTED', unspoken)",
       caughtBy: { tests: [MACHINE] },
     },
     {
-      name: 'hold-ignored',
-      rule: 'a version that is held rises only when a person says so',
+      name: 'version-pin-ignored',
+      rule: 'a pinned cluster version is raised only by an administrator',
       where: 'src/server/control/version-care.ts',
       find: '(held && view.shards.size > 0)',
       put: '(held && view.shards.size < 0)',
       caughtBy: { tests: [CLUSTER] },
     },
     {
-      name: 'hold-overtaken',
-      rule: 'the version does not rise after an entry that holds it, applied or not',
+      name: 'version-pin-overtaken',
+      rule: 'the cluster version is not raised after an entry that pins it, even if that entry is not yet applied',
       where: 'src/server/control/version-care.ts',
       find: 'if (!replica.isCurrent) return',
       put: 'if (replica.appliedIndex === 0) return',
@@ -57,7 +59,7 @@ export const VERSIONS: MutantGroup = {
     },
     {
       name: 'unknown-command-logged',
-      rule: 'placement logs no command that some member may not know',
+      rule: 'the placement group logs no command that a member may not support',
       where: 'src/server/control/placement-replica.ts',
       find: 'if (problem !== undefined) return { kind:',
       put: "if (problem === '') return { kind:",
@@ -65,7 +67,7 @@ export const VERSIONS: MutantGroup = {
     },
     {
       name: 'old-software-starts',
-      rule: 'software does not touch the data of a cluster whose version it does not speak',
+      rule: 'a node does not touch the data of a cluster whose version it does not support',
       where: 'src/storage/data-directory.ts',
       find: '  checkVersion(path, stored?.clusterVersion, options.release)\n',
       put: '  checkVersion(path, undefined, options.release)\n',
@@ -73,7 +75,7 @@ export const VERSIONS: MutantGroup = {
     },
     {
       name: 'new-command-to-old-replicas',
-      rule: 'a leader logs no command that some replica may not know',
+      rule: 'a leader logs no command that a replica may not support',
       where: 'src/server/replica/proposals.ts',
       find: 'if (evaluationNeededBy(command) > conditions.settings.evaluationVersion) return TOO_NEW\n',
       put: '',

@@ -1,4 +1,4 @@
-/** Watches (design docs/design/05-transactions.md "Watch"; docs/decisions/0013). */
+/** Watches: resolved timestamps, catch-up from history, and resume tokens. */
 import type { MutantGroup } from '../mutant.ts'
 
 const WATCH = 'test/cluster/watch.test.ts'
@@ -12,15 +12,15 @@ export const WATCHES_GROUP: MutantGroup = {
   mutants: [
     {
       name: 'resolved-above-an-open-prepare',
-      rule: 'nothing is resolved at or above the stamp of an open prepare',
+      rule: 'the resolved timestamp stays below the timestamp of every open prepare',
       where: 'src/shard/reads/changes.ts',
       find: 'resolved = Math.min(resolved, stamp - 1)',
       put: 'resolved = Math.max(resolved, stamp)',
       caughtBy: { tests: [WATCH] },
     },
     {
-      name: 'resolved-above-what-is-not-sent',
-      rule: 'a watcher is told that something is resolved only with everything at or below it',
+      name: 'resolved-above-unsent-events',
+      rule: 'a watcher receives a resolved timestamp only with all events at or below it',
       where: 'src/server/replica/watcher.ts',
       find: 'most = Math.min(most, version.timestamp - 1)',
       put: 'most = Math.max(most, version.timestamp)',
@@ -36,7 +36,7 @@ export const WATCHES_GROUP: MutantGroup = {
     },
     {
       name: 'seam-between-history-and-live',
-      rule: 'while a page of history is read, what apply changes is remembered',
+      rule: 'changes that are applied while a page of history is being read are buffered',
       where: 'src/server/replica/watcher.ts',
       find: 'if (!live && !reading && !passed) return false',
       put: 'if (!live && !passed) return false',
@@ -44,7 +44,7 @@ export const WATCHES_GROUP: MutantGroup = {
     },
     {
       name: 'changes-found-twice-out-of-order',
-      rule: 'what the search has not passed yet is found by it, not remembered',
+      rule: 'changes ahead of the catch-up scan are left to the scan, not buffered',
       where: 'src/server/replica/watcher.ts',
       find: 'const kept = this.buffer.filter(({ token, key }) => isBefore(token, key, next))',
       put: 'const kept = this.buffer.filter(() => next.key.length >= 0)',
@@ -52,7 +52,7 @@ export const WATCHES_GROUP: MutantGroup = {
     },
     {
       name: 'only-heads-are-caught-up',
-      rule: 'catching up brings every version above the token, not only the newest',
+      rule: 'catch-up delivers every version after the resume token, not only the newest',
       where: 'src/shard/reads/changes.ts',
       find: 'for (const packed of [...history, head]) {',
       put: 'for (const packed of [head]) {',
@@ -60,7 +60,7 @@ export const WATCHES_GROUP: MutantGroup = {
     },
     {
       name: 'changes-of-memory-only',
-      rule: 'catching up looks into the history that the engine has',
+      rule: 'catch-up also reads the history that is stored in the engine',
       where: 'src/shard/reads/changes.ts',
       find: 'for (const { value } of [...around, ...above]) {',
       put: 'for (const { value } of above.slice(0, 0)) {',
@@ -68,7 +68,7 @@ export const WATCHES_GROUP: MutantGroup = {
     },
     {
       name: 'changes-of-whole-rows-only',
-      rule: 'catching up looks into the row of history that began before',
+      rule: 'catch-up also reads the history row that starts before the resume token',
       where: 'src/shard/reads/changes.ts',
       find: 'for (const { value } of [...around, ...above]) {',
       put: 'for (const { value } of above) {',
@@ -76,15 +76,15 @@ export const WATCHES_GROUP: MutantGroup = {
     },
     {
       name: 'watch-below-the-gc-point',
-      rule: 'a watch from below the GC point is refused',
+      rule: 'a watch that starts below the GC point is rejected',
       where: 'src/shard/reads/changes.ts',
       find: "  if (since < gcPoint) return { kind: 'too-old', gcPoint }\n",
       put: '',
       caughtBy: { tests: [WATCH] },
     },
     {
-      name: 'lost-answer-not-repeated',
-      rule: 'a watcher that did not get an answer gets it again',
+      name: 'lost-response-not-repeated',
+      rule: 'a response that a watcher did not receive is sent again',
       where: 'src/server/replica/watches.ts',
       find: 'if (watcher.sent === received && watcher.resolved === at) return watcher',
       put: 'if (watcher.resolved === at || watcher.sent > received) return watcher',
@@ -115,7 +115,7 @@ export const WATCHES_GROUP: MutantGroup = {
       caughtBy: { tests: [DUPLICATES] },
     },
     {
-      name: 'feed-floor-stands-still',
+      name: 'feed-min-timestamp-not-advanced',
       rule: 'a watch joins a feed only if the log still has every event after its position',
       where: 'src/server/gateway/watch-feed.ts',
       find: '      if (row.timestamp > floor.resolved) floor.resolved = row.timestamp\n',
@@ -123,24 +123,24 @@ export const WATCHES_GROUP: MutantGroup = {
       caughtBy: { tests: [MANY] },
     },
     {
-      name: 'beginning-at-a-later-now',
-      rule: 'a watch from now on begins once, also where a shard has no leader',
+      name: 'start-timestamp-chosen-again',
+      rule: 'a watch from the current time picks its start timestamp once, even if a shard has no leader',
       where: 'src/server/gateway/watch-lane.ts',
       find: 'if (begins) this.at = this.told = beginning',
       put: 'if (begins) this.told = beginning',
       caughtBy: { tests: ['test/cluster/watch-begins.test.ts'] },
     },
     {
-      name: 'token-before-every-lane-has-begun',
-      rule: 'no token is given out before every part of the ring is watched',
+      name: 'token-before-all-ranges-started',
+      rule: 'no resume token is issued until every range of the ring is being watched',
       where: 'src/server/gateway/watch-run.ts',
       find: '    if (!source.hasBegun) return\n',
       put: '',
       caughtBy: { tests: [WATCH] },
     },
     {
-      name: 'begins-by-the-wall-clock-here',
-      rule: 'a watch begins by the time that nodes agree on, not by the clock of its gateway',
+      name: 'watch-starts-by-local-clock',
+      rule: "a watch starts at cluster time, not at its gateway's wall clock time",
       where: 'src/server/node/compose.ts',
       find: 'timeGuessed: () => this.time.guessed,\n      monotonic: this.time,',
       put: 'timeGuessed: () => this.time.guessed,\n      monotonic: this.environment.clock,',
