@@ -65,7 +65,9 @@ function assertAllValid(commands: readonly string[][]): void {
 describe('commands', () => {
   for (const path of DOCUMENTS) {
     it(`in ${path} are valid`, () => {
-      assertAllValid(commandsIn(codeOf(readFileSync(join(PROJECT, path), 'utf8'))))
+      const commands = commandsIn(codeOf(readFileSync(join(PROJECT, path), 'utf8')))
+      // The CLI reference has a generated synopsis for each command, which is not a command line.
+      assertAllValid(commands.filter((words) => !words.includes('[options]')))
     })
   }
 
