@@ -1,4 +1,4 @@
-/** Ways in which editors and operating systems save the same text. */
+/** The encodings and line endings with which editors and operating systems save the same text. */
 
 const utf16 = (text: string): Buffer => Buffer.from(text, 'utf16le')
 

@@ -1,4 +1,4 @@
-/** The isolation models, and what breaks them: anomalies, with an explanation for people. */
+/** Isolation models and the anomalies that violate them, with human-readable explanations. */
 import type { ListTransaction } from './history.ts'
 import type { BadRead } from './transactions/bad-reads.ts'
 import { type CycleName, type NamedCycle } from './transactions/cycles.ts'
@@ -16,9 +16,9 @@ import { reasonOf } from './transactions/reasons.ts'
 import type { Pair } from './transactions/unread-choices.ts'
 
 /**
- * What a history may be held against. Snapshot isolation: read from a prefix of the commit order,
- * first committer wins. `strict` and `strong`: order and snapshots respect real time; `session`:
- * the order in each process.
+ * The models that a history can be checked against. Snapshot isolation: each transaction reads from
+ * a prefix of the commit order, and the first committer wins. `strict` and `strong` models also
+ * respect real time; `session` models respect the order within each process.
  */
 export const CONSISTENCY_MODELS = [
   'strictSerializable',
@@ -40,18 +40,18 @@ interface DependencyStep {
 
 export interface Anomaly {
   /**
-   * As Adya and Elle name it. `write-conflict`: two appends that nobody read, of which neither can
-   * have seen the other.
+   * The name used by Adya and Elle. `write-conflict`: two unread appends, neither of which can have
+   * seen the other.
    */
   readonly name: BadRead['name'] | CycleName | 'write-conflict'
   readonly explanation: string
   readonly transactions: readonly ListTransaction[]
-  /** Empty if the anomaly is no cycle. */
+  /** Empty if the anomaly is not a cycle. */
   readonly cycle: readonly DependencyStep[]
   readonly rulesOut: readonly ConsistencyModel[]
 }
 
-/** What order in time each model respects, and by which rule. */
+/** The models that respect each time order, by isolation level. */
 export const MODELS_BY_TIME: Readonly<
   Record<TimeOrder, { order: ConsistencyModel; snapshot: ConsistencyModel }>
 > = {
@@ -87,8 +87,8 @@ export function cycleAnomaly(
 }
 
 /**
- * Neither of `pair` can have come first. Where that needs no assumption on other pairs, the cycles
- * that would close are told. `doubled`: see snapshot-graph.ts.
+ * The anomaly for a `pair` that has no valid order. Shows the cycle that each order would close, if
+ * it does not depend on the order of other pairs. `doubled`: see snapshot-graph.ts.
  */
 export function conflictAnomaly(
   { one, other, key }: Pair,
@@ -100,7 +100,7 @@ export function conflictAnomaly(
   const transactions = [one, other].map((number) => participants[number]!.transaction)
   const nameOf = (number: number): string => `T${participants[number]!.transaction.id}`
   const lines = [
-    `${nameOf(one)} and ${nameOf(other)} both appended to ${key}, and nobody read what they appended: whichever came first, the other one's snapshot cannot have held it`,
+    `${nameOf(one)} and ${nameOf(other)} both appended to ${key}, and neither append was read: whichever committed first cannot have been in the other's snapshot`,
   ]
   for (const [first, second] of [
     [one, other],
@@ -122,7 +122,7 @@ export function conflictAnomaly(
   }
 }
 
-/** The steps that lead back to `first` if `second` is the next after it by `ww`. */
+/** The path back to `first`, assuming a `ww` edge from `first` to `second`. */
 function wayBack(
   first: number,
   second: number,
@@ -144,10 +144,7 @@ function wayBack(
   return [...cycle.slice(start + 1), ...cycle.slice(0, start)]
 }
 
-/**
- * The models that respect `time`, or more than it: all of them, or only those that ask for one
- * order.
- */
+/** The models that respect at least `time`: all of them, or only the serializable ones. */
 function modelsFrom(time: TimeOrder, withSnapshots: boolean): readonly ConsistencyModel[] {
   const respecting = TIME_ORDERS.slice(TIME_ORDERS.indexOf(time)).map(
     (later) => MODELS_BY_TIME[later],

@@ -1,6 +1,6 @@
 /**
- * The same questions answered by trying everything: all orders, all choices for what is unknown.
- * For small histories only; the checkers must agree with it on every one.
+ * Reference checkers that search exhaustively: all orders, and all choices for unknown outcomes.
+ * Usable for small histories only; the real checkers must agree with them on every one.
  */
 import type { ConsistencyModel } from './anomaly.ts'
 import type { Element, ListTransaction, Operation } from './history.ts'
@@ -15,7 +15,7 @@ export function isLinearizable<State, Call, Answer>(
   const place = (state: State, left: readonly Operation<Call, Answer>[]): boolean => {
     if (left.every(({ outcome }) => outcome.type === 'info')) return true
     return left.some((next) => {
-      // Whoever ended before `next` started must have been placed.
+      // Every operation that ended before `next` started must already be placed.
       if (left.some(({ outcome, end }) => outcome.type === 'ok' && end < next.start)) return false
       if (next.outcome.type === 'fail') return false
       const after = model.step(state, next.call, next.outcome)

@@ -48,7 +48,7 @@ describe('check-history', () => {
     assert.deepEqual([status, out], [0, `valid   ${path}\n`])
   })
 
-  it('exits with 1 if one is invalid, and says why', () => {
+  it('exits with 1 and an explanation if a history is invalid', () => {
     const good = file('good.jsonl', [...WRITE, ...readOf(7)])
     const bad = file('bad.jsonl', [...WRITE, ...readOf(null)])
     const { status, out } = run('--kind', 'register', bad, good)
@@ -56,7 +56,7 @@ describe('check-history', () => {
     assert.match(out, /^invalid .*bad\.jsonl\n {4}key register: no order.*read nothing.*\nvalid/s)
   })
 
-  it('exits with 2 for a file that is missing or wrong, and for wrong usage', () => {
+  it('exits with 2 for a missing or malformed file, and for a usage error', () => {
     const missing = run('--kind', 'register', join(folder, 'missing'))
     assert.deepEqual([missing.status, missing.out], [2, ''])
     assert.match(missing.error, /ENOENT/)
@@ -68,7 +68,7 @@ describe('check-history', () => {
     assert.equal(run('--kind', 'register', '--steps', 'many', 'x').status, 2)
   })
 
-  it('exits with 3 if nothing is invalid but something undecided', () => {
+  it('exits with 3 if no history is invalid but one is undecided', () => {
     const appends = Array.from({ length: 12 }, (_, process) => [
       { process, type: 'invoke', f: 'append', key: 'k', value: String(process), time: 0 },
       { process, type: 'ok', f: 'append', key: 'k', value: String(process), time: 100 },
@@ -82,13 +82,13 @@ describe('check-history', () => {
     assert.equal(run('--kind', 'kv', '--steps', '100', path).status, 3)
   })
 
-  it('judges transactions by the model asked for', () => {
+  it('checks transactions against the requested model', () => {
     const path = file('skew.jsonl', SKEW)
     assert.equal(run('--kind', 'list-append', path).status, 1)
     assert.equal(run('--kind', 'list-append', '--model', 'snapshotIsolation', path).status, 0)
   })
 
-  it('prints JSON for programs', () => {
+  it('prints machine-readable JSON', () => {
     const path = file('skew.jsonl', SKEW)
     const { out } = run('--kind', 'list-append', '-o', 'json', path)
     const [report] = JSON.parse(out) as [Record<string, unknown>]
@@ -101,7 +101,7 @@ describe('check-history', () => {
     )
   })
 
-  it('draws what is wrong as a page that needs nothing else', () => {
+  it('renders a violation as a self-contained HTML page', () => {
     const page = join(folder, 'page.html')
     run('--kind', 'register', '--html', page, file('bad.jsonl', [...WRITE, ...readOf(null)]))
     const html = readFileSync(page, 'utf8')

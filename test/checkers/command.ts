@@ -1,4 +1,4 @@
-/** `check-history`: checks recorded histories and says what is wrong with them. */
+/** `check-history`: checks recorded histories and reports their violations. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { Command, CommanderError, InvalidArgumentError, Option } from 'commander'
 import { HistoryError, type Verdict } from './history.ts'
@@ -9,7 +9,7 @@ import { checkText, HISTORY_KINDS, type HistoryKind, type HistoryReport } from '
 const EXIT_VALID = 0
 const EXIT_INVALID = 1
 const EXIT_BAD_INPUT = 2
-/** Nothing is refuted, but not everything could be decided within the bounds. */
+/** No history is invalid, but some could not be decided within the search budget. */
 const EXIT_UNKNOWN = 3
 
 interface Flags {
@@ -34,7 +34,7 @@ Kinds:
   list-append  transactions of appends and reads                (which isolation?)
 
 Files are JSON lines {"process","type":"invoke|ok|fail|info","f","key","value","time"}, EDN maps of Jepsen, or a log of Jepsen;
-which of them is told by extension and content. A .json array of {name, txns} holds several list-append histories.
+the format is detected from extension and content. A .json array of {name, txns} holds several list-append histories.
 
 Exit status: 0 all valid, 1 some invalid, 2 bad input, 3 none invalid but some undecided.
 

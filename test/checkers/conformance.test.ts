@@ -1,4 +1,4 @@
-/** Recorded histories of others, with known verdicts; skipped where the folder is missing. */
+/** Third-party histories with known verdicts; skipped if their directory is missing. */
 import assert from 'node:assert/strict'
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -38,7 +38,7 @@ describe("recorded histories of Porcupine's tests", () => {
   }
 
   for (const prefix of ['jepsen-etcd/', 'kv/']) {
-    it(`are judged as known: ${prefix}`, () => {
+    it(`get their known verdicts: ${prefix}`, () => {
       const files = rows.filter(([file]) => file.startsWith(prefix))
       assert(files.length > 0)
       const wrong = files.filter(
@@ -78,7 +78,7 @@ describe('transaction histories of Elle', () => {
     )
   })
 
-  it('huge-scc: breaks both models of real time', () => {
+  it('huge-scc: violates both real-time models', () => {
     const { models, anomalies } = checked('huge-scc.edn')
     assert.equal(models.strictSerializable, 'invalid')
     assert.equal(models.strongSnapshotIsolation, 'invalid')

@@ -11,7 +11,7 @@ function graphOf(nodeCount: number, pairs: Pairs): Digraph {
   return new Digraph(nodeCount, edges)
 }
 
-/** Which nodes reach each other, by squaring the relation until nothing is added. */
+/** Mutually reachable nodes, computed from the transitive closure. */
 function componentsByReach(nodeCount: number, pairs: Pairs): string[] {
   const nodes = Array.from({ length: nodeCount }, (_, node) => node)
   const reach = nodes.map((from) =>
@@ -29,7 +29,7 @@ function componentsByReach(nodeCount: number, pairs: Pairs): string[] {
 }
 
 describe('strongly connected components', () => {
-  it('are those that reach each other', () => {
+  it('are the sets of mutually reachable nodes', () => {
     const node = fc.nat(7)
     holds(
       fc.property(fc.array(fc.tuple(node, node), { maxLength: 16 }), (pairs) => {

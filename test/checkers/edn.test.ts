@@ -23,11 +23,11 @@ describe('EDN', () => {
     assert.deepEqual(only('{:a 1, "b" nil}'), new Map<string, unknown>([['a', 1], ['"b"', null]])) // prettier-ignore
   })
 
-  it('leaves out comments, discarded forms and tags', () => {
+  it('skips comments, discarded forms and tags', () => {
     assert.deepEqual(only('; first\n[1 #_ [2 3] #inst "now" ; last\n]'), [1, 'now'])
   })
 
-  it('tells the line of each form', () => {
+  it('reports the line of each form', () => {
     const forms = parseEdn('1\n; two\n[3\n4]\n5', 'test')
     assert.deepEqual(
       forms.map(({ line }) => line),
@@ -43,7 +43,7 @@ describe('EDN', () => {
     ['#', /^test:1: a # without a tag/],
     ['['.repeat(1_000), /^test:1: more than 100 brackets/],
   ] as const) {
-    it(`refuses ${JSON.stringify(text.slice(0, 10))} and says where`, () => {
+    it(`rejects ${JSON.stringify(text.slice(0, 10))} with its position`, () => {
       assert.throws(() => parseEdn(text, 'test'), { name: 'HistoryError', message })
     })
   }

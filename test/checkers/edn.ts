@@ -1,13 +1,13 @@
 /**
- * The part of EDN (https://github.com/edn-format/edn) that recorded histories use: `nil`, booleans,
- * numbers, strings, keywords, symbols, vectors, lists, sets, maps, comments, discarded forms and
- * tags (which are left out). Commas are blanks.
+ * A parser for the subset of EDN (https://github.com/edn-format/edn) that recorded histories use:
+ * `nil`, booleans, numbers, strings, keywords, symbols, vectors, lists, sets and maps. Comments,
+ * discarded forms and tags are skipped. Commas are whitespace.
  */
 import { HistoryError } from './history.ts'
 
 export type EdnValue = null | boolean | number | string | Keyword | readonly EdnValue[] | EdnMap
 
-/** By key: keywords by their name without the colon, other keys as they are written. */
+/** Keyword keys are stored by name without the colon, other keys as written. */
 export type EdnMap = ReadonlyMap<string, EdnValue>
 
 /** A keyword or a symbol, by its name without the colon. */
@@ -20,7 +20,7 @@ export class Keyword {
 }
 
 interface EdnForm {
-  /** From 1. */
+  /** 1-based line number. */
   readonly line: number
   readonly value: EdnValue
 }
@@ -68,13 +68,13 @@ class EdnParser {
     return forms
   }
 
-  /** Whether something follows. */
+  /** Skips whitespace and comments. Returns whether any input remains. */
   private skipBlanks(): boolean {
     this.match(BLANKS)
     return this.at < this.text.length
   }
 
-  /** The next form; `undefined` for one that says of itself that it is to be left out. */
+  /** Parses the next form; `undefined` for a discarded one. */
   private form(): EdnValue | undefined {
     const first = this.text[this.at]!
     switch (first) {

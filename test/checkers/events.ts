@@ -1,6 +1,6 @@
 /**
- * Events, as every recorder writes them: a request starts (`invoke`), and later its outcome is
- * known (`ok`, `fail`) or never will be (`info`). Here both ends are put together.
+ * Pairs recorded events into requests. A request starts with `invoke`, and completes with a known
+ * outcome (`ok`, `fail`) or an unknown one (`info`).
  */
 import { shown } from '../../src/base/shown.ts'
 import { HistoryError, type Process } from './history.ts'
@@ -11,22 +11,22 @@ export type EventType = (typeof EVENT_TYPES)[number]
 export interface HistoryEvent {
   /** `FILE:LINE`, for errors. */
   readonly at: string
-  /** From 1. */
+  /** 1-based line number. */
   readonly line: number
-  /** `undefined` in a history in which every request is answered before the next one starts. */
+  /** `undefined` in a sequential history, where each request completes before the next starts. */
   readonly process: Process | undefined
   readonly type: EventType
   readonly f: string
   readonly key?: unknown
   readonly value: unknown
-  /** What else the recorder wrote: versions, conditions, reasons. */
+  /** Other recorded fields: versions, conditions, reasons. */
   readonly extra: Readonly<Record<string, unknown>>
   readonly time: number
 }
 
-/** A request with both its ends; no completion if none was recorded. */
+/** An invocation and its completion, if one was recorded. */
 export interface Request {
-  /** The line on which it starts; its place among the requests where several share a line. */
+  /** The line of the invocation, or the request's index if several requests share a line. */
   readonly id: number
   readonly process: Process
   readonly invoke: HistoryEvent
@@ -34,9 +34,9 @@ export interface Request {
 }
 
 /**
- * A completion belongs to the latest unfinished request of its process. `isStrict`: a process has
- * one request under way at a time and does nothing after an `info`; else one that is never finished
- * counts as of unknown outcome.
+ * Matches each completion with the latest unfinished request of its process. With `isStrict`, a
+ * process has one request in flight at a time and does nothing after an `info`; otherwise a request
+ * that never completes has an unknown outcome.
  */
 export function pairEvents(events: readonly HistoryEvent[], isStrict: boolean): readonly Request[] {
   const open = new Map<Process | undefined, number[]>()
@@ -49,7 +49,7 @@ export function pairEvents(events: readonly HistoryEvent[], isStrict: boolean): 
         const before = requests[underWay[0]!]!.invoke.at
         badEvent(
           event,
-          `process ${event.process} starts a request while that of ${before} is under way`,
+          `process ${event.process} starts a request while that of ${before} is in flight`,
         )
       }
       underWay.push(requests.length)
@@ -57,7 +57,7 @@ export function pairEvents(events: readonly HistoryEvent[], isStrict: boolean): 
       continue
     }
     const number = underWay.pop()
-    if (number === undefined) badEvent(event, `process ${event.process} has no request under way`)
+    if (number === undefined) badEvent(event, `process ${event.process} has no request in flight`)
     const request = requests[number]!
     if (event.f !== request.invoke.f) {
       badEvent(event, `a ${event.f} ends the ${request.invoke.f} of ${request.invoke.at}`)
@@ -70,7 +70,7 @@ export function pairEvents(events: readonly HistoryEvent[], isStrict: boolean): 
     }
     request.completion = event
   }
-  // The line names a request best, if each has its own.
+  // Line numbers make the most useful ids, provided that they are unique.
   const lines = new Set(requests.map(({ invoke }) => invoke.line))
   return requests.map((request, index) => {
     const id = lines.size === requests.length ? request.invoke.line : index + 1

@@ -1,4 +1,4 @@
-/** The items by what `keyOf` says of each; groups and their items in the order of `items`. */
+/** Groups `items` by `keyOf`, preserving the order of groups and of items within them. */
 export function groupBy<Item, Key>(
   items: Iterable<Item>,
   keyOf: (item: Item) => Key,

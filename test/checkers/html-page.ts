@@ -1,4 +1,4 @@
-/** Timelines as one page of HTML that needs nothing else: no script, no font, no net. */
+/** Renders timelines as a self-contained HTML page, without scripts, fonts or network access. */
 import { groupBy } from './group-by.ts'
 import type { Timeline } from './timeline.ts'
 
@@ -7,8 +7,7 @@ const BAR_HEIGHT = 24
 const LABEL_WIDTH = 120
 const TOP = 20
 /**
- * Widths in pixels of the smallest step in time; wide enough that labels of one operation after
- * another can be read.
+ * Width of one time step in pixels; enough to keep the labels of consecutive operations legible.
  */
 const STEP_WIDTH = 64
 const CHARACTER_WIDTH = 7
@@ -22,7 +21,7 @@ div { overflow-x: auto; border: 1px solid #ddd; margin-bottom: 32px }
 svg text { font: 12px ui-monospace, monospace }
 .legend span { padding: 1px 8px; margin-right: 8px; color: #fff; border-radius: 3px }`
 
-const LEGEND = `<p class="legend"><span style="background:${COLORS.placed}">placed in this order</span><span style="background:${COLORS.wrong}">part of what is wrong</span><span style="background:${COLORS.open}">outcome unknown, not placed</span>A bar that runs out to the right has no known end. Only the order of times is drawn. Point at a bar or an arrow for details.</p>`
+const LEGEND = `<p class="legend"><span style="background:${COLORS.placed}">placed in this order</span><span style="background:${COLORS.wrong}">part of the violation</span><span style="background:${COLORS.open}">outcome unknown, not placed</span>A bar that runs out to the right has no known end. Only the order of times is drawn. Point at a bar or an arrow for details.</p>`
 
 export function htmlPage(title: string, timelines: readonly Timeline[]): string {
   const sections = timelines.map(
@@ -82,7 +81,7 @@ function drawing({ bars, arrows }: Timeline): string {
   return `<svg xmlns="http://www.w3.org/2000/svg" width="${right + 20}" height="${height}">${marker}${shapes.join('')}</svg>`
 }
 
-/** A row per process; more where bars of one process overlap. */
+/** One row per process, or more if its bars overlap. */
 function rowsOf(
   bars: Timeline['bars'],
 ): readonly { readonly lane: string; readonly members: Timeline['bars'] }[] {
@@ -101,7 +100,7 @@ function rowsOf(
 
 function arrowShape(arrow: Timeline['arrows'][number], from: Box, to: Box, index: number): string {
   const center = ({ left, right }: Box): number => (left + right) / 2
-  // Arrows between the same two bars must not lie on each other.
+  // Offset arrows between the same two bars so that they do not overlap.
   const shift = ((index % 3) - 1) * 14
   const [x1, y1, x2, y2] = [center(from) + shift, from.middle, center(to) + shift, to.middle]
   const bend = y1 === y2 ? -30 : 0

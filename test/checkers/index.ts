@@ -1,7 +1,7 @@
 /**
- * The history checkers, for tests that record in memory: `checkLinearizable` for operations on
- * single keys, `checkListAppend` for transactions. Types of single files are exported there. For
- * recorded files see `main.ts`.
+ * The history checkers, for tests that record in memory: `checkLinearizable` for single-key
+ * operations and `checkListAppend` for transactions. Other types are exported by their own modules.
+ * To check recorded files, see `main.ts`.
  */
 export { CONSISTENCY_MODELS, type ConsistencyModel } from './anomaly.ts'
 export {

@@ -1,71 +1,66 @@
 /**
- * The search for an order of one key's operations that explains all answers (Wing and Gong, 1993),
- * with two ideas of Lowe (2017): configurations that were met before are not tried again, and
- * operations are placed only when an answer that came demands it.
+ * The linearizability search for one key (Wing and Gong, 1993), with two optimizations from Lowe
+ * (2017): visited configurations are memoized, and operations are linearized ("placed") just in
+ * time, when a response requires it.
  *
- * A configuration is: how many answers have been explained, the key's state, and what became of the
- * operations under way. These rules keep the number of configurations down; none of them loses an
- * order:
- * - An operation without effect is placed as soon as its answer fits: that only removes a duty.
- * - A write that overwrites another is where any write under way then may have happened unseen,
- *   just before it. Such a write is *covered*: when its answer comes nothing is left to do, and
- *   until then it may still be placed for its value.
- * - So a write is placed for its value only, and so is whatever may never have happened: if the
- *   next operation placed is answered the same and leads to the same state without it (and, if it
- *   must have happened, covers it), the placement was idle, and is not tried.
- * - Of operations of unknown outcome that ask the same the one that started first is placed first.
- * - A configuration is dropped if another one differs from it only in that it used fewer operations
- *   of unknown outcome.
+ * A configuration consists of the number of responses explained, the key's state, and the status of
+ * the operations in flight. These rules prune configurations without losing a valid order:
+ * - A read-only operation is placed as soon as its response fits, which only removes a constraint.
+ * - Any write that is in flight when an overwrite is placed may have taken effect unobserved just
+ *   before it. Such a write is *covered*: its response requires no further placement, and until
+ *   then it may still be placed for its value.
+ * - Writes, and operations that may never have taken effect, are therefore placed only for their
+ *   value. If the next operation has the same response and resulting state without the placement
+ *   (and covers it, if it must have taken effect), the placement is redundant ("idle") and is
+ *   skipped.
+ * - Identical calls with unknown outcomes are placed in the order in which they started.
+ * - A configuration is dropped if a visited one differs only in having used fewer operations with
+ *   unknown outcomes.
  *
- * The search is a walk in depth that can be interrupted after any number of steps and taken up
- * again.
+ * The search is depth-first, and can be suspended after any number of steps and resumed.
  */
 import { keyTimeline, type KeyTimeline, type Placeable } from './key-timeline.ts'
 import type { Operation } from './history.ts'
 import type { Model } from './model.ts'
 
-/** An order found so far, from its end. Shared tails make it cheap to remember. */
+/** A partial order as a linked list, last placement first. Orders share their tails. */
 interface Placement {
   readonly number: number
-  /** Writes that may have happened just before, unseen. */
+  /** Writes that may have taken effect unobserved just before this operation. */
   readonly covers: readonly number[]
   readonly before: Placement | undefined
 }
 
 interface Configuration<State> {
-  /** So many completions are explained. */
+  /** Number of completions explained so far. */
   readonly explained: number
   readonly state: State
-  /** Numbers of operations with a known answer that were placed and not answered yet, rising. */
+  /** Operations with a known response that are placed but have not completed, ascending. */
   readonly placed: readonly number[]
-  /** Numbers of operations with a known answer that are covered and not answered yet, rising. */
+  /** Operations with a known response that are covered but have not completed, ascending. */
   readonly covered: readonly number[]
-  /** Numbers of operations of unknown outcome that were placed, rising. */
+  /** Placed operations with an unknown outcome, ascending. */
   readonly used: readonly number[]
   /**
-   * The state before the last placement, if that is idle unless the next one gives it a meaning.
+   * The state before the last placement, if that is redundant unless the next one depends on it.
    */
   readonly beforeIdle: State | undefined
   readonly order: Placement | undefined
 }
 
-/** The order that explains the most answers, and what stands in the way of more. */
+/** The order that explains the most responses, and the operations that cannot follow it. */
 export interface DeepestOrder<State, Call, Answer> {
   readonly order: readonly Operation<Call, Answer>[]
-  /** What the key holds after `order`. */
+  /** The state of the key after `order`. */
   readonly state: State
   /**
-   * The operation whose answer cannot be explained; first of `unplaced`. `undefined` if all is
-   * explained.
+   * The operation whose response cannot be explained, also first in `unplaced`; `undefined` if all
+   * responses are explained.
    */
   readonly refuted: Operation<Call, Answer> | undefined
-  /**
-   * Operations with a known answer, under way at the end of `refuted`, that `order` does not hold.
-   */
+  /** Operations outside `order` with a known response that were in flight when `refuted` ended. */
   readonly unplaced: readonly Operation<Call, Answer>[]
-  /**
-   * Operations of unknown outcome, started before the end of `refuted`, that `order` does not hold.
-   */
+  /** Operations outside `order` with an unknown outcome that started before `refuted` ended. */
   readonly unknown: readonly Operation<Call, Answer>[]
 }
 
@@ -73,7 +68,7 @@ export class KeySearch<State, Call, Answer> {
   private readonly model: Model<State, Call, Answer>
   private readonly timeline: KeyTimeline<Call, Answer>
   private readonly stack: Configuration<State>[] = []
-  /** By all of a configuration but `used`: every `used` that it was met with. */
+  /** The `used` sets of visited configurations, keyed by the rest of the configuration. */
   private readonly met = new Map<string, (readonly number[])[]>()
   private metCount = 0
   private stepCount = 0
@@ -95,12 +90,12 @@ export class KeySearch<State, Call, Answer> {
     this.enter(this.deepest)
   }
 
-  /** How many configurations are held: the measure of its memory. */
+  /** Number of stored configurations, a measure of memory use. */
   get configurationCount(): number {
     return this.metCount
   }
 
-  /** Goes on for about `steps` steps of the model. `undefined`: not decided yet. */
+  /** Runs about `steps` more model steps. Returns `undefined` if still undecided. */
   run(steps: number): 'valid' | 'invalid' | undefined {
     const end = this.stepCount + steps
     while (this.stepCount < end) {
@@ -120,7 +115,7 @@ export class KeySearch<State, Call, Answer> {
       placements.push(last)
       explicit.add(last.number)
     }
-    // Sets keep the order of insertion.
+    // Sets preserve insertion order.
     const placed = new Set<number>()
     for (const { number, covers } of placements.reverse()) {
       for (const covered of covers) if (!explicit.has(covered)) placed.add(covered)
@@ -150,23 +145,20 @@ export class KeySearch<State, Call, Answer> {
     return this.model.step(state, operation.call, seen)
   }
 
-  /**
-   * Puts every configuration that follows by one placement on the stack; the most promising one on
-   * top.
-   */
+  /** Pushes every configuration that is one placement away, the most promising one last. */
   private expand(from: Configuration<State>): void {
     this.stepCount++
     const candidates = this.candidates(from)
     for (const number of candidates) this.place(from, number, candidates)
     const { due } = this.timeline.completions[from.explained]!
-    // A placement that is idle so far can as well be made after this.
+    // A placement that is redundant so far can equally be made after this one.
     if (from.covered.includes(due) && from.beforeIdle === undefined) {
       const covered = withoutNumber(from.covered, due)
       this.enter({ ...from, explained: from.explained + 1, covered })
     }
   }
 
-  /** What may be placed next: of unknown outcome first, the operation whose answer is due last. */
+  /** Candidates for the next placement: unknown outcomes first, the operation that is due last. */
   private candidates({ explained, placed, used }: Configuration<State>): readonly number[] {
     const { unknown, unknownGroups, completions } = this.timeline
     const { open, unknownCount } = completions[explained]!
@@ -189,8 +181,7 @@ export class KeySearch<State, Call, Answer> {
     const isKnown = seen.type === 'ok'
     if (!isKnown && model.fingerprint(state) === model.fingerprint(from.state)) return
     if (from.beforeIdle !== undefined) {
-      // Without the last placement, all would be the same; a write with a known answer must be
-      // covered for that.
+      // The last placement made no difference. A write with a known response must also be covered.
       const isCoverable = isOverwrite || this.placeable(from.order!.number).seen.type !== 'ok'
       if (isCoverable && !this.tells(from.beforeIdle, from.state, number)) return
     }
@@ -220,18 +211,15 @@ export class KeySearch<State, Call, Answer> {
   }
 
   /**
-   * Whether `number`, which leads from `before` to `state`, may be no idle placement if `next`
-   * follows. `next` may be `number` too: it stands for another operation that asks the same.
+   * Whether placing `number`, which changes `before` to `state`, can matter if `next` follows. If
+   * `next` equals `number`, it stands for another operation with the same call.
    */
   private givesMeaning(before: State, state: State, number: number, next: number): boolean {
     if (this.placeable(number).seen.type !== 'ok') return this.tells(before, state, next)
     return !this.placeable(next).isOverwrite && this.step(state, next) !== undefined
   }
 
-  /**
-   * Whether placing `next` shows that the key holds `state` and not `other`: by its answer, or by
-   * what it leads to.
-   */
+  /** Whether the response or resulting state of `next` distinguishes `state` from `other`. */
   private tells(other: State, state: State, next: number): boolean {
     const after = this.step(state, next)
     if (after === undefined) return false
@@ -241,7 +229,7 @@ export class KeySearch<State, Call, Answer> {
     )
   }
 
-  /** Writes under way that may have happened unseen just before `number` does. */
+  /** In-flight writes that may have taken effect unobserved just before `number`. */
   private coveredBy(
     { placed }: Configuration<State>,
     number: number,
@@ -252,9 +240,7 @@ export class KeySearch<State, Call, Answer> {
     )
   }
 
-  /**
-   * Does all that needs no choice, and puts what is left on the stack, unless it was met before.
-   */
+  /** Applies all forced steps, and pushes the resulting configuration unless it was visited. */
   private enter(entered: Configuration<State>): void {
     const { state, covered, used } = entered
     let { explained, placed, order, beforeIdle } = entered
@@ -268,7 +254,7 @@ export class KeySearch<State, Call, Answer> {
         order = { number, covers: NONE, before: order }
         beforeIdle = undefined
       }
-      // If it is only covered there is a choice: this is the last moment to place it for its value.
+      // A covered operation leaves a choice: this is the last chance to place it for its value.
       if (!placed.includes(due)) break
       placed = withoutNumber(placed, due)
     }
@@ -284,7 +270,7 @@ export class KeySearch<State, Call, Answer> {
     return after !== undefined && this.model.fingerprint(after) === fingerprint
   }
 
-  /** Whether this configuration, or one that used less, was met before; else it is now. */
+  /** Whether this configuration, or one that used a subset, was visited. If not, records it. */
   private isMet(configuration: Configuration<State>, fingerprint: string | number): boolean {
     const { explained, placed, covered, used, beforeIdle } = configuration
     const idle =
@@ -299,8 +285,8 @@ export class KeySearch<State, Call, Answer> {
   }
 
   /**
-   * More answers explained; then more placed of those under way; then less that may never have
-   * happened.
+   * Ranks by more responses explained, then more in-flight operations placed, then fewer unknown
+   * outcomes used.
    */
   private isDeeper({ explained, placed, covered, used }: Configuration<State>): boolean {
     const { deepest } = this
@@ -332,7 +318,7 @@ function rising(numbers: number[]): readonly number[] {
   return numbers.length < 2 ? numbers : numbers.sort((one, other) => one - other)
 }
 
-/** Both rising. */
+/** Both arrays must be ascending. */
 function isSubset(less: readonly number[], more: readonly number[]): boolean {
   if (less.length > more.length) return false
   let at = 0

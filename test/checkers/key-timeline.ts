@@ -1,13 +1,13 @@
 /**
- * One key's operations as the search wants them: the answers in the order in which they came, each
- * with what was under way then. Between two answers nothing new is learned that could refute, so
- * the search goes from answer to answer.
+ * One key's operations, arranged for the search: the responses in time order, each with the
+ * operations in flight at that moment. Only a response can refute an order, so the search advances
+ * from one response to the next.
  */
 import { groupBy } from './group-by.ts'
 import type { Operation } from './history.ts'
 import type { Model, Seen } from './model.ts'
 
-/** An operation that may have happened, numbered in order of its start. */
+/** An operation that may have taken effect, numbered by start time. */
 export interface Placeable<Call, Answer> {
   readonly number: number
   readonly operation: Operation<Call, Answer>
@@ -16,34 +16,28 @@ export interface Placeable<Call, Answer> {
   readonly isOverwrite: boolean
 }
 
-/** One known answer came. */
+/** The arrival of a known response. */
 interface Completion {
-  /** Whose answer: the operation must have happened before now. */
+  /** The operation that completes, and so must have taken effect by now. */
   readonly due: number
-  /**
-   * Operations with a known answer that had started and not been answered before now, `due` first.
-   */
+  /** In-flight operations with a known response, `due` first. */
   readonly open: readonly number[]
-  /** So many of the operations of unknown outcome had started. */
+  /** Number of operations with an unknown outcome that have started. */
   readonly unknownCount: number
 }
 
 export interface KeyTimeline<Call, Answer> {
   readonly placeables: readonly Placeable<Call, Answer>[]
   readonly completions: readonly Completion[]
-  /** Numbers of the operations of unknown outcome, in order of their start. */
+  /** Operations with an unknown outcome, by start time. */
   readonly unknown: readonly number[]
-  /**
-   * The operations of unknown outcome, those that ask the same together: each group in order of
-   * start.
-   */
+  /** Operations with an unknown outcome, grouped by identical call; each group by start time. */
   readonly unknownGroups: readonly (readonly number[])[]
 }
 
 /**
- * Operations that failed are left out, and so is what reads with an unknown outcome: neither says
- * anything. Where a start and an end have the same time the start counts as first, so that either
- * order is possible.
+ * Omits failed operations and reads with an unknown outcome, which constrain nothing. A start sorts
+ * before an end with the same time, so the two operations count as concurrent.
  */
 export function keyTimeline<State, Call, Answer>(
   model: Model<State, Call, Answer>,

@@ -36,18 +36,18 @@ function verdict(operations: readonly RegisterOperation[], options?: Linearizabi
 }
 
 describe('linearizability', () => {
-  it('holds for nothing at all, and for a read before any write', () => {
+  it('holds for an empty history, and for a read before any write', () => {
     assert.equal(verdict([]), 'valid')
     assert.equal(verdict([read(1, [0, 1], null)]), 'valid')
   })
 
-  it('lets a read see a write that runs at the same time, or not', () => {
+  it('allows a read to see or miss a concurrent write', () => {
     for (const value of [null, 7]) {
       assert.equal(verdict([write(1, [0, 10], 7), read(2, [5, 6], value)]), 'valid')
     }
   })
 
-  it('is broken by a read that misses a finished write', () => {
+  it('is violated by a read that misses a completed write', () => {
     assert.equal(verdict([write(1, [0, 1], 7), read(2, [2, 3], null)]), 'invalid')
   })
 
@@ -55,25 +55,25 @@ describe('linearizability', () => {
     assert.equal(verdict([write(1, [0, 2], 7), read(2, [2, 3], null)]), 'valid')
   })
 
-  it('is broken by two reads that see a write and then do not', () => {
+  it('is violated by a read that misses a write that an earlier read saw', () => {
     const operations = [write(1, [0, 10], 7), read(2, [1, 2], 7), read(3, [3, 4], null)]
     assert.equal(verdict(operations), 'invalid')
   })
 
-  it('is broken by a read of what is never written', () => {
+  it('is violated by a read of a value that was never written', () => {
     assert.equal(verdict([write(1, [0, 1], 7), read(2, [0, 3], 8)]), 'invalid')
   })
 
-  it('is broken by two compares that both win', () => {
+  it('is violated by two compare-and-swaps that both succeed', () => {
     const operations = [cas(1, [0, 9], null, 1, true), cas(2, [0, 9], null, 2, true)]
     assert.equal(verdict(operations), 'invalid')
   })
 
-  it('is broken by a compare that loses against nobody', () => {
+  it('is violated by a compare-and-swap that fails without a competing write', () => {
     assert.equal(verdict([write(1, [0, 1], 7), cas(2, [2, 3], 7, 8, false)]), 'invalid')
   })
 
-  it('lets a write of unknown outcome happen long after, once, or never', () => {
+  it('allows a write with an unknown outcome to take effect much later, once, or never', () => {
     const lost = unanswered<RegisterCall>(1, 0, { f: 'write', value: 7 })
     assert.equal(verdict([lost, read(2, [5, 6], null), read(3, [50, 51], 7)]), 'valid')
     assert.equal(verdict([lost, read(2, [5, 6], null), read(3, [50, 51], null)]), 'valid')
@@ -81,25 +81,25 @@ describe('linearizability', () => {
     assert.equal(verdict([lost, ...twice]), 'invalid')
   })
 
-  it('lets nothing of unknown outcome happen before it starts', () => {
+  it('does not allow an operation with an unknown outcome to take effect before it starts', () => {
     const lost = unanswered<RegisterCall>(1, 5, { f: 'write', value: 7 })
     assert.equal(verdict([lost, read(2, [0, 4], 7)]), 'invalid')
   })
 
-  it('ignores what certainly failed', () => {
+  it('ignores operations that definitely failed', () => {
     const failed: RegisterOperation = { ...write(1, [0, 1], 7), outcome: { type: 'fail' } }
     assert.equal(verdict([failed, read(2, [2, 3], null)]), 'valid')
     assert.equal(verdict([failed, read(2, [2, 3], 7)]), 'invalid')
   })
 
-  it('judges each key by itself, and names the bad one', () => {
+  it('checks each key separately, and names the invalid one', () => {
     const good = { ...write(1, [0, 1], 7), key: 'good' }
     const result = checkLinearizable(registerModel, [good, { ...read(2, [2, 3], 7), key: 'bad' }])
     assert(result.verdict === 'invalid')
     assert.equal(result.key, 'bad')
   })
 
-  it('tells the longest order, and what finds no place behind it', () => {
+  it('reports the longest order and the operations that cannot follow it', () => {
     const operations = [write(1, [0, 1], 5), write(2, [2, 3], 6), read(3, [4, 5], 5)]
     const result = checkLinearizable(registerModel, operations)
     assert(result.verdict === 'invalid')
@@ -115,9 +115,7 @@ describe('linearizability', () => {
     assert.match(result.explanation, /key holds 6.*no place for\n {2}#3 by process 3: read 5/s)
   })
 
-  /**
-   * Appends at once, and in the end a read that none of their orders explains: all must be tried.
-   */
+  /** Concurrent appends and a final read that no order explains, which forces a full search. */
   function hardText(appendCount: number): readonly Operation<TextCall, TextAnswer>[] {
     const appends = Array.from({ length: appendCount }, (_, id) =>
       operation<TextCall, TextAnswer>(
@@ -131,7 +129,7 @@ describe('linearizability', () => {
     return [...appends, operation(90, [101, 102], { f: 'get' }, { f: 'get', value: '?' }, 'hard')]
   }
 
-  it('answers unknown, never wrong, when steps or memory are spent', () => {
+  it('returns unknown, never a wrong verdict, when the step or memory budget runs out', () => {
     const check = (count: number, options?: LinearizabilityOptions) =>
       checkLinearizable(textModel, hardText(count), options)
     assert.equal(check(5).verdict, 'invalid')
@@ -142,13 +140,13 @@ describe('linearizability', () => {
     assert.match(result.explanation, /given up for 1 of 1 keys \(hard\)/)
   })
 
-  it('refutes a history by its bad key even if another one is hopeless', () => {
+  it('finds an invalid key even if another key is intractable', () => {
     const bad = operation<TextCall, TextAnswer>(91, [0, 1], { f: 'get' }, { f: 'get', value: '?' })
     const options = { configurationsMax: 10_000 }
     assert.equal(checkLinearizable(textModel, [...hardText(12), bad], options).verdict, 'invalid')
   })
 
-  it('does not try the orders of writes that nobody sees', () => {
+  it('does not enumerate the orders of unobserved writes', () => {
     const writes = Array.from({ length: 15 }, (_, id) => write(id, [0, 100], id))
     const lost = Array.from({ length: 15 }, (_, id) =>
       unanswered<RegisterCall>(id + 40, 0, { f: 'write', value: id + 40 }),
@@ -158,22 +156,22 @@ describe('linearizability', () => {
     assert.equal(verdict([...hard, read(90, [101, 102], 41)], { stepsMax: 200_000 }), 'valid')
   })
 
-  it('lets a write that another one may have hidden be seen nevertheless', () => {
+  it('allows a covered write to be observed', () => {
     const operations = [write(1, [0, 0], 1), read(2, [1, 1], 1), write(3, [0, 2], 3)]
-    // The second write is hidden by the first, or comes after the read.
+    // The second write is either overwritten by the first or follows the read.
     assert.equal(verdict([...operations, read(4, [3, 3], 1)]), 'valid')
     assert.equal(verdict([...operations, read(4, [3, 3], 3)]), 'valid')
     assert.equal(verdict([...operations, read(4, [3, 3], 1), read(5, [4, 4], 3)]), 'invalid')
   })
 
-  it('checks a long history of one key with little to choose', () => {
+  it('checks a long single-key history with little concurrency', () => {
     const operations = Array.from({ length: 20_000 }, (_, id) =>
       id % 2 === 0 ? write(id, [id, id + 3], id) : read(id, [id + 0.5, id + 4.5], id - 1),
     )
     assert.equal(verdict(operations), 'valid')
   })
 
-  it('refuses an operation that ends before it starts', () => {
+  it('rejects an operation that ends before it starts', () => {
     assert.throws(() => verdict([read(1, [5, 4], null)]), HistoryError)
   })
 })
@@ -207,13 +205,13 @@ function textAnswer(state: string, call: TextCall): TextAnswer {
   return call.f === 'get' ? { f: 'get', value: state } : { f: call.f }
 }
 
-describe('linearizability, by chance', () => {
-  it('holds for every history of a register that was true and only overlaps', () => {
+describe('linearizability of random histories', () => {
+  it('holds for every correct concurrent register history', () => {
     const histories = arbitraryOperations(registerModel, registerAnswer, REGISTER_CALLS, 60)
     holds(fc.property(histories, (operations) => verdict(operations) === 'valid'))
   })
 
-  it('holds for every history of texts that was true and only overlaps', () => {
+  it('holds for every correct concurrent text history', () => {
     const histories = arbitraryOperations(textModel, textAnswer, TEXT_CALLS, 60)
     holds(
       fc.property(histories, (operations) => {
@@ -222,7 +220,7 @@ describe('linearizability, by chance', () => {
     )
   })
 
-  it('agrees with trying everything on histories with a lie', () => {
+  it('agrees with exhaustive search on register histories with a falsified response', () => {
     const histories = arbitraryOperations(registerModel, registerAnswer, REGISTER_CALLS, 7)
     const counts = { valid: 0, invalid: 0, unknown: 0 }
     holds(
@@ -234,11 +232,11 @@ describe('linearizability, by chance', () => {
       }),
       4_000,
     )
-    // Else the property would say nothing.
+    // Otherwise the property would be vacuous.
     assert(counts.valid > 500 && counts.invalid > 500, JSON.stringify(counts))
   })
 
-  it('agrees with trying everything on texts with a lie', () => {
+  it('agrees with exhaustive search on text histories with a falsified response', () => {
     const histories = arbitraryOperations(textModel, textAnswer, TEXT_CALLS, 7)
     holds(
       fc.property(histories, fc.nat(6), (operations, liar) => {

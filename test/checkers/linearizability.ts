@@ -1,8 +1,8 @@
 /**
- * Is there an order of all operations, each taking effect at one moment between its start and its
- * end, that explains every answer? (Herlihy and Wing, 1990.) Keys are independent, so each has its
- * own search; all searches take turns, because one key may be hopeless where another one is refuted
- * at once, and one refuted key refutes the history.
+ * The linearizability checker (Herlihy and Wing, 1990): looks for a total order that explains every
+ * response, with each operation taking effect at one instant between its start and end. Keys are
+ * independent, so each has its own search. The searches run round-robin, because one key may be
+ * intractable while another is refuted at once, and one refuted key refutes the history.
  */
 import { groupBy } from './group-by.ts'
 import { HistoryError, type Operation } from './history.ts'
@@ -11,13 +11,13 @@ import type { Model } from './model.ts'
 
 export interface LinearizabilityOptions {
   /**
-   * Steps of the model over all keys; when they are spent the verdict is `unknown`. Default 20
-   * million: well below a minute.
+   * Budget of model steps over all keys; when it runs out the verdict is `unknown`. Default 20
+   * million, which takes well under a minute.
    */
   readonly stepsMax?: number
   /**
-   * Configurations kept over all keys, about 200 bytes each. A key that exceeds it is given up.
-   * Default 1 million.
+   * Budget of stored configurations over all keys, about 200 bytes each. The search of a key that
+   * exceeds it is abandoned. Default 1 million.
    */
   readonly configurationsMax?: number
 }
@@ -34,13 +34,13 @@ export type LinearizabilityResult<State = unknown, Call = unknown, Answer = unkn
 const STEPS_MAX = 20_000_000
 const CONFIGURATIONS_MAX = 1_000_000
 /**
- * Steps of a key's first turn. Each later one is twice as long, up to a length that cannot exceed
- * memory by much.
+ * Steps in a key's first turn. Turns double in length, up to a cap that keeps one turn from
+ * overshooting the memory budget by much.
  */
 const FIRST_TURN_STEPS = 2_000
 const TURN_STEPS_MAX = 64_000
 
-/** Throws `HistoryError` for operations that contradict the rules of history.ts. */
+/** Throws `HistoryError` for operations that break the rules of history.ts. */
 export function checkLinearizable<State, Call, Answer>(
   model: Model<State, Call, Answer>,
   operations: readonly Operation<Call, Answer>[],
@@ -76,8 +76,8 @@ export function checkLinearizable<State, Call, Answer>(
 }
 
 /**
- * Drops the greatest searches until the others together hold at most `configurationsMax`. Returns
- * their keys.
+ * Drops the largest searches until the rest hold at most `configurationsMax` configurations.
+ * Returns the dropped keys.
  */
 function giveUp<State, Call, Answer>(
   searches: Map<string, KeySearch<State, Call, Answer>>,
@@ -109,7 +109,7 @@ function demandTimes(operations: readonly Operation<unknown, unknown>[]): void {
 
 // ---- explanation --------------------------------------------------------------------------------
 
-/** How much of the order found is told: what matters is near its end. */
+/** Number of operations shown from the end of the order, where the problem is. */
 const TOLD_MAX = 6
 
 function refuted<State, Call, Answer>(
@@ -123,7 +123,7 @@ function refuted<State, Call, Answer>(
   const unplaced = deepest.unplaced.map((operation) => `  ${tell(operation)}`)
   const skipped = order.length - last.length
   const lines = [
-    `key ${key}: no order explains these answers.`,
+    `key ${key}: no order explains these responses.`,
     `The order that goes furthest places ${order.length} operations${last.length > 0 ? ', the last of them' : ''}`,
     ...(skipped > 0 ? [`  … ${skipped} before`] : []),
     ...last,
@@ -139,7 +139,7 @@ function refuted<State, Call, Answer>(
   return { verdict: 'invalid', explanation, key, ...deepest }
 }
 
-/** One operation in a line: number, process, what and when. */
+/** Describes an operation on one line: id, process, call and times. */
 export function describeOperation<State, Call, Answer>(
   model: Model<State, Call, Answer>,
   { id, process, call, outcome, start, end }: Operation<Call, Answer>,

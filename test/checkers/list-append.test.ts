@@ -24,8 +24,8 @@ const BY_SESSION: readonly ConsistencyModel[] = [
 const BY_REAL_TIME: readonly ConsistencyModel[] = ['strictSerializable', 'strongSnapshotIsolation']
 
 /**
- * Demands the anomaly, that exactly `broken` models are broken, and that trying everything says the
- * same.
+ * Asserts the anomaly, that exactly the `broken` models are violated, and that exhaustive search
+ * agrees.
  */
 function expectAnomaly(
   name: string,
@@ -48,12 +48,12 @@ const expectValid = (transactions: readonly ListTransaction[]): void => {
   assert.deepEqual({ verdict, anomalies }, { verdict: 'valid', anomalies: [] })
 }
 
-describe('list-append histories: reads that are wrong by themselves', () => {
+describe('list-append histories: non-cyclic anomalies', () => {
   it('internal: a transaction does not see its own append', () => {
     expectAnomaly('internal', CONSISTENCY_MODELS, [transaction(1, [append('x', 1), read('x')])])
   })
 
-  it('internal: a transaction reads twice and differently', () => {
+  it('internal: two reads in one transaction differ', () => {
     const steps = [read('x'), read('x', 1)]
     const transactions = [transaction(1, steps), transaction(2, [append('x', 1)])]
     expectAnomaly('internal', CONSISTENCY_MODELS, transactions)
@@ -64,47 +64,47 @@ describe('list-append histories: reads that are wrong by themselves', () => {
     expectAnomaly('internal', CONSISTENCY_MODELS, transactions)
   })
 
-  it('G1a: a read of what failed', () => {
+  it('G1a: a read of an aborted append', () => {
     const failed = transaction(1, [append('x', 1)], { status: 'fail' })
     const transactions = [failed, transaction(2, [read('x', 1)])]
     const explanation = expectAnomaly('G1a', CONSISTENCY_MODELS, transactions)
     assert.equal(explanation, 'T2 read [1] from x, but T1, which appended 1, failed')
   })
 
-  it('dirty update: an append behind one that failed', () => {
+  it('dirty update: an append after an aborted one', () => {
     const failed = transaction(1, [append('x', 1)], { status: 'fail' })
     const rest = [transaction(2, [append('x', 2)]), transaction(3, [read('x', 1, 2)])]
     expectAnomaly('dirty-update', CONSISTENCY_MODELS, [failed, ...rest])
   })
 
-  it('G1b: a read in the middle of a transaction', () => {
+  it('G1b: a read of an intermediate state', () => {
     const writer = transaction(1, [append('x', 1), append('x', 2)])
     expectAnomaly('G1b', CONSISTENCY_MODELS, [writer, transaction(2, [read('x', 1)])])
     expectAnomaly('G1b', CONSISTENCY_MODELS, [writer, transaction(2, [read('x', 2)])])
   })
 
-  it('duplicate: an append that happened twice', () => {
+  it('duplicate: an append that was applied twice', () => {
     const transactions = [transaction(1, [append('x', 1)]), transaction(2, [read('x', 1, 1)])]
     expectAnomaly('duplicate-elements', CONSISTENCY_MODELS, transactions)
   })
 
-  it('garbage: a read of what nobody appended', () => {
+  it('garbage: a read of an element that was never appended', () => {
     expectAnomaly('garbage-read', CONSISTENCY_MODELS, [transaction(1, [read('x', 7)])])
   })
 
-  it('incompatible order: two reads of which neither continues the other', () => {
+  it('incompatible order: two reads, neither a prefix of the other', () => {
     const appends = [1, 2].map((id) => transaction(id, [append('x', id)]))
     const reads = [transaction(3, [read('x', 1, 2)]), transaction(4, [read('x', 2, 1)])]
     expectAnomaly('incompatible-order', CONSISTENCY_MODELS, [...appends, ...reads])
   })
 
-  it('incompatible order: appends of one transaction the wrong way round', () => {
+  it('incompatible order: appends of one transaction in reverse', () => {
     const writer = transaction(1, [append('x', 1), append('x', 2)])
     const transactions = [writer, transaction(2, [read('x', 2, 1)])]
     expectAnomaly('incompatible-order', CONSISTENCY_MODELS, transactions)
   })
 
-  it('lost update: two that append to what both found', () => {
+  it('lost update: two transactions append to the same list state', () => {
     const updates = [1, 2].map((id) => transaction(id, [read('x'), append('x', id)]))
     expectAnomaly('lost-update', CONSISTENCY_MODELS, updates)
   })
@@ -129,7 +129,7 @@ describe('list-append histories: cycles', () => {
     expectAnomaly('G0', CONSISTENCY_MODELS, [writer, other, reader])
   })
 
-  it('G1c: two that each read what the other appended', () => {
+  it('G1c: two transactions each read the append of the other', () => {
     const transactions = [
       transaction(1, [append('x', 1), read('y', 1)]),
       transaction(2, [append('y', 1), read('x', 1)]),
@@ -179,7 +179,7 @@ describe('list-append histories: cycles', () => {
     }
   })
 
-  it('write conflict: write skew between two whose appends elsewhere nobody read', () => {
+  it('write conflict: write skew between transactions with unread appends to another key', () => {
     const transactions = [
       transaction(1, [read('x'), append('y', 1), append('z', 1)]),
       transaction(2, [read('y'), append('x', 1), append('z', 2)]),
@@ -214,7 +214,7 @@ describe('list-append histories: cycles', () => {
     assert.match(explanation, /T1 ended \(at 1\) before T2 began \(at 2\)/)
   })
 
-  it('-realtime: an acknowledged append is nowhere', () => {
+  it('-realtime: an acknowledged append is lost', () => {
     const transactions = [
       transaction(1, [append('x', 1)], { during: [0, 1] }),
       transaction(2, [append('x', 2)], { during: [2, 3] }),
@@ -223,7 +223,7 @@ describe('list-append histories: cycles', () => {
     expectAnomaly('G0-realtime', BY_REAL_TIME, transactions)
   })
 
-  it('-realtime: nothing follows from an end and a start at the same time', () => {
+  it('-realtime: an end and a start at the same time are concurrent', () => {
     expectValid([
       transaction(1, [append('x', 1)], { during: [0, 2] }),
       transaction(2, [read('x')], { during: [2, 3] }),
@@ -234,7 +234,7 @@ describe('list-append histories: cycles', () => {
 describe('list-append histories: unknown outcomes', () => {
   const unknown = { status: 'info', during: [0, 1] } as const
 
-  it('may turn out to have happened, at any later time', () => {
+  it('may commit at any later time', () => {
     const lost = transaction(1, [append('x', 1)], unknown)
     expectValid([lost, transaction(2, [read('x', 1)], { during: [5, 6] })])
     expectValid([lost, transaction(2, [read('x')], { during: [5, 6] })])
@@ -242,14 +242,14 @@ describe('list-append histories: unknown outcomes', () => {
     expectValid([lost, transaction(2, [read('x')], { during: [5, 6] }), later])
   })
 
-  it('happened wholly if any of it was seen', () => {
+  it('count as fully committed if any append was read', () => {
     expectAnomaly('G-single', CONSISTENCY_MODELS, [
       transaction(1, [append('x', 1), append('y', 1)], unknown),
       transaction(2, [read('x', 1), read('y')], { during: [5, 6] }),
     ])
   })
 
-  it('happened also if only seen by another one that happened', () => {
+  it('count as committed if read only by another such transaction that committed', () => {
     expectAnomaly('G1a', CONSISTENCY_MODELS, [
       transaction(1, [append('w', 1)], { status: 'fail' }),
       transaction(2, [read('w', 1), append('x', 1)], unknown),
@@ -258,7 +258,7 @@ describe('list-append histories: unknown outcomes', () => {
     ])
   })
 
-  it('proves nothing by what it read unless it happened', () => {
+  it('constrain nothing by their reads unless they committed', () => {
     expectValid([
       transaction(1, [append('x', 1)], { status: 'fail' }),
       transaction(2, [read('x', 1), append('y', 1)], unknown),
@@ -266,7 +266,7 @@ describe('list-append histories: unknown outcomes', () => {
     ])
   })
 
-  it('cannot have happened before it began', () => {
+  it('cannot commit before they start', () => {
     const transactions = [
       transaction(1, [read('x', 1)], { during: [0, 1] }),
       transaction(2, [append('x', 1)], { status: 'info', during: [5, 6] }),
@@ -276,7 +276,7 @@ describe('list-append histories: unknown outcomes', () => {
 })
 
 describe('list-append histories: rules and bounds', () => {
-  it('decides by the model asked for', () => {
+  it('takes the verdict from the requested model', () => {
     const skew = [
       transaction(1, [read('x'), append('y', 1)]),
       transaction(2, [read('y'), append('x', 1)]),
@@ -290,7 +290,7 @@ describe('list-append histories: rules and bounds', () => {
     )
   })
 
-  it('refuses an element that is appended twice, even by what failed', () => {
+  it('rejects an element that is appended twice, even by a failed transaction', () => {
     const transactions = [
       transaction(1, [append('x', 1)], { status: 'fail' }),
       transaction(2, [append('x', 1)]),
@@ -298,7 +298,7 @@ describe('list-append histories: rules and bounds', () => {
     assert.throws(() => checkListAppend(transactions), HistoryError)
   })
 
-  it('refuses two transactions of one id, and one that ends before it starts', () => {
+  it('rejects duplicate transaction ids, and a transaction that ends before it starts', () => {
     assert.throws(() => checkListAppend([transaction(1, []), transaction(1, [])]), HistoryError)
     assert.throws(() => checkListAppend([transaction(1, [], { during: [2, 1] })]), HistoryError)
   })
@@ -318,19 +318,19 @@ describe('list-append histories: rules and bounds', () => {
     assert.equal(checkListAppend([...transactions, stale]).verdict, 'invalid')
   })
 
-  it('finds its way through thousands of readers and unread appends of one key', () => {
+  it('handles thousands of readers and unread appends on one key', () => {
     const appends = Array.from({ length: 3_000 }, (_, id) => transaction(id, [append('x', id)]))
     const reads = Array.from({ length: 3_000 }, (_, id) => transaction(id + 5_000, [read('x')]))
     expectValid([...appends, ...reads])
   })
 })
 
-describe('list-append histories, by chance', () => {
-  it('are valid if transactions happened one after the other and only overlap', () => {
+describe('random list-append histories', () => {
+  it('are valid if overlapping transactions committed serially', () => {
     holds(fc.property(arbitraryTransactions(40, false), expectValid), 300)
   })
 
-  it('are judged as by trying everything', () => {
+  it('get the same verdicts as from exhaustive search', () => {
     const counts = { valid: 0, invalid: 0, unknown: 0 }
     holds(
       fc.property(arbitraryTransactions(5, true), (transactions) => {
@@ -344,7 +344,7 @@ describe('list-append histories, by chance', () => {
       }),
       2_000,
     )
-    // Else the property would say nothing.
+    // Otherwise the property would be vacuous.
     assert(counts.valid > 1_500 && counts.invalid > 1_500, JSON.stringify(counts))
   })
 })

@@ -1,12 +1,12 @@
 /**
- * Which isolation a history of list-append transactions shows, and by which anomalies it breaks
- * what it breaks (Adya, 1999; Kingsbury and Alvaro, "Elle", 2020).
+ * The isolation checker for list-append transactions: reports which models a history satisfies, and
+ * the anomalies that violate the others (Adya, 1999; Kingsbury and Alvaro, "Elle", 2020).
  *
- * A model is kept if *some* order of the transactions that happened explains all that was read. The
- * verdicts are exact, not only free of false alarms: for serializability because every order that
- * must hold is an edge, so that an order of the graph's nodes is an order of the transactions; for
- * snapshot isolation see snapshot-graph.ts and unread-choices.ts, the one place where a search may
- * end in `unknown`. What transactions of unknown outcome have to do with it: observation.ts.
+ * A model holds if *some* order of the committed transactions explains all reads. Verdicts are both
+ * sound and complete. For serializability, every required ordering is an edge, so any topological
+ * order of the graph is a valid transaction order. For snapshot isolation see snapshot-graph.ts and
+ * unread-choices.ts, the only search that may end in `unknown`. For transactions with an unknown
+ * outcome see observation.ts.
  */
 import {
   badReadAnomaly,
@@ -27,15 +27,12 @@ import { snapshotGraph } from './transactions/snapshot-graph.ts'
 import { chooseUnreadOrders } from './transactions/unread-choices.ts'
 
 export interface ListAppendResult {
-  /** By the model asked for. */
+  /** The verdict under the requested model. */
   readonly verdict: Verdict
   readonly models: Readonly<Record<ConsistencyModel, Verdict>>
-  /**
-   * All kinds that were found, an example or a few of each, also those that the model asked for
-   * permits.
-   */
+  /** A few examples of each kind found, including kinds that the requested model permits. */
   readonly anomalies: readonly Anomaly[]
-  /** Why the verdict is what it is. */
+  /** Human-readable reason for the verdict. */
   readonly explanation: string
 }
 
@@ -46,7 +43,7 @@ export interface ListAppendOptions {
 
 const BAD_READS_PER_KIND_MAX = 3
 
-/** Throws `HistoryError` for transactions that contradict the rules of history.ts. */
+/** Throws `HistoryError` for transactions that break the rules of history.ts. */
 export function checkListAppend(
   transactions: readonly ListTransaction[],
   options: ListAppendOptions = {},
@@ -79,8 +76,8 @@ export function checkListAppend(
 }
 
 /**
- * Whether one of `anomalies` has the same name, or is a cycle of the same transactions that rules
- * out as much.
+ * Whether one of `anomalies` has the same name, or is a cycle over the same transactions that rules
+ * out the same models.
  */
 function isTold({ name, transactions, rulesOut }: Anomaly, anomalies: readonly Anomaly[]): boolean {
   return anomalies.some((told) => {

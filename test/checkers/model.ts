@@ -1,39 +1,35 @@
 /**
- * A model: what one key holds, what an operation does to it, and which answers it may give.
- * Checking goes key by key, because a history of independent keys is linearizable if and only if
- * the part of each key is (Herlihy and Wing, 1990, "locality").
+ * The sequential specification of one key: its state, the effect of each operation, and the
+ * permitted responses. Keys are checked separately, because a history of independent keys is
+ * linearizable if and only if each key's subhistory is (Herlihy and Wing, 1990, "locality").
  */
 import type { Outcome } from './history.ts'
 
-/**
- * What came back from an operation that may have happened: this very answer, or nothing, so that
- * any answer will do.
- */
+/** The observed response of an operation, or none, in which case any response is acceptable. */
 export type Seen<Answer> = Exclude<Outcome<Answer>, { readonly type: 'fail' }>
 
 export interface Model<State, Call, Answer> {
-  /** What a key holds before the first operation. */
+  /** The state before the first operation. */
   readonly initial: State
   /**
-   * The state after `call`; `undefined` if `call` cannot have been answered so in `state`. After an
-   * unknown outcome, a call that would do nothing in `state` may give either `state` or
-   * `undefined`: that it never happened is always tried. States are immutable.
+   * The state after `call`, or `undefined` if this response is impossible in `state`. With an
+   * unknown outcome, a call that is a no-op in `state` may return either `state` or `undefined`,
+   * since the search always also tries omitting it. States are immutable.
    */
   step(state: State, call: Call, seen: Seen<Answer>): State | undefined
-  /** Equal only for states that no later operation can tell apart. */
+  /** Equal only for states that no later operation can distinguish. */
   fingerprint(state: State): string | number
   /**
-   * Whether the call, answered so, leaves every state in which it is possible as it was (or only
-   * better known).
+   * Whether the call, with this response, never changes a state (it may refine an unknown part).
    */
   isWithoutEffect(call: Call, seen: Seen<Answer>): boolean
   /**
-   * Whether the call, answered so, is possible in every state and leads to the same one from each.
-   * Saying `false` is always right, but makes searches longer.
+   * Whether the call, with this response, is possible in every state and always leads to the same
+   * one. Returning `false` is always safe, but slows the search.
    */
   isOverwrite(call: Call, seen: Seen<Answer>): boolean
-  /** For explanations: what was asked and what was answered in one, such as `read 3`. */
+  /** Describes the call and its response for explanations, such as `read 3`. */
   describe(call: Call, seen: Seen<Answer>): string
-  /** For explanations, to stand after "the key holds". */
+  /** Describes a state, to follow "the key holds" in explanations. */
   describeState(state: State): string
 }

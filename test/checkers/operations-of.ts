@@ -1,4 +1,4 @@
-/** From requests to the operations of each single-key model. */
+/** Converts recorded requests into the operations of each single-key model. */
 import { shown } from '../../src/base/shown.ts'
 import { badEvent, keyOf, type HistoryEvent, type Request } from './events.ts'
 import type { Operation, Outcome } from './history.ts'
@@ -52,8 +52,8 @@ function outcomeOf<Call, Answer>(
 // ---- register -----------------------------------------------------------------------------------
 
 /**
- * `read`, `write VALUE`, `cas [FROM, TO]`; a compare that failed is `ok` with `"swapped": false`.
- * The key may be left out.
+ * `read`, `write VALUE`, `cas [FROM, TO]`; a failed compare is `ok` with `"swapped": false`. The
+ * key is optional.
  */
 export function registerOperations(
   requests: readonly Request[],
@@ -131,9 +131,9 @@ function text(event: HistoryEvent, value: unknown): string {
 
 /**
  * `get`, `put VALUE`, `delete`, `increment NUMBER`, `append [ELEMENT, …]`, each with a key; put and
- * delete may have a `"condition"` (`"absent"` or a version). Answers may have a `"version"`. A
- * get's value is what it read (`null`: nothing), an increment's and append's the value afterwards
- * (`null`: not known); `"refused"` is `"conflict"` or `"type"`.
+ * delete may have a `"condition"` (`"absent"` or a version). Responses may have a `"version"`. The
+ * value of a get is what it read (`null`: absent); that of an increment or append is the new value
+ * (`null`: unknown). `"refused"` is `"conflict"` or `"type"`.
  */
 export function storeOperations(
   requests: readonly Request[],

@@ -1,7 +1,6 @@
 /**
- * The syntaxes in which events come: JSON lines (ours), EDN maps (Jepsen's and Porcupine's test
- * data) and the log lines of early Jepsen. Where events do not all say when (`time`) the order of
- * the lines is the order in time.
+ * Parsers for the event formats: JSON lines (RingKV's own), EDN maps (test data of Jepsen and
+ * Porcupine) and early Jepsen logs. Unless every event has a `time`, line order is time order.
  */
 import { z } from 'zod'
 import { EVENT_TYPES, type EventType, type HistoryEvent } from './events.ts'
@@ -17,10 +16,7 @@ const JSON_EVENT = z.looseObject({
   time: z.number(),
 })
 
-/**
- * Ours: `{"process", "type", "f", "key", "value", "time", …}`, one event a line; empty lines are
- * skipped.
- */
+/** One `{"process", "type", "f", "key", "value", "time", …}` per line; empty lines are skipped. */
 export function readJsonLines(text: string, name: string): readonly HistoryEvent[] {
   const events: HistoryEvent[] = []
   for (const [index, line] of text.split('\n').entries()) {
@@ -43,15 +39,12 @@ export function readJsonLines(text: string, name: string): readonly HistoryEvent
   return events
 }
 
-/**
- * One map per event, or one vector of them. Events of the nemesis are faults, not requests, and are
- * left out.
- */
+/** One map per event, or one vector of them. Nemesis events are faults, and are skipped. */
 export function readEdnEvents(text: string, name: string): readonly HistoryEvent[] {
   const forms = parseEdn(text, name)
   const events: HistoryEvent[] = []
   for (const { line, value } of forms) {
-    // One vector around all: every event bears the line where it begins.
+    // Events inside an enclosing vector all get the line on which the vector starts.
     for (const entry of Array.isArray(value) ? (value as readonly EdnValue[]) : [value]) {
       const event = ednEvent(entry, name, line)
       if (event !== undefined) events.push(event)
@@ -61,7 +54,7 @@ export function readEdnEvents(text: string, name: string): readonly HistoryEvent
   return isTimed ? events : events.map((event, index) => ({ ...event, time: index }))
 }
 
-/** Its time is `NaN` if it does not say. */
+/** The time is `NaN` if the event has none. */
 function ednEvent(value: EdnValue, name: string, line: number): HistoryEvent | undefined {
   const at = `${name}:${line}`
   if (!isMap(value)) throw new HistoryError(`${at}: an event must be a map`)
@@ -96,7 +89,7 @@ function isMap(value: EdnValue): value is EdnMap {
   return value instanceof Map
 }
 
-/** As JSON would have it: keywords by their names, maps as objects. */
+/** Converts to JSON values: keywords become their names, maps become objects. */
 function plainOf(value: EdnValue): unknown {
   if (value instanceof Keyword) return value.name
   if (Array.isArray(value)) return (value as readonly EdnValue[]).map(plainOf)
@@ -107,8 +100,8 @@ function plainOf(value: EdnValue): unknown {
 }
 
 /**
- * `INFO jepsen.util - CLIENT :TYPE :OP VALUE`. A compare that failed is told as `:fail`, which is
- * an answer and so becomes `ok` with `swapped: false`; lines of another kind are noise of the log.
+ * `INFO jepsen.util - CLIENT :TYPE :OP VALUE`. A failed compare is logged as `:fail`, but is a
+ * response, so it becomes `ok` with `swapped: false`. Other lines are ignored.
  */
 export function readJepsenLog(text: string, name: string): readonly HistoryEvent[] {
   const events: HistoryEvent[] = []

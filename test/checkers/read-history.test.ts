@@ -3,13 +3,13 @@ import { registerOperations, storeOperations, textOperations } from './operation
 import { readRequests } from './read-history.ts'
 import { listTransactions, readNamedHistories } from './transactions-of.ts'
 
-/** JSON lines with times in order of the lines. */
+/** JSON lines whose times follow line order. */
 function lines(...events: readonly Readonly<Record<string, unknown>>[]): string {
   return events.map((event, time) => JSON.stringify({ time, ...event })).join('\n')
 }
 
 describe('histories in JSON lines', () => {
-  it('are put together from both ends', () => {
+  it('pair each invocation with its completion', () => {
     const text = lines(
       { process: 1, type: 'invoke', f: 'write', value: 3 },
       { process: 2, type: 'invoke', f: 'read', value: null },
@@ -46,14 +46,14 @@ describe('histories in JSON lines', () => {
     )
   })
 
-  it('may end while requests are under way: their outcome is unknown', () => {
+  it('give an unknown outcome to requests that are in flight at the end', () => {
     const text = lines({ process: 1, type: 'invoke', f: 'put', key: 'a', value: 'x' })
     const [operation] = textOperations(readRequests(text, 'h.jsonl'))
     assert.deepEqual(operation?.outcome, { type: 'info' })
     assert.equal(operation.end, Infinity)
   })
 
-  it('hold what the store answered: versions, conditions, refusals', () => {
+  it('preserve the versions, conditions and rejections of the store', () => {
     const text = lines(
       { process: 1, type: 'invoke', f: 'put', key: 'a', value: [1, 'b'], condition: 'absent' },
       { process: 1, type: 'ok', f: 'put', key: 'a', value: [1, 'b'], version: 7 },
@@ -82,7 +82,7 @@ describe('histories in JSON lines', () => {
     )
   })
 
-  it('hold transactions; what an unknown one read is unknown unless it is told', () => {
+  it('hold transactions, whose reads are unknown after `info` unless recorded', () => {
     const asked = [['append', 'x', 1], ['r', 'y', null]] // prettier-ignore
     const text = lines(
       { process: 1, type: 'invoke', f: 'txn', value: asked },
@@ -130,7 +130,7 @@ describe('histories in JSON lines', () => {
     ['an unknown function', lines({ ...invoke, f: 'sing' }), /^h\.jsonl:1: the function must be/],
     ['a value of a wrong kind', lines({ ...invoke, f: 'write', value: {} }), /^h\.jsonl:1: a reg/],
   ] as const) {
-    it(`refuse ${what}, and say where`, () => {
+    it(`reject ${what} with its position`, () => {
       assert.throws(() => registerOperations(readRequests(text, 'h.jsonl')), {
         name: 'HistoryError',
         message,
@@ -146,7 +146,7 @@ describe('histories in JSON lines', () => {
     ['a read of something else', [['r', 'x', 'y']], /what was read must be a list/],
     ['a key of a wrong kind', [['r', {}, null]], /a key must be/],
   ] as const) {
-    it(`refuse a transaction with ${what}`, () => {
+    it(`reject a transaction with ${what}`, () => {
       const text = lines({ process: 1, type: 'invoke', f: 'txn', value })
       assert.throws(() => listTransactions(readRequests(text, 'h.jsonl')), {
         name: 'HistoryError',
@@ -168,7 +168,7 @@ describe('histories in EDN', () => {
     assert.deepEqual([second?.start, second?.end], [40, 50])
   })
 
-  it('leave out faults, and need no process where requests do not overlap', () => {
+  it('skip faults, and need no process if requests do not overlap', () => {
     const text = `
       ; a comment
       {:type :invoke :value [[:append 9 2] [:r 8 nil]]}
@@ -189,7 +189,7 @@ describe('histories in EDN', () => {
     )
   })
 
-  it('are refused with the place where they are wrong', () => {
+  it('are rejected with the position of the error', () => {
     assert.throws(() => readRequests('\n{:process 1 :type :maybe}', 'h.edn'), {
       name: 'HistoryError',
       message: /^h\.edn:2: :type must be one of :invoke, :ok, :fail, :info/,
@@ -200,8 +200,8 @@ describe('histories in EDN', () => {
   })
 })
 
-describe('logs of Jepsen', () => {
-  it('tell a compare that failed as an answer, and a read without answer as none', () => {
+describe('Jepsen logs', () => {
+  it('treat a failed compare as a response, and a failed read as none', () => {
     const text = [
       'INFO  jepsen.core - Run starting',
       'INFO  jepsen.util - 0\t:invoke\t:cas\t[1 2]',
@@ -226,7 +226,7 @@ describe('logs of Jepsen', () => {
 describe('collections of histories', () => {
   const one = { id: 1, process: 1, start: 0, end: 1, status: 'ok', ops: [['r', 'x', []]] }
 
-  it('hold transactions whole', () => {
+  it('hold complete transactions', () => {
     const [history] = readNamedHistories(JSON.stringify([{ name: 'a', txns: [one] }]), 'h.json')
     assert.deepEqual(history, {
       name: 'a',
@@ -243,7 +243,7 @@ describe('collections of histories', () => {
     })
   })
 
-  it('are refused with the place where they are wrong', () => {
+  it('are rejected with the position of the error', () => {
     const bad = JSON.stringify([{ name: 'a', txns: [{ ...one, ops: [['r', 'x', 5]] }] }])
     assert.throws(() => readNamedHistories(bad, 'h.json'), {
       message: /^h\.json: a, transaction 1: what/,

@@ -1,13 +1,11 @@
-/** A history's text, in whichever syntax it is written, as what its checker takes. */
+/** Detects the format of a recorded history and parses it into checker input. */
 import { pairEvents, type HistoryEvent, type Request } from './events.ts'
 import { HistoryError } from './history.ts'
 import { readEdnEvents, readJepsenLog, readJsonLines } from './read-events.ts'
 
 type Syntax = 'json-lines' | 'edn' | 'jepsen-log'
 
-/**
- * All requests in `text`. Errors are `HistoryError`; their message begins with `name` and the line.
- */
+/** All requests in `text`. Throws `HistoryError`, whose message starts with `name` and the line. */
 export function readRequests(text: string, name: string): readonly Request[] {
   const syntax = syntaxOf(text, name)
   return pairEvents(eventsOf(syntax, text, name), syntax === 'json-lines')
@@ -29,7 +27,7 @@ function eventsOf(syntax: Syntax, text: string, name: string): readonly HistoryE
   }
 }
 
-/** By the file's extension if that says it, else by how the text begins. */
+/** Detects the format from the file extension, or else from the start of the text. */
 function syntaxOf(text: string, name: string): Syntax {
   if (name.endsWith('.edn')) return 'edn'
   if (name.endsWith('.jsonl')) return 'json-lines'

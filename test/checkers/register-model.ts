@@ -1,8 +1,8 @@
-/** A register with compare-and-swap: nothing at first, then whatever was written last. */
+/** The model of a compare-and-swap register, initially empty. */
 import { assert, unreachable } from '../../src/base/assert.ts'
 import type { Model } from './model.ts'
 
-/** `null`: nothing was ever written. */
+/** `null`: never written. */
 export type RegisterValue = number | string | null
 
 export type RegisterCall =
@@ -13,7 +13,7 @@ export type RegisterCall =
 export type RegisterAnswer =
   | { readonly f: 'read'; readonly value: RegisterValue }
   | { readonly f: 'write' }
-  /** `swapped` is false if the register held something else than `from`. */
+  /** `swapped` is false if the register did not hold `from`. */
   | { readonly f: 'cas'; readonly swapped: boolean }
 
 export const registerModel: Model<RegisterValue, RegisterCall, RegisterAnswer> = {
@@ -21,7 +21,10 @@ export const registerModel: Model<RegisterValue, RegisterCall, RegisterAnswer> =
 
   step(state, call, seen) {
     const answer = seen.type === 'ok' ? seen.answer : undefined
-    assert(answer === undefined || answer.f === call.f, `a ${call.f} has the answer of another`)
+    assert(
+      answer === undefined || answer.f === call.f,
+      `a ${call.f} has the response of another function`,
+    )
     switch (call.f) {
       case 'read':
         return answer?.f === 'read' && answer.value !== state ? undefined : state

@@ -1,4 +1,4 @@
-/** One file of recorded history, checked: a report for each history that it holds. */
+/** Checks one file, and produces a report for each history in it. */
 import { checkLinearizable, type LinearizabilityOptions } from './linearizability.ts'
 import type { Anomaly, ConsistencyModel } from './anomaly.ts'
 import { checkListAppend } from './list-append.ts'
@@ -12,13 +12,13 @@ import { textModel } from './text-model.ts'
 import { anomalyTimeline, operationsTimeline, type Timeline } from './timeline.ts'
 import { listTransactions, readNamedHistories } from './transactions-of.ts'
 
-/** What the requests of a history are. */
+/** The supported kinds of history. */
 export const HISTORY_KINDS = ['register', 'list-append', 'kv', 'store'] as const
 export type HistoryKind = (typeof HISTORY_KINDS)[number]
 
 export interface CheckOptions extends LinearizabilityOptions {
   readonly kind: HistoryKind
-  /** For `list-append`. */
+  /** Used only for `list-append`. */
   readonly model: ConsistencyModel
 }
 
@@ -27,7 +27,7 @@ export interface HistoryReport {
   readonly history: string
   readonly verdict: Verdict
   readonly explanation: string
-  /** For programs. */
+  /** Machine-readable details. */
   readonly details: Readonly<Record<string, unknown>>
   readonly timelines: readonly Timeline[]
 }

@@ -1,17 +1,17 @@
-/** Shared by the tests of the checkers: histories by hand, and histories by chance. */
+/** Builders for the checkers' tests: explicit histories and random ones. */
 import fc from 'fast-check'
 import type { Element, ListStep, ListTransaction, Operation, Process } from './history.ts'
 import type { Model } from './model.ts'
 
 /**
- * Runs a property with a fixed seed, so that a run of the tests is one run; fast-check prints it
- * with a failure.
+ * Runs a property with a fixed seed, so that the tests are reproducible. fast-check prints the seed
+ * on failure.
  */
 export function holds<Input>(property: fc.IProperty<Input>, numRuns = 500): void {
   fc.assert(property, { seed: 20_261_123, numRuns })
 }
 
-// ---- transactions by hand -----------------------------------------------------------------------
+// ---- explicit transactions----------------------------------------------------------------------
 
 export function append(key: string, element: Element): ListStep {
   return { f: 'append', key, element }
@@ -22,8 +22,8 @@ export function read(key: string, ...elements: readonly Element[]): ListStep {
 }
 
 /**
- * Committed. `during` is start and end; by default all transactions run at the same time, each in
- * its own process.
+ * A committed transaction. `during` is its start and end; by default all transactions are
+ * concurrent, each in its own process.
  */
 export function transaction(
   id: number,
@@ -40,12 +40,12 @@ interface TransactionOptions {
   readonly status?: ListTransaction['status']
 }
 
-// ---- transactions by chance ---------------------------------------------------------------------
+// ---- random transactions ------------------------------------------------------------------------
 
 interface StepPlan {
   readonly isAppend: boolean
   readonly key: string
-  /** What an untrue read shows instead, by how far back it looks or what it adds. */
+  /** How the result of a read is falsified. */
   readonly untruth: 'none' | 'older' | 'reversed' | 'garbage'
 }
 
@@ -56,15 +56,15 @@ interface TransactionPlan {
   readonly after: number
   readonly status: ListTransaction['status']
   readonly isHidden: boolean
-  /** So many commits back is the snapshot that it reads from. */
+  /** Age of the snapshot that it reads from, in commits. */
   readonly lag: number
   readonly steps: readonly StepPlan[]
 }
 
 /**
- * Transactions that commit one after the other, ten units of time apart, and overlap as `before`
- * and `after` say. With `lies` they read from old snapshots, their times are wrong, and now and
- * then they read what never was.
+ * Overlapping transactions that commit serially, ten time units apart; `before` and `after` set the
+ * overlap. With `lies`, they read from stale snapshots, have wrong times, and sometimes read values
+ * that never existed.
  */
 export function arbitraryTransactions(
   countMax: number,
@@ -138,7 +138,7 @@ function shown(list: readonly Element[], untruth: StepPlan['untruth']): readonly
 
 // ---- operations ---------------------------------------------------------------------------------
 
-/** Answered, on key `k`. */
+/** A completed operation on key `k`. */
 export function operation<Call, Answer>(
   id: number,
   [start, end]: readonly [number, number],
@@ -149,7 +149,7 @@ export function operation<Call, Answer>(
   return { id, process: id, key, call, outcome: { type: 'ok', answer }, start, end }
 }
 
-/** Of unknown outcome, on key `k`. */
+/** An operation on key `k` with an unknown outcome. */
 export function unanswered<Call>(id: number, start: number, call: Call): Operation<Call, never> {
   return { id, process: id, key: 'k', call, outcome: { type: 'info' }, start, end: Infinity }
 }
@@ -162,8 +162,8 @@ interface OperationPlan<Call> {
 }
 
 /**
- * Calls that happen one after the other on one key, ten units of time apart, and overlap. All
- * answers are true.
+ * Overlapping calls on one key that take effect serially, ten time units apart, with correct
+ * responses.
  */
 export function arbitraryOperations<State, Call, Answer>(
   model: Model<State, Call, Answer>,

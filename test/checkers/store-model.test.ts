@@ -13,7 +13,7 @@ import { arbitraryOperations, holds, operation, unanswered } from './samples.ts'
 
 type StoreOperation = Operation<StoreCall, StoreAnswer>
 
-/** Operations one after the other. */
+/** A sequential history. */
 function inTurn(...steps: readonly (readonly [StoreCall, StoreAnswer])[]): StoreOperation[] {
   return steps.map(([call, answer], id) => operation(id, [id * 10, id * 10 + 1], call, answer))
 }
@@ -43,7 +43,7 @@ describe('the model of a stored key', () => {
     assert.equal(verdict([...deleted, ...shifted(inTurn([get, found(5)]))]), 'invalid')
   })
 
-  it('gives versions that rise, and reads tell them', () => {
+  it('requires increasing versions, which reads report', () => {
     assert.equal(verdict(inTurn([put(1), written(7)], [get, found(1, 7)])), 'valid')
     assert.equal(verdict(inTurn([put(1), written(7)], [get, found(1, 8)])), 'invalid')
     assert.equal(verdict(inTurn([put(1), written(7)], [put(1), written(7)])), 'invalid')
@@ -58,7 +58,7 @@ describe('the model of a stored key', () => {
     assert.equal(verdict([lost, ...reads(7, 8)]), 'invalid')
   })
 
-  it('adds exactly once, from nothing', () => {
+  it('applies an increment exactly once, starting from an absent key', () => {
     const increment: StoreCall = { f: 'increment', by: 2 }
     const sums = (...values: readonly number[]): StoreOperation[] =>
       inTurn(...values.map((value) => [increment, written(undefined, value)] as const))
@@ -68,7 +68,7 @@ describe('the model of a stored key', () => {
     assert.equal(verdict(inTurn([increment, written()], [get, found(2n)])), 'valid')
   })
 
-  it('appends to lists, and refuses what does not fit the type', () => {
+  it('appends to lists, and rejects operations of the wrong type', () => {
     const append: StoreCall = { f: 'append', elements: ['a'] }
     assert.equal(verdict(inTurn([append, written()], [append, written(undefined, ['a', 'a'])])), 'valid') // prettier-ignore
     assert.equal(verdict(inTurn([put(5), written()], [append, { type: 'refused' }])), 'valid')
@@ -78,7 +78,7 @@ describe('the model of a stored key', () => {
     assert.equal(verdict(inTurn([tooMuch, written()], [tooMuch, { type: 'refused' }])), 'valid')
   })
 
-  it('writes on condition only if the condition holds', () => {
+  it('applies a conditional write only if the condition holds', () => {
     const create: StoreCall = { f: 'put', value: 1, condition: 'absent' }
     assert.equal(verdict(inTurn([create, written()], [create, { type: 'conflict' }])), 'valid')
     assert.equal(verdict(inTurn([create, written()], [create, written()])), 'invalid')
@@ -91,13 +91,13 @@ describe('the model of a stored key', () => {
     assert.equal(verdict(inTurn([put(1), written(7)], [replace(7), conflict])), 'invalid')
   })
 
-  it('tells 1 from "1" and a list from its element', () => {
+  it('distinguishes 1 from "1" and a list from its element', () => {
     assert.equal(verdict(inTurn([put(1), written()], [get, found('1')])), 'invalid')
     assert.equal(verdict(inTurn([put([1]), written()], [get, found(1)])), 'invalid')
   })
 })
 
-describe('the model of a stored key, by chance', () => {
+describe('the model of a stored key, with random histories', () => {
   const calls: fc.Arbitrary<StoreCall> = fc.oneof(
     fc.constant(get),
     fc.constant<StoreCall>({ f: 'delete' }),
@@ -111,7 +111,7 @@ describe('the model of a stored key, by chance', () => {
     fc.record({ f: fc.constant('append' as const), elements: fc.constantFrom(['a'], ['b', 'c']) }),
   )
 
-  /** What a true store says: a version one higher than the last one for each write. */
+  /** The response of a correct store, in which each write increments the version. */
   function answer(state: StoreState, call: StoreCall): StoreAnswer {
     const { version } = state
     if (call.f === 'get') return { type: 'read', value: state.value, version }
@@ -123,7 +123,7 @@ describe('the model of a stored key, by chance', () => {
     return tries.find((each) => storeModel.step(state, call, { type: 'ok', answer: each }))!
   }
 
-  it('accepts every true history', () => {
+  it('accepts every correct history', () => {
     holds(
       fc.property(arbitraryOperations(storeModel, answer, calls, 40), (operations) => {
         assert.equal(verdict(operations), 'valid')
@@ -131,7 +131,7 @@ describe('the model of a stored key, by chance', () => {
     )
   })
 
-  it('agrees with trying everything on histories with a lie', () => {
+  it('agrees with exhaustive search on histories with a falsified response', () => {
     const counts = { valid: 0, invalid: 0 }
     holds(
       fc.property(
@@ -157,7 +157,7 @@ describe('the model of a stored key, by chance', () => {
   })
 })
 
-/** The same, later, under other ids. */
+/** The same operations at later times and with other ids. */
 function shifted(operations: readonly StoreOperation[]): StoreOperation[] {
   return operations.map((one) => ({
     ...one,

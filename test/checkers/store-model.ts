@@ -1,21 +1,21 @@
 /**
- * One key of RingKV: a value of any type with the version (timestamp) of its newest write. Versions
- * only rise. A write of unknown outcome leaves a version that nobody knows until a read tells it.
+ * The model of one RingKV key: a value of any type, and the version (timestamp) of its newest
+ * write. Versions only increase. After a write with an unknown outcome, the version is unknown
+ * until a read reveals it.
  *
- * Left out: times to live, and merges (a write with a context is modelled under the policy `abort`
- * only). A conflict whose answer does not say which version it met is accepted wherever the version
- * is unknown.
+ * TTLs and merges are not modeled; a write with a context is modeled only under the policy `abort`.
+ * A conflict response without a version is accepted whenever the current version is unknown.
  */
 import { unreachable } from '../../src/base/assert.ts'
 import { INT_MAX, INT_MIN } from '../../src/versions/value.ts'
 import type { Model, Seen } from './model.ts'
 
 export type StoreScalar = bigint | number | string
-/** `number` stands for an int as `bigint` does; bytes are given as text by whoever records. */
+/** Both `number` and `bigint` stand for an int. The recorder passes bytes as text. */
 export type StoreValue = StoreScalar | readonly StoreScalar[]
 
 /**
- * `absent`: only if there is no value. A version: only if this is still the newest (a context,
+ * `absent`: the key must have no value. A version: it must still be the newest (a context with the
  * policy `abort`).
  */
 export type StoreCondition = 'absent' | number
@@ -28,35 +28,28 @@ export type StoreCall =
   | { readonly f: 'append'; readonly elements: readonly StoreScalar[] }
 
 export type StoreAnswer =
-  /** Of a get. `value` is `undefined` if there is none; `version` where the recorder kept it. */
+  /** Response to a get. `value` is `undefined` if absent; `version` is set if recorded. */
   | {
       readonly type: 'read'
       readonly value: StoreValue | undefined
       readonly version?: number | undefined
     }
   /**
-   * Of a write. `value` (of an increment or append, afterwards) and `version` where the recorder
-   * kept them.
+   * Response to a write. `value` (after an increment or append) and `version` are set if recorded.
    */
   | {
       readonly type: 'written'
       readonly value?: StoreValue | undefined
       readonly version?: number | undefined
     }
-  /**
-   * The condition did not hold; `version` is that of the newest write then, where the recorder kept
-   * it.
-   */
+  /** The condition failed. `version`, if recorded, is that of the newest write at the time. */
   | { readonly type: 'conflict'; readonly version?: number | undefined }
-  /**
-   * The value there has another type than the operation needs (an increment's sum too great counts
-   * as well).
-   */
+  /** The stored value has the wrong type for the operation, or an increment overflowed. */
   | { readonly type: 'refused' }
 
 export interface StoreState {
   readonly value: StoreValue | undefined
-  /** `undefined`: some version above `floor`. */
+  /** `undefined`: an unknown version above `lowerBound`. */
   readonly version: number | undefined
   readonly floor: number
 }
@@ -92,7 +85,7 @@ export const storeModel: Model<StoreState, StoreCall, StoreAnswer> = {
   isWithoutEffect: (call, seen) =>
     call.f === 'get' || (seen.type === 'ok' && seen.answer.type !== 'written'),
 
-  // The version that a write is answered must fit those before it.
+  // The version in a write's response must exceed the earlier ones.
   isOverwrite: () => false,
 
   describe(call, seen) {
@@ -108,8 +101,7 @@ export const storeModel: Model<StoreState, StoreCall, StoreAnswer> = {
 const REFUSED = Symbol('refused')
 
 /**
- * What the key holds after `call` on `value`, apart from conditions; `REFUSED` if the type does not
- * fit.
+ * The value after applying `call` to `value`, ignoring conditions; `REJECTED` on a type mismatch.
  */
 function valueAfter(
   value: StoreValue | undefined,
@@ -137,7 +129,7 @@ function valueAfter(
   }
 }
 
-/** The state, better known, in which the call's condition holds; `undefined` if it cannot hold. */
+/** The state refined by assuming that the call's condition holds; `undefined` if it cannot hold. */
 function satisfied(state: StoreState, call: StoreCall): StoreState | undefined {
   const condition = conditionOf(call)
   if (condition === undefined) return state
@@ -182,7 +174,7 @@ function sameValue(one: StoreValue | undefined, other: StoreValue | undefined): 
   return canonical(one) === canonical(other)
 }
 
-/** Different texts for different values; the same for an int in both its forms. */
+/** A distinct string for each value; both representations of an int give the same one. */
 function canonical(value: StoreValue): string {
   if (typeof value === 'string') return JSON.stringify(value)
   if (typeof value === 'object') return `[${value.map(canonical).join()}]`
@@ -231,9 +223,9 @@ function describeAnswer(call: StoreCall, seen: Seen<StoreAnswer>): string {
         ? `, giving ${shownValue(answer.value)}${version}`
         : version
     case 'conflict':
-      return `, refused as a conflict${version}`
+      return `, rejected as a conflict${version}`
     case 'refused':
-      return ', refused for the type of the value'
+      return ', rejected for the type of the value'
     default:
       return unreachable(answer)
   }

@@ -1,6 +1,6 @@
 /**
- * Text under a key, that is replaced or made longer; empty at first. (The key-value store of the
- * usual lab course.)
+ * The model of a string value with get, put and append, initially empty, as in Porcupine's
+ * key-value histories.
  */
 import { assert, unreachable } from '../../src/base/assert.ts'
 import type { Model } from './model.ts'
@@ -18,7 +18,10 @@ export const textModel: Model<string, TextCall, TextAnswer> = {
 
   step(state, call, seen) {
     const answer = seen.type === 'ok' ? seen.answer : undefined
-    assert(answer === undefined || answer.f === call.f, `a ${call.f} has the answer of another`)
+    assert(
+      answer === undefined || answer.f === call.f,
+      `a ${call.f} has the response of another function`,
+    )
     switch (call.f) {
       case 'get':
         return answer?.f === 'get' && answer.value !== state ? undefined : state
@@ -47,7 +50,7 @@ export const textModel: Model<string, TextCall, TextAnswer> = {
   describeState: shownText,
 }
 
-/** Long texts by both their ends: appends differ at the end. */
+/** Abbreviates a long text but keeps both ends, since appends differ at the end. */
 function shownText(text: string): string {
   const whole = JSON.stringify(text)
   return whole.length <= 80 ? whole : `${whole.slice(0, 30)}…${whole.slice(-45)}`

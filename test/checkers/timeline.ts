@@ -1,6 +1,6 @@
 /**
- * A picture of a bad history: who did what when, on one lane per process, what is wrong in red, and
- * the arrows of a cycle. Times are drawn by their order only, because only that counts.
+ * The layout of an invalid history as a diagram: one lane per process, violations in red, and
+ * arrows for a cycle. Only the order of times is drawn, because only that matters.
  */
 import { describeOperation } from './linearizability.ts'
 import type { LinearizabilityResult } from './linearizability.ts'
@@ -13,16 +13,13 @@ interface TimelineBar {
   readonly id: number
   readonly lane: string
   readonly start: number
-  /** Infinity where the outcome is not known. */
+  /** Infinity if the outcome is unknown. */
   readonly end: number
-  /** Short, inside the bar. */
+  /** Short text inside the bar. */
   readonly label: string
-  /** Whole, shown when pointed at. */
+  /** Full text, shown as a tooltip. */
   readonly detail: string
-  /**
-   * `wrong`: no place for it; `placed`: has its place in the order found; `open`: may have happened
-   * or not.
-   */
+  /** `wrong`: cannot be placed; `placed`: part of the order found; `open`: outcome unknown. */
   readonly role: 'wrong' | 'placed' | 'open'
 }
 
@@ -40,11 +37,11 @@ export interface Timeline {
   readonly arrows: readonly TimelineArrow[]
 }
 
-/** So many operations before the one that is refuted are drawn. */
+/** Maximum number of operations drawn before the refuted one. */
 const PLACED_MAX = 24
 const UNKNOWN_MAX = 12
 
-/** The end of the order found, numbered by place, and what finds no place behind it. */
+/** The end of the order found, numbered by position, and the operations that cannot follow it. */
 export function operationsTimeline<State, Call, Answer>(
   title: string,
   model: Model<State, Call, Answer>,

@@ -1,14 +1,14 @@
 /**
- * From requests to list-append transactions. The function is `txn`, its value a list of `["append",
- * KEY, ELEMENT]` and `["r", KEY, ELEMENTS]`, where the elements read are `null` until the answer.
- * In an answer `null` is the empty list.
+ * Converts recorded requests into list-append transactions. The function is `txn`, and its value is
+ * a list of `["append", KEY, ELEMENT]` and `["r", KEY, ELEMENTS]`. ELEMENTS is `null` in an
+ * invocation; in a completion, `null` is the empty list.
  */
 import { z } from 'zod'
 import { shown } from '../../src/base/shown.ts'
 import { badEvent, type HistoryEvent, type Request } from './events.ts'
 import { HistoryError, type Element, type ListStep, type ListTransaction } from './history.ts'
 
-/** Requests that are no transactions (faults that somebody recorded among them) are left out. */
+/** Skips requests that are not transactions, such as recorded faults. */
 export function listTransactions(requests: readonly Request[]): readonly ListTransaction[] {
   return requests
     .filter(({ invoke }) => invoke.f === 'txn')
@@ -28,8 +28,8 @@ export function listTransactions(requests: readonly Request[]): readonly ListTra
 }
 
 /**
- * Whether a completion holds the steps, and what was read; after a failure recorders may write what
- * they like.
+ * Whether a completion contains the steps and their results. After a failure, recorders may write
+ * anything.
  */
 function tellsSteps({ type, value }: HistoryEvent): boolean {
   return type === 'ok' || (type === 'info' && Array.isArray(value) && value.every(Array.isArray))
@@ -96,7 +96,8 @@ export interface NamedHistory {
 }
 
 /**
- * A JSON array of `{name, txns}`, each transaction whole: `{id, process, start, end, status, ops}`.
+ * A JSON array of `{name, txns}` with complete transactions: `{id, process, start, end, status,
+ * ops}`.
  */
 export function readNamedHistories(json: string, file: string): readonly NamedHistory[] {
   let parsed: unknown

@@ -8,7 +8,7 @@ import type { ScriptNodeOptions } from './script-node.ts'
 export function nodeOptions(directive: Directive): ScriptNodeOptions {
   const number = (key: string, otherwise: number): number =>
     Number(valueOf(directive, key) ?? otherwise)
-  // An option without a value is switched on.
+  // An option without a value is true.
   const flag = (key: string): boolean =>
     valuesOf(directive, key) !== undefined && (valueOf(directive, key) ?? 'true') === 'true'
   const ids = (key: string): readonly ReplicaId[] =>

@@ -9,7 +9,7 @@ const LETTERS: Readonly<Record<string, ConfChangeKind>> = {
   u: 'update',
 }
 
-/** The changes, or what is wrong with the text. */
+/** Returns the changes, or an error message. */
 export function parseChanges(text: string): ConfChangeSingle[] | string {
   const changes: ConfChangeSingle[] = []
   for (const word of text.split(/\s+/)) {

@@ -6,12 +6,12 @@ interface Argument {
 }
 
 export interface Directive {
-  /** Line of the command, from 1. */
+  /** 1-based line number of the command. */
   readonly line: number
   readonly command: string
   readonly args: readonly Argument[]
   readonly input: string
-  /** Every line ended by a newline. */
+  /** The expected output; every line ends with a newline. */
   readonly expected: string
 }
 

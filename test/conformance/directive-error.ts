@@ -1,4 +1,4 @@
-/** What a command of a script answers instead of doing something; part of the expected output. */
+/** An error from a script command, which is printed as part of the expected output. */
 export class DirectiveError extends Error {
   override readonly name = 'DirectiveError'
 }

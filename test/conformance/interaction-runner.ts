@@ -1,6 +1,6 @@
 /**
- * The interaction suite (FORMAT.md, section 4): a cluster in which nothing happens but what the
- * script says.
+ * The interaction suite (FORMAT.md, section 4): a Raft group that takes only the steps in the
+ * script.
  */
 import { replicaId } from '../../src/base/ids.ts'
 import {
@@ -139,7 +139,7 @@ export class InteractionRunner {
     })
   }
 
-  /** With one node plainly, with several each under a headline. */
+  /** Runs a step on the named nodes. With several nodes, each one's output gets a heading. */
   private forNodes(directive: Directive, doing: string, run: (node: ScriptNode) => void): void {
     const nodes = positional(directive).map((id) => this.nodeOf(id))
     for (const node of nodes) {
@@ -170,7 +170,7 @@ export class InteractionRunner {
     if (count === 0) this.output.write('no messages\n')
   }
 
-  /** Delivers or drops what is addressed to node `id`. Returns how many messages that were. */
+  /** Delivers or drops the messages addressed to node `id`. Returns their number. */
   private deliver(id: number, isDrop: boolean, type?: string): number {
     const taken = this.mailbox.filter(
       (mail) =>
@@ -194,7 +194,7 @@ export class InteractionRunner {
     const nodes = listed.length > 0 ? listed.map((id) => this.nodeOf(id)) : this.nodes
     try {
       while (this.stabilizePass(nodes)) {
-        // Until nothing happens any more.
+        // Repeat until there is no more work.
       }
     } finally {
       this.output.level = before

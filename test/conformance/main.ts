@@ -1,6 +1,6 @@
 /**
- * `npm run conformance [-- --dir DIR]`: runs every script below DIR, a line each. Exit status 1 if
- * one fails or none is found.
+ * `npm run conformance [-- --dir DIR]`: runs every script under DIR and prints one line for each.
+ * Exits with 1 if a script fails or none is found.
  */
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'

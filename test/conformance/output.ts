@@ -18,7 +18,7 @@ export class Output implements TraceSink {
   level: LogLevel = 'DEBUG'
   private text = ''
 
-  /** At level NONE everything is swallowed. */
+  /** At level NONE all output is discarded. */
   write(text: string): void {
     if (this.level !== 'NONE') this.text += text
   }
@@ -29,7 +29,7 @@ export class Output implements TraceSink {
     return text
   }
 
-  /** Every line that `section` produces gets two leading blanks. */
+  /** Indents every line that `section` produces by two spaces. */
   indented(section: () => void): void {
     const outer = this.take()
     section()

@@ -76,7 +76,7 @@ function committed(
   return quorumReached({ voters: incoming, votersOutgoing: outgoing }, (id) => reached.get(id) ?? 0)
 }
 
-/** What the original harness asserts silently. */
+/** The properties that etcd's harness asserts without printing them. */
 function checkProperties(
   incoming: readonly ReplicaId[],
   outgoing: readonly ReplicaId[],
@@ -86,7 +86,7 @@ function checkProperties(
   assert.equal(Math.min(slowlyReached(incoming, reached), slowlyReached(outgoing, reached)), result)
   assert.equal(committed(outgoing, incoming, reached), result, 'halves swapped')
   const alone = majorityReached(incoming, (id) => reached.get(id) ?? 0)
-  assert.equal(committed(incoming, [], reached), alone, 'joint with nobody')
+  assert.equal(committed(incoming, [], reached), alone, 'joint with an empty set')
   assert.equal(committed(incoming, incoming, reached), alone, 'joint with itself')
   for (const [id, index] of reached) {
     if (index <= 0 || index >= result) continue
@@ -97,7 +97,7 @@ function checkProperties(
   }
 }
 
-/** The definition, word by word: the largest index that a majority has acknowledged. */
+/** A naive reference implementation: the largest index that a majority has acknowledged. */
 function slowlyReached(voters: readonly ReplicaId[], reached: Reached): number {
   if (voters.length === 0) return Infinity
   const candidates = [0, ...reached.values()]

@@ -1,4 +1,4 @@
-/** One node of the simulated cluster: a core, what it has persisted, and its two work queues. */
+/** One node of the scripted cluster: a Raft core, its persisted state, and its two work queues. */
 import { replicaId, type ReplicaId } from '../../src/base/ids.ts'
 import { SeededRandom } from '../../src/base/random.ts'
 import {
@@ -65,12 +65,12 @@ export class ScriptNode {
         lazyCommitNotice: false,
         coalescedHeartbeats: false,
         compareCommits: false,
-        // The scripts show etcd's messages, where a request for a vote does not wait for the disk.
+        // The scripts show etcd's messages, in which a vote request does not wait for the disk.
         requestVotesAtOnce: true,
         shortCampaigns: 0,
         disableConfChangeValidation: options.disableConfChangeValidation,
         applied: options.index,
-        // Scripts know ticks only: no promise by real time.
+        // Scripts have only ticks, so disable the real-time lease promise.
         electionTimeoutMs: 0,
         leaseMarginMs: 0,
         voteAfterStartWait: false,
@@ -85,7 +85,7 @@ export class ScriptNode {
     return this.snapshots[this.snapshots.length - 1]!
   }
 
-  /** Takes and prints a Ready and does its work. Returns what goes to the mailbox. */
+  /** Prints and processes a Ready. Returns the messages to send. */
   handleReady(): readonly Message[] {
     const ready = this.raft.ready()
     this.output.write(showReady(ready))

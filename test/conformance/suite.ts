@@ -1,4 +1,4 @@
-/** Finds script files, runs them, and says how strictly each matches (FORMAT.md, section 9). */
+/** Finds and runs script files, and reports how strictly each matches (FORMAT.md, section 9). */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -9,7 +9,7 @@ import { runQuorum } from './quorum-runner.ts'
 
 type Kind = 'quorum' | 'confchange' | 'interaction'
 
-/** From the strictest to the mildest. */
+/** From the strictest to the loosest. */
 const LEVELS = ['exact', 'no-logs', 'effects'] as const
 type Level = (typeof LEVELS)[number]
 
@@ -17,7 +17,7 @@ export type FileResult =
   | { readonly passed: true; readonly level: Level }
   | { readonly passed: false; readonly line: number; readonly difference: string }
 
-/** Where the scripts lie if nothing else is said. */
+/** The default directory of the scripts. */
 export function defaultFolder(): string {
   const fromEnvironment = process.env['RINGKV_CONFORMANCE_DIR']
   if (fromEnvironment !== undefined && fromEnvironment !== '') return join(fromEnvironment, 'raft')
@@ -70,7 +70,7 @@ export function runFile(path: string): FileResult {
   return { passed: true, level: reachable[level]! }
 }
 
-/** By what the commands are, so that files may lie in any folder. */
+/** Detects the suite from the commands, so that a script can be in any directory. */
 function kindOf(directives: readonly Directive[]): Kind {
   switch (directives[0]?.command) {
     case 'committed':
@@ -107,7 +107,7 @@ function withoutLogs(text: string): string {
   return kept.join('\n').trim() === '' ? 'ok\n' : kept.join('\n')
 }
 
-/** Without how the work was grouped into Readys, and without what may be lost. */
+/** Normalizes output by removing the grouping into Readys and anything that may be lost. */
 function effects(text: string): string {
   const ignored = /^(ok|<empty Ready>|Ready MustSync=.*|Lead:\d+ State:\w+|> \d+ .*)?$/
   return withoutLogs(text)

@@ -16,9 +16,9 @@ export type Ending = (typeof ENDINGS)[number]
 
 /** What an application of that release had saved. Bytes are in base64. */
 export interface SavedByClient {
-  /** Of `counter`, before later increments. */
+  /** The context of `counter`, before later increments. */
   readonly context: string
-  /** Of a watch on the prefix `watched:`, after its first event. */
+  /** The token of a watch on the prefix `watched:`, after its first event. */
   readonly watchToken: string
   readonly offlineSession: string
 }

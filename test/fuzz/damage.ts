@@ -1,8 +1,8 @@
-/** Damages samples: as bytes, and where they are JSON also in their structure. */
+/** Mutates samples at the byte level, and JSON samples also structurally. */
 import type { Random } from '../../src/base/random.ts'
 import { oneOf, type Target } from './target.ts'
 
-/** Numbers at which varints, lengths and signs change. */
+/** Boundary values for varints, lengths and signs. */
 const EDGE_BYTES = [0, 1, 0x7f, 0x80, 0xff]
 const LONG_VARINT = Buffer.from('ffffffffffffff7f', 'hex')
 const SIZES = [0, 1, 2, 4, 8, 64]
@@ -37,7 +37,7 @@ const BYTE_DAMAGES: readonly Damage[] = [
   },
 ]
 
-/** A sample of the target, most often damaged. */
+/** A sample for the target, usually mutated. */
 export function damagedSample(target: Target, random: Random): Buffer {
   const other = (): Buffer => Buffer.from(target.sample(random))
   let bytes = other()
@@ -48,7 +48,7 @@ export function damagedSample(target: Target, random: Random): Buffer {
       ? damagedJson(bytes, random)
       : oneOf(random, BYTE_DAMAGES)(bytes, random, other)
   }
-  // The decoder may keep or change its bytes, so it gets its own.
+  // Copy the bytes, because the decoder may retain or modify them.
   const own = Buffer.from(bytes)
   if (target.reseal !== undefined && random.float() < 0.9) target.reseal(own)
   return own
@@ -74,7 +74,7 @@ export function noise(random: Random): Buffer {
   return Buffer.from(Array.from({ length: oneOf(random, SIZES) }, () => random.integer(0, 255)))
 }
 
-/** One part of the document goes, comes twice, or has another value. */
+/** Removes, duplicates or replaces one part of the document. */
 function damagedJson(bytes: Buffer, random: Random): Buffer {
   let document: unknown
   try {

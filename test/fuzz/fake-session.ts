@@ -1,4 +1,4 @@
-/** A session on the server without a network. Every request is answered at once. */
+/** A server-side session without a network, which responds to every request immediately. */
 import { EventEmitter } from 'node:events'
 import type { ServerDuplexStream } from '@grpc/grpc-js'
 import type { Scheduler } from '../../src/base/clock.ts'
@@ -30,7 +30,7 @@ export class FakeSession {
     )
   }
 
-  /** The frame, before the hello of the session and after it. */
+  /** Feeds the frame to the session both before and after its hello. */
   receive(frame: Buffer): void {
     for (const each of [frame, HELLO, frame]) this.call.emit('data', each)
     for (const run of this.planned.splice(0)) run()
@@ -46,7 +46,7 @@ class FakeCall extends EventEmitter {
   }
 
   sendMetadata(): void {
-    // Nothing is on the other side.
+    // There is no peer.
   }
 
   isPaused(): boolean {

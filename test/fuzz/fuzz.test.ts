@@ -11,7 +11,7 @@ const DECODER = /^export (?:async )?function (decode\w+)/gm
 const CASES = 60
 
 describe('fuzzing', () => {
-  it('reaches every exported function that decodes', async () => {
+  it('covers every exported decoder', async () => {
     const covered = new Set<Decoder>(TARGETS.flatMap(({ covers }) => covers))
     const missing: string[] = []
     const files = readdirSync(SOURCE, { recursive: true, encoding: 'utf8' })
@@ -27,7 +27,7 @@ describe('fuzzing', () => {
     assert.deepEqual(missing, [], 'these need a target in test/fuzz/targets')
   })
 
-  describe('finds nothing but typed errors in', () => {
+  describe('finds only typed errors in', () => {
     for (const target of TARGETS) {
       it(target.name, async () => {
         for (let seed = 1; seed <= CASES; seed++) {

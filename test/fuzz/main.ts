@@ -1,7 +1,7 @@
 /**
- * `npm run fuzz -- --minutes N --seed S`: damaged bytes for every decoder, until the time is over.
- * They are decoded in a thread of its own, so that a decoder without an end is noticed too. Exit
- * code 1 when a fault was found.
+ * `npm run fuzz -- --minutes N --seed S`: a mutation fuzzer that feeds corrupted input to every
+ * decoder until the time is up. Decoding runs in a worker thread, so that an infinite loop is
+ * detected too. Exits with 1 if it finds a fault.
  */
 import { parseArgs } from 'node:util'
 import { setFlagsFromString } from 'node:v8'
@@ -10,15 +10,15 @@ import { isMainThread, Worker, workerData } from 'node:worker_threads'
 import { runCase, textOf } from './run.ts'
 import { TARGETS } from './targets/index.ts'
 
-const USAGE = `npm run fuzz -- --minutes N: gives damaged bytes to every decoder. Exit code 1 when one fails.
+const USAGE = `npm run fuzz -- --minutes N: feeds corrupted input to every decoder. Exit code 1 when one fails.
 
-  --minutes N       how long (default 1)
-  --seed N          begin with this seed (default 1)
-  --cases N         end after so many seeds
+  --minutes N       duration (default 1)
+  --seed N          first seed (default 1)
+  --cases N         stop after N seeds
   --target NAME     only this decoder
 `
 const STUCK_MS = 30_000
-/** Rounds after which caches are full and nothing more may stay in memory. */
+/** Warm-up rounds, after which caches are full and memory must stop growing. */
 const WARM_ROUNDS = 200
 const LEAK_BYTES_MAX = 64 << 20
 
@@ -27,7 +27,7 @@ interface Job {
   readonly seed: number
   readonly cases: number
   readonly target: string | undefined
-  /** Number of the target, and the seed, that are on. */
+  /** The index of the current target, and the current seed. */
   readonly progress: Int32Array
 }
 
@@ -96,7 +96,7 @@ function usedBytes(): number {
   return heapUsed + external
 }
 
-/** Runs the job in a thread, and ends the process when it stands still. */
+/** Runs the job in a worker thread, and exits the process if it hangs. */
 function watchOver(job: Job): void {
   const worker = new Worker(new URL(import.meta.url), { workerData: job })
   let last = ''

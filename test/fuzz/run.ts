@@ -1,15 +1,15 @@
 /**
- * Runs one case: a damaged sample goes through its decoder, which takes it or says by a typed error
- * what is wrong with it. It may take little time, and hold little memory, for so few bytes.
+ * Runs one fuzz case. The decoder must accept the mutated sample or throw a typed error, within
+ * bounded time and memory.
  */
 import { getHeapStatistics } from 'node:v8'
 import { SeededRandom } from '../../src/base/random.ts'
 import { damagedSample } from './damage.ts'
 import { isTyped, type Target } from './target.ts'
 
-/** A damaged length must not make a decoder set memory aside. */
+/** A corrupt length must not make a decoder allocate much memory. */
 const GROWTH_BYTES_MAX = 64 << 20
-/** Far more than any case needs, even beside other work. */
+/** Far more than any case needs, even on a busy machine. */
 const CASE_MS_MAX = 5_000
 const SHOWN_BYTES = 2_000
 
@@ -20,11 +20,11 @@ export interface Fault {
   readonly bytes: Buffer
 }
 
-/** The same target and seed give the same bytes. Returns what is wrong with the decoder. */
+/** The same target and seed give the same input. Returns the decoder's fault, if any. */
 export async function runCase(target: Target, seed: number): Promise<Fault | undefined> {
   const bytes = damagedSample(target, new SeededRandom(seed))
   const fault = (what: string): Fault => ({ target: target.name, seed, what, bytes })
-  // The decoder may change what it gets.
+  // The decoder may modify its input.
   const given = Buffer.from(bytes)
   const before = heldBytes()
   const startMs = performance.now()

@@ -1,4 +1,4 @@
-/** What is fuzzed: a decoder, with bytes that it takes. */
+/** A fuzz target: a decoder and a generator of valid input for it. */
 import fc from 'fast-check'
 import { MalformedBytes } from '../../src/base/bytes.ts'
 import { FatalError, RingKvError } from '../../src/base/errors.ts'
@@ -13,13 +13,13 @@ export type Decoder = (...args: never[]) => unknown
 
 export interface Target {
   readonly name: string
-  /** The exported decoders that a run comes through. */
+  /** The exported decoders that this target exercises. */
   readonly covers: readonly Decoder[]
-  /** Which damage makes sense: to bytes, or also to the parts of a JSON document. */
+  /** Selects the mutations: to bytes only, or also to the structure of a JSON document. */
   readonly form: 'bytes' | 'json' | 'text'
-  /** Bytes that are right, or nearly so; other ones at each call. */
+  /** Returns valid or nearly valid input, different on each call. */
   readonly sample: (random: Random) => Uint8Array
-  /** Makes the checksum of damaged bytes right again, so that damage gets past it. */
+  /** Recomputes the checksum after a mutation, so that the mutation reaches the decoder. */
   readonly reseal?: (bytes: Buffer) => void
   readonly decode: (bytes: Buffer) => unknown
 }
@@ -29,14 +29,14 @@ const TYPED_ERRORS = [
   ...[SnapshotDamaged, TopologyError],
 ] as const
 
-/** Whether the error says that the bytes are at fault. Any other one is a bug. */
+/** Whether the error reports invalid input. Any other error is a bug. */
 export function isTyped(error: unknown): boolean {
   return TYPED_ERRORS.some((type) => error instanceof type)
 }
 
 const SAMPLES = 64
 
-/** Samples that an arbitrary makes; they are made once, when the first is wanted. */
+/** Samples from a fast-check arbitrary, generated once on first use. */
 export function samplesOf<T>(
   arbitrary: fc.Arbitrary<T>,
   encode: (value: T) => Uint8Array,

@@ -1,7 +1,7 @@
 /**
- * Random protobuf messages of any type in proto/. They are made of the definitions themselves, so a
- * new message or field is fuzzed without further work. Numbers lie where types end, texts may be no
- * UTF-8, and enums may have numbers that nobody knows.
+ * Generates random protobuf messages of any type in proto/. They are built from the definitions, so
+ * new messages and fields are fuzzed automatically. Numbers are boundary values, strings may be
+ * invalid UTF-8, and enums may have unknown values.
  */
 import { resolve } from 'node:path'
 import protobuf from 'protobufjs'
@@ -9,7 +9,10 @@ import type { Random } from '../../src/base/random.ts'
 import { noise } from './damage.ts'
 import { oneOf } from './target.ts'
 
-/** `npm run fuzz` runs compiled code, which lies elsewhere: both begin in the repository. */
+/**
+ * Relative to the working directory, the repository root, because `npm run fuzz` runs compiled code
+ * from another directory.
+ */
 const DIRECTORY = resolve('proto')
 const FILES = ['kv', 'admin', 'raft', 'internal'].map((name) => `ringkv/v1/${name}.proto`)
 
@@ -36,7 +39,7 @@ export function randomMessage(type: string, random: Random): Buffer {
 
 function encodedMessage(type: protobuf.Type, random: Random, depth: number): Buffer {
   const parts: Buffer[] = []
-  // Lists that must be equally long are so half of the time.
+  // Half of the time all lists get the same length, which some messages require.
   const common = random.float() < 0.5 ? random.integer(0, REPEATED_MAX) : undefined
   for (const field of type.fieldsArray) {
     if (!field.repeated && random.float() < 0.3) continue

@@ -1,7 +1,7 @@
 /**
- * One life of a client's process. When it crashes its requests are never answered. Its owner
- * knows the ids of the writes that it had begun, as a careful program that writes them down would,
- * and can ask for them as another client.
+ * One run of a simulated client process. When it crashes, its requests never complete. Its owner
+ * keeps the ids of the writes that it started, as a program that persists them would, and can
+ * resolve them through another client.
  */
 import { keyBytes, type NodeId } from '../../src/base/ids.ts'
 import type { Call, CallInit } from '../../src/client/dispatch/call.ts'
@@ -10,12 +10,12 @@ import { Dispatcher } from '../../src/client/dispatch/dispatcher.ts'
 import type { UnresolvedOperation } from '../../src/client/wire/errors.ts'
 import type { NodeTime } from '../cluster/rig/rig-time.ts'
 
-/** The process that asked is gone. */
+/** The process that made the request has crashed. */
 export class ClientCrashed extends Error {
   override readonly name = 'ClientCrashed'
 }
 
-/** Writes down which writes it begins. */
+/** A dispatcher that records the writes that it starts. */
 export class WatchedDispatcher extends Dispatcher {
   readonly begun: UnresolvedOperation[] = []
 
@@ -44,7 +44,7 @@ export class ClientLife {
     this.begun = begun
   }
 
-  /** Settles as the request does. Throws `ClientCrashed` when the process dies first. */
+  /** Settles like the request, or throws `ClientCrashed` if the process dies first. */
   during<Answer>(request: () => Promise<Answer>): Promise<Answer> {
     return new Promise((resolve, reject) => {
       const over = (): void => reject(new ClientCrashed('the client crashed'))
@@ -58,7 +58,7 @@ export class ClientLife {
     })
   }
 
-  /** The writes that were begun since this was called last, oldest first. */
+  /** The writes started since the last call, oldest first. */
   takeBegun(): UnresolvedOperation[] {
     return this.begun.splice(0)
   }

@@ -1,4 +1,4 @@
-/** What is said of a seed that failed. */
+/** Formats the report of a failed seed. */
 import { inspect } from 'node:util'
 import { describeFault } from './faults.ts'
 import { flags, replayCommand } from './flags.ts'

@@ -1,16 +1,16 @@
 /**
- * Faults as plain data. A plan is a list of them with their times, made from a seed before the run
- * begins, so that it can be printed, shortened and run again. A fault carries every number that it
- * needs: taking one out of a plan changes nothing about the others.
+ * Faults as plain data. A plan is a list of timed faults, generated from the seed before the run
+ * starts, so that it can be printed, shrunk and replayed. Each fault carries all its random
+ * parameters, so removing one from a plan does not change the others.
  *
- * Nodes are numbers from 1. `leaderOf` stands for the node that leads this shard when the fault
- * strikes (counted modulo the number of shards). Such faults find more than those that hit any
- * node.
+ * Nodes are numbered from 1. `leaderOf` targets the node that leads the given shard (modulo the
+ * number of shards) when the fault is injected. Faults aimed at leaders find more bugs than those
+ * that hit a random node.
  */
 import type { Random } from '../../src/base/random.ts'
 import type { SeededRandom } from '../../src/base/random.ts'
 
-/** The node that is hit. */
+/** The target node of a fault. */
 export type Victim = { readonly node: number } | { readonly leaderOf: number }
 
 export type Link = readonly [from: number, to: number]
@@ -21,46 +21,46 @@ type FaultAction =
   | { readonly kind: 'loss'; readonly rate: number; readonly victim: Victim | undefined }
   | { readonly kind: 'duplicate'; readonly rate: number }
   | { readonly kind: 'reorder'; readonly rate: number }
-  /** The victims and the other nodes do not reach each other. */
+  /** A network partition between the victims and the other nodes. */
   | {
       readonly kind: 'isolate'
       readonly victims: readonly Victim[]
       /**
-       * Clients reach all nodes, only those outside, or half of them only the victims and the
-       * others only those outside.
+       * Which nodes the clients reach: all, only the non-victims, or one side for each half of the
+       * clients.
        */
       readonly clients: 'everywhere' | 'outside' | 'split'
     }
   /**
-   * Again and again the leader of the shard `of` is cut off with half of the clients, for long
-   * enough that the others elect another leader while it believes that it leads.
+   * Repeatedly partitions the leader of shard `of` together with half of the clients, long enough
+   * for the others to elect a new leader while it still believes that it leads.
    */
   | { readonly kind: 'depose'; readonly of: number; readonly times: number }
-  /** One direction only: what the victim sends, or what is sent to it. */
+  /** A one-way partition: drops either what the victim sends or what it receives. */
   | { readonly kind: 'one-way'; readonly victim: Victim; readonly sends: boolean }
-  /** Two nodes do not reach each other, all others reach both. */
+  /** A partial partition: two nodes cannot reach each other, but all others reach both. */
   | { readonly kind: 'partial'; readonly links: readonly Link[] }
   | { readonly kind: 'flap'; readonly victim: Victim; readonly periodMs: number }
-  /** Links are cut one by one, then mended in another order. */
+  /** Links are cut one by one, then restored in a different order. */
   | { readonly kind: 'swizzle'; readonly cut: readonly Link[]; readonly mend: readonly Link[] }
   // ---- process
   /**
-   * `after`: at so many disk or engine operations from now, in the middle of whatever they belong
-   * to.
+   * `after` delays the crash by that many disk or engine operations, so that it lands in the middle
+   * of a write.
    */
   | {
       readonly kind: 'crash'
       readonly victim: Victim
       readonly downMs: number
       readonly after: { readonly operations: number; readonly of: 'disk' | 'engine' } | undefined
-      /** How long others believe in its connections. */
+      /** Time until peers notice that its connections are gone. */
       readonly noticeMs: number
     }
   | { readonly kind: 'crash-all'; readonly downMs: readonly number[] }
   /**
-   * The power fails everywhere, after the disks of all but one have stood still. That one, whose
-   * clock may be ahead, comes back last: what the others have promised must be on their disks,
-   * which for a while are slow.
+   * A total power failure, after the disks of all nodes but one have stalled. That node, whose
+   * clock may be ahead, restarts last. Whatever the others promised must be on their disks, which
+   * stay slow for a while.
    */
   | {
       readonly kind: 'blackout'
@@ -74,29 +74,29 @@ type FaultAction =
   | { readonly kind: 'rolling-restart' }
   | { readonly kind: 'pause'; readonly victim: Victim }
   /**
-   * The machine sleeps: its monotonic clock stands still, its wall clock goes on, and it receives
-   * nothing. After it wakes, only half of the clients reach it for `reconnectMs`.
+   * The machine is suspended: its monotonic clock stops, its wall clock advances, and it receives
+   * nothing. After it resumes, only half of the clients reach it for `reconnectMs`.
    */
   | { readonly kind: 'suspend'; readonly victim: Victim; readonly reconnectMs: number }
   | { readonly kind: 'clock-jump'; readonly victim: Victim; readonly byMs: number }
   | { readonly kind: 'clock-drift'; readonly victim: Victim; readonly rate: number }
-  /** The disk is gone; the node tries to begin anew after a while, and is refused. */
+  /** The disk is lost. The node later restarts empty, and is rejected. */
   | { readonly kind: 'wipe'; readonly victim: Victim }
   // ---- clients
   /**
-   * A client's process dies in the middle of a request; another client asks what became of it.
-   * Counted modulo their number.
+   * A client process dies during a request, and another client resolves the outcome. The client is
+   * chosen modulo the number of clients.
    */
   | { readonly kind: 'client-crash'; readonly client: number; readonly noticeMs: number }
   /**
-   * The connections of all clients to a node break: what they had asked is asked again elsewhere,
-   * while the node works on it.
+   * All client connections to a node break. The clients resend their requests elsewhere while the
+   * node is still processing them.
    */
   | { readonly kind: 'reset'; readonly victim: Victim }
   // ---- disk
   | { readonly kind: 'disk-slow'; readonly victim: Victim; readonly meanMs: number }
   | { readonly kind: 'disk-stall'; readonly victim: Victim }
-  /** One operation fails; the node ends and is started again. */
+  /** One operation fails; the node exits and is restarted. */
   | {
       readonly kind: 'disk-error'
       readonly victim: Victim
@@ -104,7 +104,7 @@ type FaultAction =
       readonly downMs: number
     }
   | { readonly kind: 'disk-full'; readonly victim: Victim; readonly freeBytes: number }
-  /** One byte of an old part of the log changes; the node reads it again when it starts. */
+  /** Bit rot: one byte in an old part of the log changes, which the node reads when it restarts. */
   | {
       readonly kind: 'bit-rot'
       readonly victim: Victim
@@ -114,7 +114,7 @@ type FaultAction =
   // ---- operations
   | { readonly kind: 'transfer'; readonly of: number; readonly to: number }
   /**
-   * The shard `of` is split at this part of its range; `crash`: its leader then dies so many
+   * Splits shard `of` at this fraction of its range. With `crash`, its leader dies that many
    * milliseconds later.
    */
   | {
@@ -125,8 +125,8 @@ type FaultAction =
     }
 
   /**
-   * The shard `of` gets a replica on another node in place of one that it has; `crash`: its leader
-   * then dies so many milliseconds later.
+   * Moves one replica of shard `of` to another node. With `crash`, its leader dies that many
+   * milliseconds later.
    */
   | {
       readonly kind: 'replace'
@@ -134,22 +134,23 @@ type FaultAction =
       readonly from: number
       readonly crashAfterMs: number | undefined
     }
-  /** A new machine joins; replicas move there. */
+  /** A new node joins, and replicas move to it. */
   | { readonly kind: 'join' }
-  /** The node is emptied. It is to be a member again after a while, or `leaves` for good. */
+  /**
+   * The node is drained. It is later made a member again or, with `leaves`, removed permanently.
+   */
   | { readonly kind: 'drain'; readonly victim: Victim; readonly leaves: boolean }
   /**
-   * The node dies, and a person who takes it for lost removes it; but it comes back, and must be
-   * turned away.
+   * The node dies and an administrator removes it as lost. It then returns, and must be rejected.
    */
   | { readonly kind: 'give-up'; readonly victim: Victim }
 
 export type FaultKind = FaultAction['kind']
 
 export type Fault = FaultAction & {
-  /** Milliseconds after the workloads began. */
+  /** Milliseconds after the workloads started. */
   readonly atMs: number
-  /** How long it lasts, for those that last. */
+  /** Duration in milliseconds, for faults that have one. */
   readonly forMs: number
 }
 
@@ -189,7 +190,7 @@ export const FAULT_KINDS = [
   'suspend',
 ] as const satisfies readonly FaultKind[]
 
-/** How often a kind is drawn, relative to the others. */
+/** Relative probability of each kind. */
 const WEIGHTS: Readonly<Record<FaultKind, number>> = {
   delay: 2,
   loss: 2,
@@ -233,10 +234,7 @@ interface PlanOptions {
   readonly kinds: readonly FaultKind[]
   /** Mean time between faults. */
   readonly everyMs: number
-  /**
-   * How much faster or slower a clock may run, at most: beyond the leases' margin where reads need
-   * no clock.
-   */
+  /** Maximum clock drift. It exceeds the lease margin if reads do not use leases. */
   readonly driftMax: number
 }
 
@@ -244,17 +242,17 @@ interface ActionOptions extends PlanOptions {
   readonly focus: Victim | undefined
 }
 
-/** One scenario needs this long, and needs the cluster to be well in between. */
+/** Duration of one scenario, including time for the cluster to recover before the next. */
 const SCENARIO_MS = 5_000
 
-/** The faults of one run, in the order of their times. */
+/** Generates the faults of one run, in time order. */
 export function makePlan(random: SeededRandom, options: PlanOptions): Fault[] {
   const { kinds, durationMs, everyMs } = options
   const faults: Fault[] = []
-  // Nodes that lost their disk for good must stay a minority.
+  // Nodes that permanently lost their disk must stay a minority.
   let lostDisks = 0
   let scenarioEndsMs = 0
-  // Faults that come together like to hit the same one: alone, many of them are harmless.
+  // Simultaneous faults tend to share a victim, because many are harmless on their own.
   let focus: Victim | undefined
   if (kinds.length === 0) return faults
   for (let atMs = exponential(random, everyMs); atMs < durationMs;) {
@@ -270,7 +268,7 @@ export function makePlan(random: SeededRandom, options: PlanOptions): Fault[] {
       else if ('victims' in action) [focus] = action.victims
       faults.push({ ...action, atMs: rounded(atMs), forMs: rounded(forMs) })
     }
-    // Now and then several come at once: bugs like company.
+    // Sometimes inject several at once, since many bugs need a combination of faults.
     const together = random.float() < 0.35
     atMs += exponential(random, together ? 20 : everyMs)
     if (!together) focus = undefined
@@ -494,12 +492,12 @@ export function shuffled<Item>(random: Random, items: readonly Item[]): Item[] {
   return all
 }
 
-/** Times are printed and read by people. */
+/** Rounds a time, to keep printed plans readable. */
 function rounded(ms: number): number {
   return Math.round(ms * 1000) / 1000
 }
 
-/** One line for people. */
+/** Describes a fault on one line. */
 export function describeFault({ atMs, forMs, ...action }: Fault): string {
   const { kind, ...rest } = action
   return `${(atMs / 1000).toFixed(3)} s  ${kind} for ${forMs} ms ${JSON.stringify(rest)}`

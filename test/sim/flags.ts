@@ -1,4 +1,4 @@
-/** The flags of `npm run sim`, and what they ask of each run. */
+/** Parses the flags of `npm run sim` into simulation options. */
 import { parseArgs } from 'node:util'
 import { FAULT_KINDS, type FaultKind } from './faults.ts'
 import type { SimulationOptions } from './simulation.ts'
@@ -7,23 +7,23 @@ import { WORKLOADS, type WorkloadName } from './workloads/index.ts'
 export const USAGE = `npm run sim -- --seed N: runs seeds of the simulator and reports. Exit code 1 when one fails.
 
   --seed N          this seed only
-  --seeds N         so many seeds
-  --first N         … from this one on (default 1)
+  --seeds N         number of seeds
+  --first N         first seed (default 1)
   --minutes M       simulated minutes under faults, for each seed (default: 20 seconds)
   --seconds S       the same in seconds
   --nodes N, --shards N
-  --faults a,b      only these kinds; "none": no faults; "all": all in every run, where else the seed draws some
+  --faults a,b      only these kinds; "none": no faults; "all": all in every run, instead of a selection drawn from the seed
   --workloads a,b   only these; "all": all in every run
   --pace P          workers pause P times longer: a lighter load
-  --real-minutes M  begin no seed after so many real minutes; without --seeds, run until then
-  --workers N       run so many seeds at a time, in processes of their own, and show how far they are
-  --stop            begin no seed after one has failed
+  --real-minutes M  start no seed after M real minutes; without --seeds, run until then
+  --workers N       run N seeds at a time in separate processes, and show progress
+  --stop            start no seed after one has failed
   --shrink          make the plan of a failing seed as short as possible
   --trace N         show the last N events of a failing run (default 40)
   --state S/I       show the state of every replica of shard S as it applies entry I, and compare at every index
   --raft S          show every Raft message of shard S as it is sent
-  --record          print the run, with everything that the seed drew, as regressions/recorded keeps it
-  --history DIR     write what was asked and answered, a file for each workload that "check-history" can judge
+  --record          print the run, with everything that the seed drew, in the format of regressions/recorded
+  --history DIR     write the history of each workload that "check-history" can check, one file each
 `
 
 const { values } = parseArgs({
@@ -63,7 +63,7 @@ export const flags = {
   ...seedsOf(),
 }
 
-/** What every run of this command has in common. */
+/** The options shared by all runs of this command. */
 export const common: Omit<SimulationOptions, 'seed'> = {
   nodes: numberOf('nodes'),
   shards: numberOf('shards'),
@@ -78,7 +78,7 @@ export const common: Omit<SimulationOptions, 'seed'> = {
   durationMs: durationMs(),
 }
 
-/** Runs one seed of this command again. */
+/** The command line that replays one seed with the same options. */
 export function replayCommand(seed: number): string {
   const names = ['minutes', 'seconds', 'nodes', 'shards', 'faults', 'workloads', 'pace'] as const
   const options = names.flatMap((name) =>

@@ -1,27 +1,30 @@
 /**
- * Many seeds at once, each in a process of its own: a seed that kills or blocks its process fails
- * like any other, and the others go on. Nothing that a run leaves behind lasts, since processes are
- * replaced now and then.
+ * A pool of worker processes that runs seeds in parallel. A seed that crashes or hangs its process
+ * fails like any other, and the remaining seeds continue. Workers are replaced periodically, so
+ * leaks from earlier runs do not accumulate.
  */
 import { fork, type ChildProcess } from 'node:child_process'
 import { replayCommand } from './flags.ts'
 import type { Report, RunSummary } from './report.ts'
 
-/** Of a worker, when a seed has ended. */
+/** The message that a worker sends when a seed has ended. */
 export interface SeedEnded {
   readonly summary: RunSummary
-  /** What is to be shown, as it was said. */
+  /** The seed's output, for the parent to print. */
   readonly said: readonly string[]
 }
 
-/** A worker ends after so many seeds. Its code is fast by then, so not too soon. */
+/** Seeds per worker process. High enough to amortize JIT warm-up. */
 const SEEDS_OF_WORKER = 50
 /**
- * Most of what a run makes is gone when the next answers are there: with less room for it, a fifth
- * of the time goes to collecting.
+ * A large young generation. Most objects of a run are short-lived, and with less space a fifth of
+ * the time goes to garbage collection.
  */
 const YOUNG_SPACE = '--max-semi-space-size=64'
-/** Real time. A seed of five minutes takes some ten seconds on a quiet machine. */
+/**
+ * Real time after which a seed counts as hung. Five simulated minutes take about ten seconds on an
+ * idle machine.
+ */
 const SEED_HANGS_AFTER_MS = 30 * 60_000
 const PROGRESS_EVERY_MS = 30_000
 const TERMINAL_PROGRESS_EVERY_MS = 1_000
@@ -31,7 +34,7 @@ export class Fleet {
   private readonly nextSeed: () => number | undefined
   private readonly count: number
 
-  /** @param count how many seeds `nextSeed` has at most */
+  /** @param count the maximum number of seeds that `nextSeed` returns */
   constructor(report: Report, count: number, nextSeed: () => number | undefined) {
     this.report = report
     this.count = count
@@ -79,7 +82,7 @@ export class Fleet {
   }
 }
 
-/** This program again, as a worker. */
+/** A child process that runs this program as a worker. */
 class SeedWorker {
   seeds = 0
   private readonly child: ChildProcess
@@ -123,9 +126,7 @@ class SeedWorker {
   }
 }
 
-/**
- * The other end: runs the seeds that arrive, one after the other, for as long as the fleet lives.
- */
+/** The worker side: runs the seeds that it receives, one at a time, until the parent exits. */
 export function serveFleet(run: (seed: number) => Promise<SeedEnded>): void {
   process.on('message', (seed: number) => {
     void run(seed).then((ended) => process.send!(ended))

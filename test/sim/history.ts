@@ -1,7 +1,7 @@
 /**
- * Histories as outside tools and `check-history` read them: JSON lines, an `invoke` and an end for
- * each request (docs/design/08-testing.md "Checkers"). Where an outcome stayed unknown the same
- * worker goes on under another process name, as the form demands.
+ * Exports histories in the format of `check-history` and external tools: JSON lines, with an
+ * `invoke` and a completion for each request. After an unknown outcome the worker continues under a
+ * new process name, as the format requires.
  */
 import type {
   ListStep,
@@ -14,7 +14,7 @@ import type {
 /** `--kind` of `check-history`. */
 export interface RecordedHistory {
   readonly kind: 'store' | 'list-append'
-  /** One JSON object each, in the order of their times. */
+  /** One JSON object per line, in time order. */
   readonly lines: readonly string[]
 }
 
@@ -23,12 +23,12 @@ interface Request {
   readonly start: number
   readonly end: number
   readonly type: ListTransaction['status']
-  /** What the events say besides. */
+  /** Additional fields of the events. */
   readonly invoke: object
   readonly ended: object
 }
 
-/** Operations on single keys; times of different operations differ. */
+/** Exports single-key operations. Different operations must have distinct times. */
 export function storeHistory(
   operations: readonly Operation<StoreCall, StoreAnswer>[],
 ): RecordedHistory {
@@ -54,11 +54,11 @@ function answered(answer: StoreAnswer): object {
   }
 }
 
-/** Transactions that append to lists and read them; times of different transactions differ. */
+/** Exports list-append transactions. Different transactions must have distinct times. */
 export function listHistory(transactions: readonly ListTransaction[]): RecordedHistory {
   const requests = transactions.map(({ process, status, steps, start, end }): Request => {
     const f = 'txn'
-    // An answer tells all that was read; a read that it does not tell is left out.
+    // A completion must contain the result of every read, so omit reads without one.
     const told = steps.filter((step) => step.f === 'append' || step.elements !== undefined)
     const invoke = { f, value: steps.map((step) => stepOf(step, false)) }
     const ended = status === 'fail' ? { f } : { f, value: told.map((step) => stepOf(step, true)) }
@@ -88,7 +88,7 @@ function linesOf(requests: readonly Request[]): string[] {
   return events.sort((a, b) => a.time - b.time).map(({ line }) => line)
 }
 
-/** JSON knows no bigints; those of workloads are small. */
+/** JSON has no bigints. Those of the workloads are small enough for numbers. */
 function plain(_key: string, value: unknown): unknown {
   return typeof value === 'bigint' ? Number(value) : value
 }

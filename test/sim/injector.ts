@@ -1,9 +1,10 @@
 /**
- * Makes faults happen, and ends them. It also brings nodes back: a node that dies, planned or
- * not, is started again after a while, unless its disk is lost.
+ * The fault injector (Jepsen's nemesis): applies the faults of a plan to the cluster, and heals
+ * them. It also supervises the nodes: one that dies, planned or not, is restarted after a delay
+ * unless its disk is lost.
  *
- * To add an operation that the system learns (a backup, say): a kind in faults.ts, a case in
- * `strike`.
+ * To add a fault or an administrative operation (a backup, say), add a kind in faults.ts and a case
+ * in `inject`.
  */
 import { assert, unreachable } from '../../src/base/assert.ts'
 import { FatalError, RingKvError, type FatalKind } from '../../src/base/errors.ts'
@@ -24,39 +25,42 @@ import type { ClientFactory } from './world.ts'
 interface InjectorOptions {
   readonly cluster: RigCluster
   readonly clients: ClientFactory
-  /** Those that there are now. */
+  /** The current shards. */
   readonly shards: () => readonly ShardId[]
   readonly weather: NetworkWeather
   readonly random: SeededRandom
   readonly trace: Trace
-  /** Something happened that no fault explains. */
+  /** Reports a failure that no injected fault explains. */
   readonly violation: (error: unknown) => void
 }
 
-/** How a node ends whose disk fails. */
+/** The fatal errors that a disk failure may cause. */
 const DISK_ERRORS = [
   'log-write-failed',
   'log-corrupt',
   'engine-failed',
   'data-directory-unusable',
 ] as const
-/** A node that died by an injected failure of its environment is started again after this. */
+/** Delay before restarting a node that exited because of an injected failure. */
 const REVIVE_MS = 1_000
-/** Some election timeouts, and some peace. */
+/** Duration of one leader partition: a few election timeouts, plus some stable time. */
 const DEPOSE_FOR_MS = 1_500
 const DEPOSE_EVERY_MS = 2_500
-/** Longer, and followers whose disks stand still are no part of what happens any more. */
+/**
+ * Delay from the disk stall to the power failure. Any longer, and the stalled followers would no
+ * longer be involved.
+ */
 const BLACKOUT_AFTER_MS = 400
 const SLOW_AFTER_BLACKOUT_MS = 3_000
-/** Beyond this nothing is split any more: each shard costs its share of every run. */
+/** No splits beyond this number of shards, since each shard slows the run. */
 const SHARDS_MAX = 32
 const SPLIT_TIMEOUT_MS = 30_000
 const DECLARE_AGAIN_MS = 1_000
-/** Placement answers within this time, or refuses. */
+/** Placement responds or fails within this time. */
 const INTENT_WITHIN_MS = 5_000
-/** Nodes that are there at once: more cost time, and find nothing more. */
+/** Maximum number of nodes at once. More cost time without finding more bugs. */
 const NODES_MAX = 7
-/** With fewer a shard could not have three replicas. */
+/** With fewer nodes a shard could not have three replicas. */
 const NODES_MIN = 3
 const REPLACE_TIMEOUT_MS = 20_000
 const LOG_DIRECTORY = '/data/raft'
@@ -64,22 +68,22 @@ const LOG_DIRECTORY = '/data/raft'
 interface NodeCare {
   readonly node: RigNode
   readonly disk: DiskWeather
-  /** Failures of the environment that faults explain. */
+  /** The fatal errors that injected faults explain. */
   readonly explained: Set<FatalKind>
-  /** Its disk is lost, or it was removed: it stays away. */
+  /** Its disk is lost or it was removed, so it is not restarted. */
   lost: boolean
-  /** It was asked to leave for good. */
+  /** Its permanent removal was requested. */
   leaves: boolean
-  /** Some byte of its log is wrong. */
+  /** Its log has a corrupt byte. */
   rotten: boolean
-  /** A start or an orderly stop is under way. */
+  /** A start or a graceful shutdown is in progress. */
   busy: boolean
   reviveMs: number
 }
 
 export class Injector {
   readonly counts = new Map<FaultKind, number>()
-  /** By how much a wall clock was ahead of the true time, at most. */
+  /** The furthest that any wall clock has been ahead of true time. */
   mostAheadMs = 0
   private readonly options: InjectorOptions
   private readonly nodes: NodeCare[] = []
@@ -93,12 +97,12 @@ export class Injector {
     cluster.network.noticeMs = () => this.noticeMs
   }
 
-  /** Every node runs that is not gone for good. */
+  /** Whether all nodes run, except those that are permanently lost. */
   get allUp(): boolean {
     return this.nodes.every(({ node, lost, busy }) => lost || (node.isUp && !busy))
   }
 
-  /** The fault happens now. */
+  /** Injects the fault now. */
   strike(fault: Fault): void {
     const { trace } = this.options
     trace.note('fault', 0, 0, 0, JSON.stringify(fault))
@@ -193,9 +197,9 @@ export class Injector {
     }
   }
 
-  /** All faults end now; nodes that are down and not lost come back. */
+  /** Ends all faults now, and restarts the nodes that are down but not lost. */
   healAll(): void {
-    // An end may begin something that has an end of its own.
+    // Ending one fault may schedule another end.
     while (this.ends.size > 0) for (const end of [...this.ends]) end()
     this.noticeMs = 1
     for (const care of this.nodes) {
@@ -205,7 +209,7 @@ export class Injector {
       care.node.time.wallOffsetMicros = 0
       this.revive(care, 1)
     }
-    // What has to leave a node needs another one, as people would see.
+    // Replicas that must leave a node need a target, so add nodes as an administrator would.
     while (this.staying.length < NODES_MIN) this.join()
   }
 
@@ -226,7 +230,7 @@ export class Injector {
     return care
   }
 
-  /** Starts a node, now. */
+  /** Starts a node immediately. */
   private start(care: NodeCare): void {
     const { node } = care
     if (care.lost || care.busy || node.isUp) return
@@ -337,7 +341,7 @@ export class Injector {
     })
   }
 
-  /** Between a node and the other nodes. */
+  /** The links between a node and all other nodes. */
   private linksAround(id: NodeId): Link[] {
     const others = this.nodes.map(({ node }) => node.id).filter((other) => other !== id)
     return linksBetween(new Set([id]), others)
@@ -378,7 +382,7 @@ export class Injector {
     }
   }
 
-  /** One byte of the older half of what the log holds. */
+  /** Corrupts one byte in the older half of the log. */
   private rot(care: NodeCare, place: number, mask: number): void {
     const { media } = care.node
     const files = logFilesOf(care.node)
@@ -391,7 +395,7 @@ export class Injector {
     if (used < 2 || !this.canSpareADisk) return
     care.rotten = true
     media.flipBits(path, Math.floor((place * used) / 2), mask)
-    // When it starts again it reads everything.
+    // The restart makes it read the whole log.
     this.kill(care, 1, 1)
   }
 
@@ -415,7 +419,7 @@ export class Injector {
     }
     const slow = { meanMs: fault.slowMeanMs }
     this.later(lightMs, () => {
-      // A machine that starts sets its clock.
+      // A machine corrects its clock when it boots.
       last.node.time.wallOffsetMicros -= aheadMicros
       for (const care of this.nodes) {
         this.kill(care, care === last ? fault.downMs : 1, 1)
@@ -481,8 +485,8 @@ export class Injector {
   }
 
   /**
-   * The node forgets everything, and is started again as if nothing had happened: the cluster must
-   * turn a founder away, and take any other for a new node.
+   * Wipes the node's disk and restarts it with the same settings. The cluster must reject an
+   * initial member, and treat any other node as a new one.
    */
   private wipe(care: NodeCare): void {
     const { node, explained } = care
@@ -496,7 +500,7 @@ export class Injector {
     this.revive(care, REVIVE_MS)
   }
 
-  /** Whether every shard, and placement, would still have a majority. */
+  /** Whether every shard and the placement group would keep a majority without one more disk. */
   private get canSpareADisk(): boolean {
     const isSafe = ({ settled, replicas }: Descriptor): boolean => {
       const there = this.nodes.filter(({ lost }) => !lost).map(({ node }) => node.id)
@@ -509,7 +513,7 @@ export class Injector {
     })
   }
 
-  /** A node has ended by itself. */
+  /** Handles a node that exited on its own. */
   private died(care: NodeCare, error: unknown): void {
     const { id } = care.node
     care.busy = false
@@ -531,7 +535,7 @@ export class Injector {
     this.revive(care, care.reviveMs)
   }
 
-  /** As a person does who knows that the node will not come back. */
+  /** Declares the node dead, as an administrator does who knows that it will not return. */
   private declareDead(node: NodeId): void {
     const { time, running } = this.options.cluster
     const [at] = running
@@ -556,8 +560,8 @@ export class Injector {
   }
 
   /**
-   * As an operator asks for it, through any node. If placement cannot be reached, nothing comes of
-   * it.
+   * Requests a split as an administrator would, through any node. Does nothing if placement is
+   * unreachable.
    */
   private split(fault: Extract<Fault, { kind: 'split' }>): void {
     const { cluster, shards } = this.options
@@ -572,8 +576,8 @@ export class Injector {
   }
 
   /**
-   * As an operator asks for it. A node without a replica of the shard gets one. The placement group
-   * is one of the shards.
+   * Requests a replica move as an administrator would, to a node without a replica of the shard.
+   * The shard may be the placement group.
    */
   private replace(fault: Extract<Fault, { kind: 'replace' }>): void {
     const shards = [PLACEMENT_SHARD, ...this.options.shards()]
@@ -597,7 +601,9 @@ export class Injector {
     this.killLeaderLater(shard, fault)
   }
 
-  /** Every node holds placement: the group becomes smaller for a while, then complete again. */
+  /**
+   * For when every node is in the placement group: shrinks the group for a while, then restores it.
+   */
   private shrinkPlacement(
     { node: { membership } }: RigNode,
     node: NodeId,
@@ -641,7 +647,7 @@ export class Injector {
     ask()
   }
 
-  /** Asks once. A refusal changes nothing; a gateway that dies may never answer. */
+  /** Sends one request. A rejection changes nothing, and a gateway that dies may never respond. */
   private async remove(
     care: NodeCare,
     gateway: RigNode,
@@ -660,8 +666,8 @@ export class Injector {
   }
 
   /**
-   * The node must be a member in the end, whatever dies. Who was asked may never answer, and an
-   * earlier request to drain it may come after this one.
+   * Retries until the node is a member again, whatever crashes. A gateway may never respond, and an
+   * earlier drain request may arrive after this one.
    */
   private undrain(care: NodeCare): void {
     const { time } = this.options.cluster
@@ -687,12 +693,12 @@ export class Injector {
     return this.options.cluster.running.find((node) => node !== care.node)
   }
 
-  /** A node that will still be there to answer. One that is removed ends without a word. */
+  /** A node that will stay to respond. A removed node exits without responding. */
   get lastingNode(): RigNode {
     return this.staying.find(({ node }) => node.isUp)!.node
   }
 
-  /** Nodes that are there to stay, and have an id. */
+  /** The nodes that have an id and are not being removed. */
   private get staying(): readonly NodeCare[] {
     return this.nodes.filter(({ lost, leaves }) => !lost && !leaves)
   }
@@ -720,7 +726,7 @@ export class Injector {
 
   // ----
 
-  /** Ends after a while, or when everything is healed. */
+  /** Runs `end` after the delay, or earlier when all faults are healed. */
   private later(afterMs: number, end: () => void): void {
     const once = (): void => {
       if (this.ends.delete(once)) end()
@@ -748,7 +754,7 @@ export class Injector {
     return shards[number % shards.length]!
   }
 
-  /** The one of the newest term. */
+  /** The leader with the highest term. */
   private leaderOf(shard: ShardId): RigNode | undefined {
     let newest: RigNode | undefined
     let newestTerm = 0

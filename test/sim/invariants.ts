@@ -1,18 +1,18 @@
 /**
- * What must hold at every moment, whatever fails (docs/design/08-testing.md "Invariants asserted
- * continuously"; the names of 11 in brackets):
+ * Safety invariants that the simulator checks continuously, under any fault. The tags in brackets
+ * name the guarantees:
  *
- * - one leader per term, elected once, and its log reaches everything that was committed in earlier
- *   terms [EL];
- * - an index and a term name one entry [log matching]; an index applied anywhere is the same entry,
- *   with the same answers and the same state behind it, on every replica [SM];
- * - stamps rise along the log, the ceiling never falls [TS];
- * - the shards that a node knows cover the ring without overlap, and so do the replicas that it
- *   has: no token has two owners there [OWN];
- * - a split makes the same other half on every replica [SM].
+ * - Each term has one leader, elected once, whose log contains every entry committed in earlier
+ *   terms [EL].
+ * - An index and a term identify one entry [log matching]. An applied index has the same entry, the
+ *   same replies and the same resulting state on every replica [SM].
+ * - Write timestamps increase along the log, and the read-timestamp bound never decreases [TS].
+ * - The shards in a node's map cover the ring without overlap, and no two replicas on a node own
+ *   the same token [OWN].
+ * - A split creates the same right-hand shard on every replica [SM].
  *
- * It sees every packet as it is sent and every entry as it is applied: the methods of the replicas
- * that apply are wrapped, so the node itself need not know that it is watched.
+ * The checker sees every packet as it is sent and every entry as it is applied. It wraps the
+ * replicas' apply methods, so the production code needs no hooks.
  */
 import assert from 'node:assert/strict'
 import { xxh32 } from '@node-rs/xxhash'
@@ -30,9 +30,9 @@ import type { Trace } from './trace.ts'
 import { shown } from './workloads/workload.ts'
 
 export interface InvariantOptions {
-  /** The whole state of a replica is compared at every so-manieth index. */
+  /** Interval, in log indexes, at which the full state of replicas is compared. */
   readonly digestEvery: number
-  /** For finding out how two replicas differ: gets the state of each replica at this place. */
+  /** For debugging diverged replicas: receives the state of each replica at this index. */
   readonly show?: {
     readonly shard: number
     readonly index: number
@@ -50,16 +50,16 @@ interface Applied {
 }
 
 /**
- * The leader of a term, and in which life: elected again after a restart it would be another
- * leader, with another log.
+ * The leader of a term, and its boot. If re-elected in the same term after a restart, it would be a
+ * different leader with a different log.
  */
 interface Leader {
   readonly node: NodeId
-  /** Undefined as long as only messages of this term were seen that had waited. */
+  /** Undefined while only delayed messages of this term have been seen. */
   core: RawNode | undefined
 }
 
-/** What is known of one group. */
+/** The observations about one Raft group. */
 class GroupRecord {
   readonly leaders = new Map<number, Leader>()
   /** Hash of every entry seen, by index and term. */
@@ -73,8 +73,8 @@ class GroupRecord {
   }
 
   /**
-   * What every leader of this term must have. A later leader may have committed more before this
-   * one speaks.
+   * The index that the leader of this term must have. A later leader may commit more before this
+   * one's messages are seen.
    */
   committedBefore(term: number): number {
     let greatest = 0
@@ -83,11 +83,11 @@ class GroupRecord {
   }
 }
 
-/** Terms of a run are fewer than this. */
+/** Upper bound on the terms of a run. */
 const TERMS = 2 ** 20
 
 let wrapped = false
-/** The invariants of the simulation that runs. */
+/** The checker of the running simulation. */
 let watching: Invariants | undefined
 
 export class Invariants {
@@ -96,7 +96,7 @@ export class Invariants {
   private readonly trace: Trace
   private readonly groups = new Map<ShardId, GroupRecord>()
   private lastReplies: ApplyResult | undefined
-  /** Digests of shards as they were split off. */
+  /** Digests of right-hand shards at the moment of their split. */
   private readonly children = new Map<ShardId, string>()
 
   constructor(cluster: RigCluster, trace: Trace, options: InvariantOptions) {
@@ -106,19 +106,19 @@ export class Invariants {
     watch(this)
   }
 
-  /** Entries applied anywhere for the first time. */
+  /** Number of distinct entries applied. */
   get appliedCount(): number {
     let count = 0
     for (const { applied } of this.groups.values()) count += applied.size
     return count
   }
 
-  /** Ends the watch. */
+  /** Stops checking. */
   close(): void {
     if (watching === this) watching = undefined
   }
 
-  /** A packet is being sent. */
+  /** Called for each packet as it is sent. */
   sent(packet: Packet): void {
     for (const { shard, message } of packet.envelopes) {
       if (message.type !== 'MsgApp' && message.type !== 'MsgHeartbeat') continue
@@ -129,7 +129,7 @@ export class Invariants {
     }
   }
 
-  /** Now and then: what is too costly for every event. */
+  /** Runs the periodic checks, which are too expensive for every event. */
   look(): void {
     this.checkOwners()
     for (const { id, node } of this.cluster.running) {
@@ -144,7 +144,7 @@ export class Invariants {
     }
   }
 
-  /** What a replica that is about to report `applied` has answered. */
+  /** Records the replies of an entry, just before the replica calls `applied`. */
   replied(result: ApplyResult): void {
     this.lastReplies = result
     if (result.kind === 'applied' && result.child !== undefined) this.wasSplit(result.child)
@@ -159,7 +159,7 @@ export class Invariants {
     } else assert.equal(digest, known, `shard ${child.shard} was split off differently`)
   }
 
-  /** No two replicas of a node own a token. */
+  /** Checks that no two replicas on a node own the same token. */
   private checkOwners(): void {
     for (const { id, node } of this.cluster.running) {
       let end = 0
@@ -175,7 +175,7 @@ export class Invariants {
     const group = this.group(shard)
     const { store } = this.cluster.node(node).node
     const core = (shard === PLACEMENT_SHARD ? store.placement : store.replica(shard))?.node
-    // Only of the newest term: a message of an older one may have waited.
+    // Use the core only for its current term: a message of an older term may have been delayed.
     const leading = core?.term === term && core.isLeader ? core : undefined
     const known = group.leaders.get(term)
     if (known !== undefined) {
@@ -206,12 +206,12 @@ export class Invariants {
     return hash
   }
 
-  /** A replica has applied an entry. */
+  /** Called when a replica has applied an entry. */
   applied(replica: KvReplica, entry: Entry): void {
     const { shard, machine } = replica
     const group = this.group(shard)
-    // The replica may have heard of later terms since: its term is not below the one that
-    // committed.
+    // The replica may have seen later terms since, so its term is an upper bound on the committing
+    // one.
     group.committed(replica.node.term, entry.index)
     const hash = this.entry(group, shard, entry)
     const replies = hashOfReplies(this.lastReplies)
@@ -223,8 +223,14 @@ export class Invariants {
       const { lastStamp: stamp, ceiling } = machine
       const before = group.applied.get(entry.index - 1)
       if (before !== undefined) {
-        assert(stamp >= before.stamp, `shard ${shard}: the stamp falls at ${entry.index}`)
-        assert(ceiling >= before.ceiling, `shard ${shard}: the ceiling falls at ${entry.index}`)
+        assert(
+          stamp >= before.stamp,
+          `shard ${shard}: the write timestamp decreases at ${entry.index}`,
+        )
+        assert(
+          ceiling >= before.ceiling,
+          `shard ${shard}: the read-timestamp bound decreases at ${entry.index}`,
+        )
       }
       const { term } = entry
       group.applied.set(entry.index, { term, entry: hash, replies, digest, stamp, ceiling })
@@ -232,9 +238,17 @@ export class Invariants {
       return
     }
     const where = `shard ${shard}, entry ${entry.index}`
-    assert.equal(replies, known.replies, `${where}: two replicas answer differently`)
-    assert.equal(machine.lastStamp, known.stamp, `${where}: two replicas have different stamps`)
-    assert.equal(machine.ceiling, known.ceiling, `${where}: two replicas have different ceilings`)
+    assert.equal(replies, known.replies, `${where}: two replicas reply differently`)
+    assert.equal(
+      machine.lastStamp,
+      known.stamp,
+      `${where}: two replicas have different write timestamps`,
+    )
+    assert.equal(
+      machine.ceiling,
+      known.ceiling,
+      `${where}: two replicas have different read-timestamp bounds`,
+    )
     if (digest === '') return
     if (known.digest === '') known.digest = digest
     else assert.equal(digest, known.digest, `${where}: the states of two replicas differ`)
@@ -280,8 +294,8 @@ function watch(invariants: Invariants): void {
 }
 
 /**
- * Makes replicas report what they apply. Once in a process: code that changes under its feet is
- * compiled anew each time.
+ * Patches replicas to report what they apply. Done once per process, because each patch deoptimizes
+ * compiled code.
  */
 function wrapReplicas(): void {
   /* eslint-disable @typescript-eslint/unbound-method -- called with the replica as `this` */
@@ -305,7 +319,7 @@ function wrapReplicas(): void {
   }
 }
 
-/** Everything that the digest of a replica's memory covers, one fact a line. */
+/** Everything that a replica's in-memory digest covers, one item per line. */
 export function stateText(machine: ShardMachine): string {
   const { internals, confState, descriptor } = machine
   const { lastStamp, clockFloor, ceiling, gcPoints, outcomes, prepared, conflicts } = internals

@@ -1,4 +1,4 @@
-/** `npm run sim -- --help` says what it can do. */
+/** The entry point of the simulator; see `npm run sim -- --help`. */
 import { flags, USAGE } from './flags.ts'
 import { Fleet, serveFleet } from './fleet.ts'
 import { Report, summaryOf } from './report.ts'
@@ -33,7 +33,7 @@ async function main(): Promise<number> {
 if (flags.help) console.log(USAGE)
 else if (process.send === undefined) process.exitCode = await main()
 else {
-  // Started by a fleet.
+  // This process is a worker of the pool in fleet.ts.
   serveFleet(async (seed) => {
     const said: string[] = []
     const result = await runSeed(seed, (text) => said.push(text))

@@ -1,11 +1,8 @@
-/**
- * What a series of runs amounts to: how much was simulated, how fast, and which faults were
- * injected how often.
- */
+/** The summary of a series of runs: simulated time, speed, and counts of injected faults. */
 import type { FaultKind } from './faults.ts'
 import type { SimulationResult } from './simulation.ts'
 
-/** What the report needs of a run; small, and can be sent to another process. */
+/** The data that the report needs from a run; small enough to send between processes. */
 export interface RunSummary {
   readonly seed: number
   readonly failed: boolean
@@ -32,12 +29,12 @@ export function summaryOf(result: SimulationResult): RunSummary {
   }
 }
 
-/** Shown of the runs that took the most processor time. */
+/** Number of runs to list, by highest CPU time. */
 const SLOWEST = 5
 
 export class Report {
   readonly failed: number[] = []
-  /** Runs that have ended. */
+  /** Number of finished runs. */
   seeds = 0
   private readonly startedMs = performance.now()
   private simulatedMs = 0
@@ -64,13 +61,13 @@ export class Report {
       .slice(0, SLOWEST)
   }
 
-  /** The process that ran the seed died, or had to be ended. */
+  /** Records a seed whose process died or had to be killed. */
   addLost(seed: number): void {
     this.seeds++
     this.failed.push(seed)
   }
 
-  /** One line, while runs go on. `count`: how many there will be. */
+  /** A one-line progress report. `count` is the total number of runs. */
   progress(count: number): string {
     const passedMs = this.passedMs()
     const done = Number.isFinite(count) ? `${this.seeds} of ${count} seeds` : `${this.seeds} seeds`
@@ -86,7 +83,7 @@ export class Report {
     return [
       '',
       `faults: ${faults.map(([kind, count]) => `${kind} ${count}`).join(', ') || 'none'}`,
-      `${this.answered} requests answered, ${this.entries} log entries applied`,
+      `${this.answered} requests completed, ${this.entries} log entries applied`,
       `simulated ${(this.simulatedMs / 3_600_000).toFixed(2)} hours in ${(passedMs / 1000).toFixed(1)} s:` +
         ` ${(this.simulatedMs / passedMs).toFixed(0)} × real time,` +
         ` ${(this.simulatedMs / this.processorMs).toFixed(0)} × processor time,` +

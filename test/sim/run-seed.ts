@@ -1,4 +1,4 @@
-/** Runs one seed as the flags ask, and says what there is to say about it alone. */
+/** Runs one seed with the command-line options, and prints its result. */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { failureText } from './failure.ts'
@@ -24,7 +24,7 @@ function recordOf({ plan, ...options }: SimulationOptions): string {
   return [options, ...(plan ?? [])].map((line) => JSON.stringify(line)).join('\n')
 }
 
-/** The kind, which `check-history` wants to be told, is in the name. */
+/** The file name includes the `--kind` that `check-history` needs. */
 function writeHistories(
   { seed, histories }: SimulationResult,
   directory: string,

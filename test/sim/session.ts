@@ -1,8 +1,8 @@
 /**
- * The real SDK's session with a real gateway over the simulated network: frames are encoded, travel
- * like any packet, and are decoded at the other end, as by gRPC's stream
- * (net/session/session-client.ts and session-server.ts say what holds). A stream never loses a
- * piece in its middle: when a frame is lost, the session breaks.
+ * A session between the real SDK and a real gateway over the simulated network. Frames are encoded,
+ * sent as packets and decoded at the other end, as on a gRPC stream; net/session/session-client.ts
+ * and session-server.ts define the contract. A stream has no gaps: when a frame is lost, the
+ * session breaks.
  */
 import assert from 'node:assert/strict'
 import type { NodeId } from '../../src/base/ids.ts'
@@ -17,25 +17,25 @@ import type { SessionHandler, SessionRequester } from '../../src/net/session/req
 import type { Endpoint, RigNetwork } from '../cluster/rig/rig-network.ts'
 import type { NodeTime } from '../cluster/rig/rig-time.ts'
 
-/** What a session needs of the cluster. */
+/** What a session needs from the cluster. */
 export interface SessionHost {
   readonly network: RigNetwork
-  /** The gateway of the node in this life; undefined if it is over, or not up yet. */
+  /** The node's gateway in this boot; undefined if that boot has ended or is not up yet. */
   gatewayOf(node: NodeId, life: NodeTime): SessionHandler | undefined
-  /** The node's hybrid clock, as it goes out with every frame. */
+  /** The node's hybrid clock, which is sent with every frame. */
   clockOf(node: NodeId): number
-  /** Those that are open, or about to be. */
+  /** The sessions that are open or opening. */
   readonly sessions: Set<SimSession>
 }
 
-/** From the loss of a frame until both ends believe it. */
+/** Time from the loss of a frame until both ends notice. */
 const BREAK_MS = 800
-/** A refused connection answers at once. */
+/** Time until a connection attempt is refused. */
 const REFUSED_MS = 2
-/** When a node notices that a client is gone that did not say goodbye. */
+/** Time until a node notices a client that vanished without closing its session. */
 const CLIENT_GONE_MS = 13_000
 
-/** Frames of one direction: nothing behind a lost one arrives. */
+/** One direction of the stream. No frame after a lost one arrives. */
 interface Direction {
   sent: number
   lostFrom: number
@@ -93,20 +93,21 @@ export class SimSession implements Session {
   }
 
   /**
-   * Both ends find out at once that the connection is no more; what has arrived is still worked on.
+   * Resets the connection: both ends notice immediately, but requests that have arrived are still
+   * processed.
    */
   reset(): void {
     this.server?.disconnect()
     this.fail('connection reset')
   }
 
-  /** The client's process is gone, and the node has noticed. */
+  /** Called when the node notices that the client's process is gone. */
   abandoned(): void {
     this.end()
     this.server?.disconnect()
   }
 
-  /** A frame of the node has arrived. */
+  /** Handles a frame from the node. */
   received(answers: readonly Uint8Array[], routes: readonly Uint8Array[], clock: number): void {
     if (this.ended) return
     if (clock !== 0) this.events.clock(clock)
@@ -119,17 +120,17 @@ export class SimSession implements Session {
     }
   }
 
-  /** The node has said that it stops soon. */
+  /** Handles the node's announcement that it is shutting down. */
   nodeLeaves(): void {
     if (!this.ended) this.events.leaving()
   }
 
-  /** The node has said whether most others answer it. */
+  /** Handles the node's report of whether it is partitioned from the majority. */
   nodeCutOff(isCutOff: boolean): void {
     if (!this.ended) this.events.cutOff(isCutOff)
   }
 
-  /** Something from the node is to arrive here. */
+  /** Delivers a packet from the node to the client. */
   fromNode(life: NodeTime, arrived: () => void): void {
     if (life.isAlive) this.sendFrame(this.node, this.client, this.down, arrived)
   }
@@ -166,7 +167,7 @@ export class SimSession implements Session {
     })
   }
 
-  /** Both ends find out, after a while, that the stream lost something. */
+  /** Breaks the session after a delay, once a frame is lost. */
   private broken(): void {
     const { server } = this
     const delayMs = this.host.network.isUp(this.node) ? BREAK_MS : REFUSED_MS
@@ -211,7 +212,7 @@ export class SimSession implements Session {
   }
 }
 
-/** The node's end, for as long as that node lives. */
+/** The server side of the session, which lasts as long as the node's process. */
 class ServerEnd implements SessionRequester {
   readonly client: string
   readonly actor: string
@@ -253,7 +254,7 @@ class ServerEnd implements SessionRequester {
 
   respond(id: number, response: wire.Response.$Properties): void {
     if (!this.connected || !this.life.isAlive) return
-    assert(this.open.delete(id), `request ${id} was answered twice`)
+    assert(this.open.delete(id), `request ${id} got two responses`)
     this.planFlush()
     this.answers.push(encodeMessage(wire.Response, { ...response, id }))
   }

@@ -1,7 +1,6 @@
 /**
- * Makes the plan of a failing run shorter while it still fails: takes out halves, quarters, …
- * single faults (delta debugging). Everything after the failure is of no use either, and goes
- * first.
+ * Minimizes the fault plan of a failing run by delta debugging: removes halves, quarters and
+ * finally single faults as long as the run still fails. Faults after the failure are removed first.
  */
 import type { Fault } from './faults.ts'
 import { simulate, type SimulationOptions, type SimulationResult } from './simulation.ts'

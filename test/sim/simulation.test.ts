@@ -1,6 +1,4 @@
-/**
- * A slice of the simulator's seeds, of bounded work. `npm run sim -- --seeds N` runs more of them.
- */
+/** A small, fixed sample of simulator seeds. `npm run sim -- --seeds N` runs more. */
 import assert from 'node:assert/strict'
 import { SeededRandom } from '../../src/base/random.ts'
 import { checkText } from '../checkers/report.ts'
@@ -8,7 +6,7 @@ import { describeFault, FAULT_KINDS, makePlan, type Fault } from './faults.ts'
 import { REGRESSIONS } from './regressions/seeds.ts'
 import { simulate, type SimulationOptions, type SimulationResult } from './simulation.ts'
 
-/** Simulated time under faults of one seed. */
+/** Simulated time under faults for each seed. */
 const DURATION_MS = 6_000
 const SEEDS = 16
 
@@ -29,13 +27,13 @@ describe('a simulated cluster', function () {
   this.timeout(120_000)
 
   for (let seed = 1; seed <= SEEDS; seed++) {
-    it(`holds what it promises under the faults of seed ${seed}`, async () => {
+    it(`keeps its guarantees under the faults of seed ${seed}`, async () => {
       const { requestsAnswered } = await simulateWell({ seed, durationMs: DURATION_MS })
-      assert(requestsAnswered > 0, 'nobody was answered')
+      assert(requestsAnswered > 0, 'no request completed')
     })
   }
 
-  it('runs the same, event by event, for the same seed', async () => {
+  it('runs identically, event by event, for the same seed', async () => {
     const options = { seed: 4_711, durationMs: 4_000, kinds: FAULT_KINDS }
     const first = await simulate(options)
     const second = await simulate(options)
@@ -46,7 +44,7 @@ describe('a simulated cluster', function () {
     assert.notEqual(other.traceHash, first.traceHash)
   })
 
-  it('meets every kind of fault there is', async () => {
+  it('is exposed to every kind of fault', async () => {
     const random = new SeededRandom(1)
     const plan = FAULT_KINDS.map((kind, number): Fault => {
       const options = { nodes: 5, durationMs: 60_000, kinds: [kind], everyMs: 10, driftMax: 0.04 }
@@ -58,7 +56,7 @@ describe('a simulated cluster', function () {
     for (const kind of FAULT_KINDS) assert.equal(struck.get(kind), 1, kind)
   })
 
-  it('writes histories that the checkers of recorded histories find valid', async () => {
+  it('writes histories that pass the history checkers', async () => {
     const workloads = ['keys', 'lists', 'counters'] as const
     const options = {
       seed: 31,
@@ -76,7 +74,7 @@ describe('a simulated cluster', function () {
     }
   })
 
-  it('fails when a promise is broken, and shows what came last', async () => {
+  it('fails when a guarantee is violated, and shows the last events', async () => {
     const breaks = (): never => {
       throw new Error('a promise is broken')
     }
@@ -87,11 +85,11 @@ describe('a simulated cluster', function () {
   })
 })
 
-describe('what the simulator found once', function () {
+describe('a bug that the simulator found', function () {
   this.timeout(120_000)
 
   for (const { name, options } of REGRESSIONS) {
-    it(`does not happen again: ${name}`, async () => {
+    it(`does not recur: ${name}`, async () => {
       await simulateWell(options)
     })
   }

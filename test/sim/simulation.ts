@@ -1,10 +1,15 @@
 /**
- * One run of one seed: a cluster of real nodes, SDK clients with workloads, and a plan of faults,
- * all on simulated time. Then everything is healed, and the cluster has to become whole again in
- * bounded time: every shard led, every request answered, no lock left, all replicas equal, every
- * workload's books balanced.
+ * Deterministic simulation testing: one run of one seed. A cluster of real nodes (test/cluster/rig)
+ * and real SDK clients run on simulated time, network and disks. A run has three phases:
  *
- * The run depends on nothing but its options. What goes wrong is reported, not thrown.
+ * 1. Workloads (workloads/) send requests while the injector (injector.ts) applies a fault plan
+ *    (faults.ts). Safety invariants (invariants.ts) are checked throughout.
+ * 2. All faults are healed, and the cluster must recover in bounded time: every shard has a leader,
+ *    every request has completed, no lock remains, and all replicas are equal.
+ * 3. Each workload verifies its results.
+ *
+ * A run depends only on its options, so a seed reproduces it exactly; trace.ts hashes the events to
+ * prove that. Failures are returned in the result, not thrown.
  */
 import assert from 'node:assert/strict'
 import { SeededRandom } from '../../src/base/random.ts'
@@ -35,21 +40,21 @@ export interface SimulationOptions {
   /** Default: drawn from the seed. */
   readonly nodes?: number | undefined
   readonly shards?: number | undefined
-  /** Of the nodes. */
+  /** Node settings. Default: drawn from the seed. */
   readonly settings?: Settings | undefined
-  /** How many times longer workers pause than they say. */
+  /** Multiplier for the workers' pauses. */
   readonly pace?: number | undefined
   /** Whether most values are stored like large ones. Default: for every third seed. */
   readonly largeValues?: boolean | undefined
   /** Fault kinds that may be drawn. Default: a random selection of all. */
   readonly kinds?: readonly FaultKind[] | undefined
-  /** This plan instead of one drawn from the seed. */
+  /** A fault plan to use instead of one drawn from the seed. */
   readonly plan?: readonly Fault[] | undefined
   readonly workloads?: readonly WorkloadName[] | undefined
   /** Simulated time under faults, milliseconds. */
   readonly durationMs?: number | undefined
   readonly watch?: InvariantOptions | undefined
-  /** For finding out: gets every Raft message of a shard as it is sent. */
+  /** For debugging: receives every Raft message of a shard as it is sent. */
   readonly showRaft?: { readonly shard: number; readonly text: (text: string) => void } | undefined
 }
 
@@ -60,50 +65,52 @@ export interface SimulationResult {
   readonly traceHash: string
   readonly lastEvents: readonly string[]
   readonly simulatedMs: number
-  /** Tasks of the simulated scheduler. */
+  /** Number of tasks that the simulated scheduler ran. */
   readonly tasks: number
   readonly realMs: number
-  /** Of this process, while it ran. */
+  /** CPU time of this process during the run. */
   readonly processorMs: number
   readonly struck: ReadonlyMap<FaultKind, number>
   readonly requestsAnswered: number
   readonly entriesApplied: number
   readonly description: string
-  /** The same run again, whatever seeds will draw: for `regressions/`. */
+  /**
+   * Options that reproduce this run even if the seed later draws other values; for `regressions/`.
+   */
   readonly recorded: SimulationOptions
-  /** Of the workloads whose histories can be judged, by their names. */
+  /** The checkable histories, by workload name. */
   readonly histories: ReadonlyMap<string, RecordedHistory>
 }
 
 const DURATION_MS = 20_000
 const REPLICAS = 3
-/** Of a failing run. */
+/** Number of trace events kept for a failing run. */
 const SHOWN_EVENTS = 1_000
-/** Forgets are sent once a second. */
+/** Time for the last commits and forgets, which are sent once a second. */
 const SETTLE_MS = 3_000
 const DIGEST_EVERY = 32
-/** The workloads' values are small. */
+/** A large-value threshold low enough for the workloads' small values. */
 const MOSTLY_LARGE = withLargeFrom(4)
 const LOOK_EVERY_MS = 100
-/** Within this after healing, the longest deadline of a request included. */
+/** Time allowed to quiesce after healing, including the longest request deadline. */
 const QUIET_WITHIN_MS = 60_000
-/** For each shard: the replicas of a lost disk are made anew a few at a time. */
+/** Repair time allowed per shard, since the replicas of a lost disk are rebuilt a few at a time. */
 const REPAIRED_WITHIN_MS = 4_000
 /**
- * A clock that was ahead is right again, but the time that it had given out stands still until true
- * time has caught up; until then an edit of a device that went on counting is dated ahead of the
- * store. Jumps add up: it may have been ahead by more than this.
+ * Time allowed after a fast clock is corrected. Cluster time stands still until true time catches
+ * up with the timestamps already issued, and until then a device that kept counting dates its edits
+ * ahead of the store. Jumps add up, so a clock may have been further ahead than this.
  */
 const CAUGHT_UP_WITHIN_MS = 60_000
 
-/** Everything that a seed decides besides chance during the run. */
+/** Everything that is drawn from the seed before the run starts. */
 interface Setup {
   readonly nodes: number
   readonly shards: number
   readonly settings: Settings
   readonly plan: readonly Fault[]
   readonly workloads: readonly WorkloadName[]
-  /** Pauses of workers are so many times longer. */
+  /** Multiplier for the workers' pauses. */
   readonly pace: number
   readonly largeValues: boolean
 }
@@ -231,14 +238,14 @@ class Simulation implements World {
     this.active = false
     injector.healAll()
     this.trace.note('healed')
-    await this.until(() => running === 0, 'every request answered')
+    await this.until(() => running === 0, 'every request completed')
     await this.until(() => injector.allUp, 'every node up')
     await this.stopBalancing(injector)
     const workWithinMs = QUIET_WITHIN_MS + cluster.shards.length * REPAIRED_WITHIN_MS
-    await this.until(() => this.workIsOver(), 'no task or operator under way', workWithinMs)
+    await this.until(() => this.workIsOver(), 'no task or operator in progress', workWithinMs)
     await this.until(() => this.shardsAreWhole(), 'every shard with all its replicas')
-    await this.until(() => this.workIsOver(), 'no operator under way again')
-    await this.until(() => this.membersAreSettled(), 'every membership settled')
+    await this.until(() => this.workIsOver(), 'no operator in progress again')
+    await this.until(() => this.membersAreSettled(), 'every membership change finalized')
     const { shards } = cluster
     await this.until(() => shards.every((shard) => this.isLed(shard)), 'every shard led')
     await this.until(() => this.unlocked(shards), 'no lock left')
@@ -247,7 +254,7 @@ class Simulation implements World {
       const books = `the books of ${workload.name}`
       await cluster.time.settled(workload.verify(), books, booksWithinMs)
     }
-    // What the last answers have left to do: commits, forgets.
+    // Let the commits and forgets of the last requests finish.
     await cluster.time.pass(SETTLE_MS)
     await this.until(() => this.unlocked(shards), 'no lock left in the end')
     for (const shard of shards) await this.checkEqual(shard)
@@ -268,12 +275,12 @@ class Simulation implements World {
     }
   }
 
-  /** An even load could have replicas moved at any time, also while they are compared. */
+  /** Load balancing could otherwise move replicas at any time, even while they are compared. */
   private async stopBalancing(injector: Injector): Promise<void> {
     const { node } = injector.lastingNode
     const settings = [{ name: 'balance', value: 0 }]
     const request = new wire.ChangeSettingsRequest({ settings })
-    // Packets that were delayed before the healing may keep the node from placement for seconds.
+    // Packets delayed before the healing may keep the node from reaching placement for seconds.
     const { network, time } = this.cluster
     const { clearMs } = network
     await this.until(() => time.nowMs > clearMs, 'the end of all delays')
@@ -290,7 +297,7 @@ class Simulation implements World {
     )
   }
 
-  /** As the placement leader says; every node knows what came of it. */
+  /** Whether the placement leader has no work in progress, and every node knows the result. */
   private workIsOver(): boolean {
     const { running } = this.cluster
     const leader = running.find(({ node }) => node.store.placement?.serving === true)
@@ -301,7 +308,7 @@ class Simulation implements World {
     return running.every(({ node }) => node.cluster.view.version >= machine.version)
   }
 
-  /** Every shard has as many replicas on nodes that keep them as there can be. */
+  /** Whether every shard has as many replicas as possible on nodes that can host them. */
   private shardsAreWhole(): boolean {
     const { view } = this.cluster.running[0]!.node.cluster
     const hosts = new Set(view.nodes().flatMap((node) => (mayHoldReplicas(node) ? [node.id] : [])))
@@ -311,7 +318,7 @@ class Simulation implements World {
     })
   }
 
-  /** Nobody catches up, and whoever is gone from a shard is gone from the disk. */
+  /** Whether no replica is catching up, and every removed replica is deleted from disk. */
   private membersAreSettled(): boolean {
     return this.cluster.running.every(({ id, node }) => {
       const { view } = node.cluster
@@ -364,8 +371,7 @@ class Simulation implements World {
   private look(): void {
     this.invariants?.look()
     for (const { id, failures } of this.cluster.all) {
-      // What ended a life has been judged by the injector; the rest a node has only complained
-      // about.
+      // The injector has already checked fatal errors; this checks those that a node only logged.
       for (const failure of failures.splice(0)) {
         if (failure instanceof Error && failure.name === 'Error') {
           this.violation(new Error(`node ${id}: ${failure.message}`, { cause: failure.cause }))
@@ -374,7 +380,7 @@ class Simulation implements World {
     }
   }
 
-  /** How the cluster stands, for people. */
+  /** A human-readable description of the cluster's state. */
   private describe(): string {
     const { running } = this.cluster
     const leader = running.find(({ node }) => node.store.placement?.serving === true)
@@ -463,14 +469,14 @@ class Simulation implements World {
 
 const NO_SHARDS: readonly ShardId[] = [shardId(1)]
 
-/** A node that has just started knows none. */
+/** A node that has just started knows no shards. */
 function orSome(shards: readonly ShardId[]): readonly ShardId[] {
   return shards.length === 0 ? NO_SHARDS : shards
 }
 
 /**
- * Each choice has its own randomness, so that one more kind of fault or workload leaves the others
- * as they are.
+ * Each choice has its own random stream, so adding a fault kind or a workload leaves the others
+ * unchanged.
  */
 function setUp(random: SeededRandom, options: SimulationOptions): Setup {
   const [forSize, forSettings, forKinds, forPlan, forWorkloads, forPace] = Array.from(
@@ -481,7 +487,7 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
   const shards = options.shards ?? choose(forSize, [1, 3, 4, 8, 16])
   const reads = choose(forSettings, ['lease', 'lease', 'read-index'])
   const durationMs = options.durationMs ?? DURATION_MS
-  // Small ones make rare paths common.
+  // Small limits make rare code paths common.
   const settings = options.settings ?? {
     initialShards: shards,
     replicas: REPLICAS,
@@ -496,9 +502,9 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
     raftMaxMessage: choose(forSettings, [2 ** 12, 2 ** 20]),
     raftHibernateAfter: choose(forSettings, [0, 200, 1_000]),
     diskReserve: choose(forSettings, [0, 50_000]),
-    // A difference is logged as an error, and no node may do that.
+    // Divergence is logged as an error, which fails the run.
     replicaCheckEvery: choose(forSettings, [0, 2_000, 2_000]),
-    // Sometimes nodes are replaced that will be back.
+    // With the short timeout, nodes that will return are sometimes replaced.
     nodeDownAfter: choose(forSettings, [15_000, 300_000]),
   }
   const kinds = options.kinds ?? FAULT_KINDS.filter(() => forKinds.float() < 0.5)
@@ -509,7 +515,8 @@ function setUp(random: SeededRandom, options: SimulationOptions): Setup {
       durationMs: 0.9 * durationMs,
       kinds,
       everyMs: choose(forPlan, [300, 1_000, 3_000]),
-      // Leases trust monotonic clocks within their margin, rounds trust none.
+      // Lease reads rely on monotonic clocks within the drift margin; ReadIndex rounds rely on no
+      // clock.
       driftMax: reads === 'lease' ? 0.04 : 0.5,
     })
   const names = Object.keys(WORKLOADS) as WorkloadName[]
@@ -533,7 +540,7 @@ function showMessages(
   }
 }
 
-/** The lines that not all texts have. */
+/** The lines that are missing from at least one text. */
 function differingLines(texts: readonly string[]): string {
   const lines = texts.map((text) => text.split('\n'))
   return lines
@@ -541,7 +548,7 @@ function differingLines(texts: readonly string[]): string {
     .join('\n')
 }
 
-/** One number for what a packet says. */
+/** A hash of the packet's contents. */
 function digestOf({ envelopes, request }: Packet): number {
   let digest = request?.command?.length ?? 0
   for (const { shard, message } of envelopes) {

@@ -1,15 +1,16 @@
 /**
- * What happened in a run, as one hash over everything and the last events as text: packets sent and
- * delivered, disk and engine operations, faults, entries applied, requests of clients and their
- * answers. Two runs of one seed must have the same hash; a failing run shows what came last.
+ * The event trace of a run: a hash over all events, and a ring buffer of the most recent ones.
+ * Events are packets sent and delivered, disk and engine operations, faults, applied entries, and
+ * client requests and responses. Two runs of one seed must have the same hash, and a failing run
+ * prints its last events.
  *
- * There are a million events in a minute, so an event is a few numbers in arrays, and becomes text
- * only when it is shown.
+ * A simulated minute has about a million events, so each is stored as a few numbers in arrays and
+ * formatted only for display.
  */
 const SHOWN_EVENTS = 4096
 
 export class Trace {
-  /** Events so far. */
+  /** Number of events so far. */
   count = 0
   private readonly nowMs: () => number
   private low = 0x2545f491
@@ -27,7 +28,11 @@ export class Trace {
     this.nowMs = nowMs
   }
 
-  /** @param name one of few */
+  /**
+   * Records an event. Every argument, including `text`, goes into the hash.
+   *
+   * @param name the event type, from a small fixed set
+   */
   note(name: string, first = 0, second = 0, third = 0, text = ''): void {
     const place = this.count++ % SHOWN_EVENTS
     const nowMs = this.nowMs()
@@ -46,7 +51,7 @@ export class Trace {
     if (text !== '') this.mix(hashOfText(text))
   }
 
-  /** Events of this name so far. */
+  /** Number of events with this name so far. */
   countOf(name: string): number {
     return this.counts.get(name) ?? 0
   }
@@ -57,7 +62,7 @@ export class Trace {
     return half(this.high) + half(this.low)
   }
 
-  /** The last events that are `wanted`, oldest first, one line each. */
+  /** The last events that match `wanted`, oldest first, one line each. */
   last(lines: number, wanted: (name: string) => boolean = () => true): string[] {
     const shown: string[] = []
     const oldest = Math.max(0, this.count - SHOWN_EVENTS)

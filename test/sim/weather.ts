@@ -1,6 +1,6 @@
 /**
- * How networks and disks behave at each moment: a calm default, and conditions that faults add for
- * a while.
+ * The "weather": latency and failure models for the simulated network and disks. Each has a
+ * fault-free baseline, to which faults add temporary conditions.
  */
 import type { NodeId } from '../../src/base/ids.ts'
 import type { SeededRandom } from '../../src/base/random.ts'
@@ -15,7 +15,7 @@ import {
 import type { RigNode } from '../cluster/rig/rig-node.ts'
 import { choose, exponential } from './faults.ts'
 
-/** Something that is so for a while. Rates are probabilities per packet. */
+/** A temporary network condition. Rates are probabilities per packet. */
 export interface NetworkCondition {
   readonly touches: (packet: Packet) => boolean
   readonly delayMeanMs?: number
@@ -32,7 +32,7 @@ export class NetworkWeather {
   private readonly network: RigNetwork
   private readonly baseMs: number
   private readonly jitterMs: number
-  /** How many faults cut each link. */
+  /** Number of active faults that cut each link. */
   private readonly cuts = new Map<number, number>()
 
   constructor(random: SeededRandom, network: RigNetwork) {
@@ -81,7 +81,7 @@ export class NetworkWeather {
       if (condition.duplicateRate !== undefined && random.float() < condition.duplicateRate) {
         copyAfterMs = exponential(random, random.float() < 0.2 ? 1_000 : 20)
       }
-      // A session is one stream: nothing overtakes inside it.
+      // A session is one stream, so its packets are never reordered.
       if (condition.overtakeRate !== undefined && packet.kind !== 'session') {
         overtakes ||= random.float() < condition.overtakeRate
       }
@@ -90,15 +90,15 @@ export class NetworkWeather {
   }
 }
 
-/** The disk and the engine of one node. */
+/** The latency and failure model of one node's disk and engine. */
 export class DiskWeather {
-  /** Mean extra milliseconds of each operation, for each fault that slows it. */
+  /** One entry per active slowdown fault, with the mean extra latency of each operation. */
   readonly slow = new Set<{ readonly meanMs: number }>()
-  /** Nothing is answered before. */
+  /** No operation completes before this time. */
   stalledUntilMs = 0
-  /** The next operation of this sort fails. */
+  /** The next operation of this kind fails. */
   failNext: DiskOperation | 'engine' | undefined
-  /** Called at the so-manieth operation from now. */
+  /** A callback to run after `left` more operations. */
   private trap: { left: number; of: 'disk' | 'engine'; run: () => void } | undefined
   private readonly random: SeededRandom
   private readonly nowMs: () => number
@@ -123,7 +123,7 @@ export class DiskWeather {
     this.trap = { left, of, run }
   }
 
-  /** Everything is well again. */
+  /** Clears all faults. */
   calm(): void {
     this.slow.clear()
     this.stalledUntilMs = 0
@@ -131,7 +131,7 @@ export class DiskWeather {
     this.trap = undefined
   }
 
-  /** Whether it is to fail. */
+  /** Called when an operation starts. Returns whether it must fail. */
   private begins(of: 'disk' | 'engine', operation: DiskOperation | 'engine'): boolean {
     const { trap } = this
     if (trap?.of === of && --trap.left <= 0) {

@@ -1,5 +1,6 @@
 /**
- * What workloads get of a simulation: clients, randomness, time to wait, and a place to complain.
+ * The environment that a simulation gives its workloads: clients, randomness, simulated time, and a
+ * way to report violations.
  */
 import type { RingKvError } from '../../src/base/errors.ts'
 import { nodeId, type NodeId } from '../../src/base/ids.ts'
@@ -12,28 +13,28 @@ import { ClientLife, WatchedDispatcher } from './client-life.ts'
 import { SimSession, type SessionHost } from './session.ts'
 import type { Trace } from './trace.ts'
 
-/** Node ids of clients begin here: they live on the same network. */
+/** The first node id for clients, which share the network with the nodes. */
 const FIRST_CLIENT = 1001
 
 export interface World {
   readonly cluster: RigCluster
   readonly trace: Trace
   readonly random: SeededRandom
-  /** False when workers are to come to an end. */
+  /** Becomes false when the workers must stop. */
   active: boolean
-  /** Pauses of workers are so many times longer than they say. */
+  /** Multiplier for the workers' pauses. */
   readonly pace: number
-  /** An SDK client of its own, somewhere on the network. Resolves when a node has answered it. */
+  /** Creates an SDK client on the simulated network. Resolves when a node has responded to it. */
   newClient(): Promise<Client>
-  /** The same, of a client that faults may end. */
+  /** Like `newClient`, for a client process that faults may crash. */
   newLife(actor?: string): Promise<ClientLife>
-  /** Waits, on true time. */
+  /** Waits `ms` of true simulated time. */
   pause(ms: number): Promise<void>
-  /** The run has failed. */
+  /** Fails the run. */
   violation(error: unknown): void
 }
 
-/** Makes clients of a simulated cluster, and ends them. */
+/** Creates and crashes the clients of a simulated cluster. */
 export class ClientFactory {
   private readonly cluster: RigCluster
   private readonly random: SeededRandom
@@ -78,12 +79,12 @@ export class ClientFactory {
     return life
   }
 
-  /** Node 0 is one that is not there. */
+  /** An unknown address maps to node 0, which does not exist. */
   private nodeAt(address: string): NodeId {
     return this.cluster.all.find((node) => node.address === address)?.id ?? nodeId(0)
   }
 
-  /** The process of one of the clients dies. Nodes notice after a while. */
+  /** Crashes one client process. Nodes notice after `noticeMs`. */
   crash(which: number, noticeMs: number): void {
     const life = [...this.lives][which % Math.max(1, this.lives.size)]
     if (life === undefined) return
@@ -96,13 +97,13 @@ export class ClientFactory {
     life.crash()
   }
 
-  /** Every connection between clients and this node breaks; both go on living. */
+  /** Breaks every connection between clients and this node. Both sides keep running. */
   reset(node: NodeId): void {
     for (const session of [...this.host.sessions]) if (session.node === node) session.reset()
   }
 }
 
-/** Whether an error says that nothing happened, or leaves it open. */
+/** Classifies an error as a definite failure or an unknown outcome. */
 export function outcomeOfError({ code }: RingKvError): 'fail' | 'info' {
   switch (code) {
     case 'OUTCOME_UNKNOWN':

@@ -1,6 +1,6 @@
 /**
- * Reads and orders that no order of whole transactions explains, each by itself, without any cycle:
- * they rule out all models.
+ * Non-cyclic anomalies: reads and element orders that no order of atomic transactions explains.
+ * Each violates every model.
  */
 import type { Element, ListTransaction } from '../history.ts'
 import { groupBy } from '../group-by.ts'
@@ -40,7 +40,7 @@ export function badReads(
   for (const order of orders) {
     const { longest, longestReader, readers } = order
     const others = readers.filter(({ use }) => !isBeginning(use.found!, longest))
-    // What is wrong in the longest list explains the same in its beginnings.
+    // An anomaly in the longest list also accounts for the same one in its prefixes.
     for (const reader of longestReader === undefined ? [] : [longestReader, ...others]) {
       found.push(...badElements(observation, order, reader))
     }
@@ -52,7 +52,10 @@ export function badReads(
   )
 }
 
-/** Elements that a list must not hold, and a list that ends in the middle of somebody's appends. */
+/**
+ * Finds elements that a list must not hold, and a list that ends partway through a transaction's
+ * appends.
+ */
 function badElements(
   { appenders }: Observation,
   { key }: KeyOrder,
@@ -72,7 +75,7 @@ function badElements(
     seen.add(element)
     const appender = appenders.get(key)?.get(element)?.transaction
     if (appender === undefined) {
-      const explanation = `${read()}, but nobody appended ${JSON.stringify(element)} to it`
+      const explanation = `${read()}, but no transaction appended ${JSON.stringify(element)} to it`
       bad.push({ name: 'garbage-read', explanation, transactions: [transaction] })
     } else if (appender.status === 'fail') {
       const explanation = `${read()}, but T${appender.id}, which appended ${JSON.stringify(element)}, failed`
@@ -95,7 +98,7 @@ function isBeginning(found: readonly Element[], longest: readonly Element[]): bo
   return found.every((element, index) => element === longest[index])
 }
 
-/** Two lists of which neither is a beginning of the other. */
+/** Two lists, neither of which is a prefix of the other. */
 function contradiction(
   { key, longest, longestReader }: KeyOrder,
   { participant: { transaction }, use }: User,
@@ -105,7 +108,7 @@ function contradiction(
   return { name: 'incompatible-order', explanation, transactions: [transaction, other] }
 }
 
-/** Appends of one transaction that are seen in part, or in another order than they were made in. */
+/** Appends of one transaction that are only partly visible, or visible out of order. */
 function badBlocks(observation: Observation, order: KeyOrder): readonly BadRead[] {
   const { key, readers, longest, longestReader } = order
   const bad: BadRead[] = []
@@ -121,7 +124,7 @@ function badBlocks(observation: Observation, order: KeyOrder): readonly BadRead[
     bad.push({ name: 'G1b', explanation, transactions: [appender.transaction, transaction] })
   }
   const byWriter = groupBy(
-    // An element that is there twice counts once here: that is another anomaly.
+    // Count a duplicate element once: duplicates are a separate anomaly.
     [...new Set(longest)].flatMap((element) => appenders?.get(element) ?? []),
     ({ transaction }) => transaction,
   )
@@ -145,8 +148,9 @@ function appendsTo(transaction: ListTransaction, key: string): readonly Element[
 }
 
 /**
- * Two that found the same (told by length and end: wrong lists are told elsewhere) and both
- * appended to it: each overlooks the other, whatever the order.
+ * Two transactions that read the same list and both appended to it, so the second missed the first
+ * in either order. Lists are compared by length and last element; inconsistent lists are reported
+ * elsewhere.
  */
 function lostUpdates({ key, writers }: KeyOrder): readonly BadRead[] {
   const updaters = writers.filter(({ use }) => use.found !== undefined)
@@ -160,7 +164,7 @@ function lostUpdates({ key, writers }: KeyOrder): readonly BadRead[] {
     const transactions = group.map(({ participant }) => participant.transaction)
     const names = transactions.slice(0, 5).map(({ id }) => `T${id}`)
     if (transactions.length > names.length) names.push('…')
-    const explanation = `${names.join(' and ')} each read ${shownList(first!.use.found!)} from ${key} and appended to it: whoever came second overlooked the other`
+    const explanation = `${names.join(' and ')} each read ${shownList(first!.use.found!)} from ${key} and appended to it: the later one missed the other's append`
     return [{ name: 'lost-update', explanation, transactions }]
   })
 }

@@ -1,6 +1,6 @@
 /**
- * Finds a short cycle of every kind that there is, and names it (Adya, 1999; names of the variants
- * as Elle has them).
+ * Finds and classifies a short dependency cycle of each kind present (Adya, 1999; variants are
+ * named as in Elle).
  */
 import { cyclicComponents, Digraph, EdgeList } from './digraph.ts'
 import { edgeKind, type Dependencies, type EdgeKind, type TimeOrder } from './dependencies.ts'
@@ -9,8 +9,8 @@ import { snapshotGraph } from './snapshot-graph.ts'
 
 /**
  * `G0`: writes only; `G1c`: writes and reads; `G-single`: one anti-dependency; `G-nonadjacent`:
- * several, none directly after another; `G2-item`: some directly after others, which snapshot
- * isolation permits. With `-process` or `-realtime`: only if the order in time counts.
+ * several, none adjacent; `G2-item`: some adjacent, which snapshot isolation permits. A `-process`
+ * or `-realtime` suffix marks a cycle that needs time-order edges.
  */
 export type CycleName = `${CycleShape}${'' | '-process' | '-realtime'}`
 type CycleShape = 'G0' | 'G1c' | 'G-single' | 'G-nonadjacent' | 'G2-item'
@@ -23,16 +23,16 @@ export interface NamedCycle {
 }
 
 export interface CycleFindings {
-  /** At least one if `isAcyclic` is false; the shortest met of each name. */
+  /** The shortest cycle found for each name; at least one if `isAcyclic` is false. */
   readonly cycles: readonly NamedCycle[]
   readonly isAcyclic: boolean
   /** Whether every cycle is of shape `G2-item`. */
   readonly permitsSnapshots: boolean
-  /** Nodes of each set of participants (and relays) that lie on cycles together. */
+  /** The strongly connected components, including relay nodes. */
   readonly components: readonly Int32Array[]
 }
 
-/** Limits of the search for cycles to show; whether there are any is always told. */
+/** Limits on the search for example cycles. They do not affect the verdict. */
 const COMPONENTS_MAX = 20
 const TRIES_MAX = 400
 const EDGES_MAX = 30_000_000
@@ -101,8 +101,8 @@ class Collector {
   }
 
   /**
-   * For some edges of `kind` within `scope`: the shortest way back over edges of `kinds`. Says
-   * whether there was any.
+   * For a sample of `kind` edges within `scope`, finds the shortest path back over edges of
+   * `kinds`. Returns whether it found any.
    */
   searchThrough(kind: EdgeKind, kinds: ReadonlySet<EdgeKind>, scope: ReadonlySet<number>): boolean {
     let found = false
@@ -117,7 +117,7 @@ class Collector {
     return found
   }
 
-  /** The shortest way from some nodes of a component of the doubled graph back to themselves. */
+  /** Finds the shortest cycles through a sample of nodes in a component of the doubled graph. */
   private searchHalves(doubled: Digraph, component: Int32Array): void {
     const paths = new PathSearch(doubled, (half) => half >> 1 >= this.participantCount)
     const scope = setOf(component)

@@ -1,15 +1,15 @@
 /**
- * The dependencies between transactions (Adya, 1999), as edges of a graph whose nodes are the
- * participants:
- * - `ww` U appended to a key next after T did;
- * - `wr` U found T's append as the last;
- * - `rw` U appended next after what T found, so T comes before U ("anti-dependency");
- * - `process` T ended before U started, in one process; `realtime` the same in any.
+ * The dependency graph of the participating transactions (Adya, 1999). An edge from T to U is:
+ * - `ww`: U appended to a key directly after T;
+ * - `wr`: U read a list that ended with T's append;
+ * - `rw`: U appended directly after the list that T read (an anti-dependency);
+ * - `process`: T ended before U started in the same process; `realtime`: likewise, in any process.
+ *
  * All other dependencies of these kinds are paths of these edges.
  *
- * Order in time, and readers of a list's end against those who appended later, would make edges of
- * each with each. Instead such edges share *relay* nodes: the way from T over relays to U is one
- * edge of the kind with which it leaves T.
+ * Time order, and readers of a list's end against later writers, would need a quadratic number of
+ * edges. These edges share *relay* nodes instead: a path from T over relays to U counts as one
+ * edge, of the kind that leaves T.
  */
 import { unreachable } from '../../../src/base/assert.ts'
 import { groupBy } from '../group-by.ts'
@@ -20,14 +20,11 @@ import type { Participant } from './observation.ts'
 const EDGE_KINDS = ['ww', 'wr', 'rw', 'process', 'realtime', 'relay'] as const
 export type EdgeKind = (typeof EDGE_KINDS)[number]
 
-/** Which order in time must be respected, beyond what was read and written. */
+/** The time orders that a model can require in addition to data dependencies. */
 export const TIME_ORDERS = ['none', 'process', 'realtime'] as const
 export type TimeOrder = (typeof TIME_ORDERS)[number]
 
-/**
- * The kind of an edge in its label; the rest of the label is the number of the key order that it
- * comes from.
- */
+/** Extracts the kind from an edge label. The rest of the label is the index of its key order. */
 const KIND_BITS = 3
 
 export function edgeKind(label: number): EdgeKind {
@@ -84,8 +81,7 @@ class Builder {
   addKey(order: KeyOrder, index: number): void {
     const { blocks, readers, unread } = order
     const label = (kind: EdgeKind): number => edgeLabel(kind, index)
-    // The chain of all whose place is known; `ends[i]` is how many elements were found up to the
-    // end of writer i.
+    // The chain of writers with a known position; `ends[i]` is the list length after writer i.
     const writers = blocks.map(({ writer }) => writer.number)
     const positions = blocks.map(({ position }) => position)
     if (order.successor !== undefined) {
@@ -114,8 +110,8 @@ class Builder {
   }
 
   /**
-   * `rw` from each reader to each writer. If a participant is both (a lost update), a relay would
-   * lead back to it, so the edges are direct.
+   * Adds `rw` from each reader to each writer. A participant that is both (a lost update) gets
+   * direct edges, since a relay would lead back to it.
    */
   private addEach(readers: readonly number[], writers: readonly number[], index: number): void {
     if (readers.length === 0 || writers.length === 0) return
@@ -123,7 +119,7 @@ class Builder {
     const relayed = readers.filter((reader) => !writing.has(reader))
     for (const reader of readers) {
       if (!writing.has(reader)) continue
-      // Each of two such refutes all models, so a few edges are enough to name it.
+      // Any two such participants violate every model, so a few edges suffice.
       for (const writer of writers.slice(0, LOST_UPDATE_EDGES_MAX)) {
         this.add(reader, writer, edgeLabel('rw', index))
       }
@@ -140,7 +136,9 @@ class Builder {
     for (const writer of writers) this.add(relay, writer, edgeLabel('relay'))
   }
 
-  /** From each to each that started after its end. One relay per end; each leads on to the next. */
+  /**
+   * Links each transaction to all that started after its end, through a chain of one relay per end.
+   */
   addTime(participants: readonly Participant[], kind: 'process' | 'realtime'): void {
     const ended = participants
       .filter(({ transaction }) => transaction.status === 'ok')
@@ -167,8 +165,8 @@ class Builder {
 const LOST_UPDATE_EDGES_MAX = 8
 
 /**
- * Index of the first of the rising `numbers` that is at least `bound`; their count if there is
- * none.
+ * Index of the first of the ascending `numbers` that is at least `bound`, or their count if none
+ * is.
  */
 function firstAtLeast(numbers: readonly number[], bound: number): number {
   let low = 0

@@ -1,5 +1,6 @@
 /**
- * A directed graph in flat arrays: built once by edge, then read by node. Nodes are numbers from 0.
+ * A directed graph in compressed sparse row form, built once from an edge list. Nodes are numbered
+ * from 0.
  */
 export class Digraph {
   readonly nodeCount: number
@@ -24,7 +25,7 @@ export class Digraph {
   }
 }
 
-/** Edges to build graphs of. A label is any 32-bit integer. */
+/** A growable list of edges from which graphs are built. A label is any 32-bit integer. */
 export class EdgeList {
   private readonly flat: number[] = []
 

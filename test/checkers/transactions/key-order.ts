@@ -1,23 +1,22 @@
 /**
- * The order of each key's elements. A list shows its whole past, so the longest one that was found
- * under a key is the beginning of the order of all its elements, and what else was found there must
- * be a beginning of it too.
+ * Infers the version order of each key. A list contains its whole history, so the longest list read
+ * is a prefix of the order of all elements, and every other list read must be a prefix of it.
  *
- * Elements that no transaction found come after all elements that one found: otherwise they would
- * have been found with them. Nothing tells their order among themselves, with one exception. A
- * transaction that found the longest list and appended to it comes directly after that list: an
- * append in between would make it a lost update, which no model checked here allows.
+ * Unread elements follow all elements that were read, or they would have been read too. Their order
+ * among themselves is unknown, with one exception: a transaction that read the longest list and
+ * appended to it follows that list directly. An append in between would make it a lost update,
+ * which no model checked here allows.
  */
 import type { Element } from '../history.ts'
 import type { KeyUse, Observation, Participant } from './observation.ts'
 
-/** A participant that found (and so read) a key, or appended to it. */
+/** A participant that read or appended to a key. */
 export interface User {
   readonly participant: Participant
   readonly use: KeyUse
 }
 
-/** Elements that came in one after the other from one transaction. */
+/** Consecutive elements from one transaction. */
 interface Block {
   readonly writer: Participant
   readonly elements: readonly Element[]
@@ -27,18 +26,15 @@ interface Block {
 
 export interface KeyOrder {
   readonly key: string
-  /** The longest list found. */
+  /** The longest list read. */
   readonly longest: readonly Element[]
-  /** A participant that found it; `undefined` if none read the key. */
+  /** A participant that read `longest`; `undefined` if none read the key. */
   readonly longestReader: User | undefined
-  /** `longest` by writer. Elements without a writer, or of failed transactions, are left out. */
+  /** `longest` split by writer, omitting elements with no writer or from failed transactions. */
   readonly blocks: readonly Block[]
-  /**
-   * The participant that found the longest list and appended to it, so that its append follows
-   * directly. There is at most one.
-   */
+  /** The participant, at most one, that read the longest list and appended directly after it. */
   readonly successor: User | undefined
-  /** The other participants whose appends were never found. Their order is not known. */
+  /** The other participants whose appends were never read. Their order is unknown. */
   readonly unread: readonly User[]
   readonly readers: readonly User[]
   readonly writers: readonly User[]

@@ -1,11 +1,11 @@
 /**
- * What the transactions of a list-append history did and saw: which of them count, what each found
- * under a key before its own appends, and in which order the elements of each key came in
- * (Kingsbury and Alvaro, "Elle", 2020).
+ * Extracts the observations from a list-append history: which transactions count as committed, what
+ * each found under a key before its own appends, and the element order of each key (Kingsbury and
+ * Alvaro, "Elle", 2020).
  *
- * A transaction of unknown outcome counts if and only if a transaction that counts read one of its
- * elements. If none did, it can be left out: no other transaction's reads or place depend on it. If
- * one did, all of it happened, also the elements that were never read.
+ * A transaction with an unknown outcome counts if and only if a counted transaction read one of its
+ * elements. If none did, it can be omitted, because no other transaction's reads or position depend
+ * on it. If one did, it committed entirely, including elements that were never read.
  */
 import { HistoryError, type Element, type ListTransaction } from '../history.ts'
 
@@ -18,14 +18,17 @@ interface Appender {
 /** What one transaction did with one key. */
 export interface KeyUse {
   /**
-   * What the key held before this transaction; `undefined` if it never read it, or the answer is
-   * not known.
+   * The list before this transaction; `undefined` if it did not read the key or the result is
+   * unknown.
    */
   readonly found: readonly Element[] | undefined
   readonly appended: readonly Element[]
 }
 
-/** A transaction that counts: `ok`, or seen. Its number is its node in the dependency graph. */
+/**
+ * A transaction that counts as committed: `ok`, or observed by another. Its number is its node in
+ * the dependency graph.
+ */
 export interface Participant {
   readonly number: number
   readonly transaction: ListTransaction
@@ -42,7 +45,7 @@ interface InternalContradiction {
 
 export interface Observation {
   readonly participants: readonly Participant[]
-  /** By key, then element; of all transactions, failed ones too. */
+  /** Indexed by key, then element. Includes failed transactions. */
   readonly appenders: ReadonlyMap<string, ReadonlyMap<Element, Appender>>
   readonly contradictions: readonly InternalContradiction[]
 }
@@ -55,7 +58,7 @@ export function observe(transactions: readonly ListTransaction[]): Observation {
   const counted = new Set<ListTransaction>()
   const queue = transactions.filter(({ status }) => status === 'ok')
   queue.forEach((transaction) => counted.add(transaction))
-  // The queue grows while it is walked: a counted transaction makes those count that it saw.
+  // The queue grows during iteration: every transaction that a counted one observed also counts.
   for (const transaction of queue) {
     const uses = usesOf(transaction, contradictions)
     participants.push({ number: participants.length, transaction, uses })
@@ -110,7 +113,7 @@ function demandSound(transaction: ListTransaction, ids: Set<number>): void {
 }
 
 /**
- * Walks the steps in order. Of several reads of a key the first one says what was found; the others
+ * Processes the steps in order. The first read of a key determines what was found, and later reads
  * must agree with it.
  */
 function usesOf(
@@ -165,7 +168,7 @@ function sameElements(one: readonly Element[], other: readonly Element[]): boole
   return one.length === other.length && one.every((element, index) => element === other[index])
 }
 
-/** A list for an explanation: long ones by their ends. */
+/** Formats a list for an explanation, eliding the middle of a long one. */
 export function shownList(elements: readonly Element[]): string {
   const shown = elements.map((element) => JSON.stringify(element))
   if (shown.length > 12) shown.splice(3, shown.length - 9, '…')

@@ -1,23 +1,23 @@
 /**
- * Shortest ways through a graph of dependencies, in transactions: leaving a relay costs nothing,
- * because the way over relays is one edge.
+ * Breadth-first search for shortest paths in the dependency graph. Length is counted in
+ * transactions: leaving a relay is free, because a path over relays stands for one edge.
  */
 import type { Digraph } from './digraph.ts'
 import { edgeKind, edgeOrder, type EdgeKind } from './dependencies.ts'
 
-/** One edge between two participants, relays left out. */
+/** One edge between two participants, with relays elided. */
 export interface Step {
   readonly from: number
   readonly to: number
   readonly kind: Exclude<EdgeKind, 'relay'>
-  /** The key order that it comes from, for `ww`, `wr` and `rw`. */
+  /** Index of the key order behind a `ww`, `wr` or `rw` edge. */
   readonly order: number
 }
 
-/** Each step begins where the one before it ends, the first one where the last one ends. */
+/** Each step starts where the previous one ends, and the last ends where the first starts. */
 export type Cycle = readonly Step[]
 
-/** An edge of a graph: its ends are nodes. */
+/** An edge between graph nodes, which may be relays. */
 export interface Edge {
   readonly from: number
   readonly to: number
@@ -27,12 +27,12 @@ export interface Edge {
 export class PathSearch {
   readonly graph: Digraph
   private readonly isRelay: (node: number) => boolean
-  /** The way to each node that this search has met: the edge, and where it came from. */
+  /** For each visited node, the edge by which it was reached and its predecessor. */
   private readonly edgeTo: Int32Array
   private readonly cameFrom: Int32Array
   private readonly metIn: Int32Array
   private search = 0
-  /** Edges looked at since the beginning: the measure of the work done. */
+  /** Total number of edges examined, a measure of work. */
   edgesSeen = 0
 
   constructor(graph: Digraph, isRelay: (node: number) => boolean) {
@@ -44,8 +44,8 @@ export class PathSearch {
   }
 
   /**
-   * The shortest way from `from` to `to` of at least one edge, over nodes in `scope` and edges of
-   * `kinds` (by default any). `undefined` if there is none.
+   * The shortest nonempty path from `from` to `to`, over nodes in `scope` and edges of `kinds`
+   * (default: any). `undefined` if there is none.
    */
   shortest(
     from: number,
@@ -58,7 +58,7 @@ export class PathSearch {
     let level = [from]
     while (level.length > 0) {
       const next: number[] = []
-      // A relay's targets join the level that is being walked.
+      // A relay's targets join the current level.
       for (const node of level) {
         const following = this.isRelay(node) ? level : next
         for (let edge = offsets[node]!; edge < offsets[node + 1]!; edge++) {
@@ -90,14 +90,14 @@ export class PathSearch {
 }
 
 /**
- * A closed way as a cycle of participants: relays are left out. `participantOf` says whose node it
- * is.
+ * Converts a closed path to a cycle of participants, eliding relays. `participantOf` maps nodes to
+ * participants.
  */
 export function cycleOf(
   way: readonly Edge[],
   participantOf: (node: number) => number | undefined,
 ): Cycle {
-  // Begin at a participant, so that no edge over relays is cut in two.
+  // Start at a participant, so that no edge over relays is cut in two.
   const start = way.findIndex(({ from }) => participantOf(from) !== undefined)
   const turned = [...way.slice(start), ...way.slice(0, start)]
   const steps: Step[] = []
@@ -113,11 +113,11 @@ export function cycleOf(
   return mergeTimeSteps(steps)
 }
 
-/** What ends before something begins that ends before a third begins ends before that. */
+/** Merges consecutive time-order steps, since time order is transitive. */
 function mergeTimeSteps(steps: readonly Step[]): Cycle {
   const isTime = (step: Step | undefined): boolean =>
     step?.kind === 'realtime' || step?.kind === 'process'
-  // Begin behind a step that is not of time: there is one, for time alone makes no cycle.
+  // Start after a step that is not a time edge. One exists, because time order is acyclic.
   const start = steps.findIndex((_, index) => !isTime(steps.at(index - 1)))
   const merged: Step[] = []
   for (const step of [...steps.slice(start), ...steps.slice(0, start)]) {

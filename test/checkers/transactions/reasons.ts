@@ -1,4 +1,4 @@
-/** Why there is an edge between two transactions, in a sentence. */
+/** Explains a dependency edge between two transactions in one sentence. */
 import { assert, unreachable } from '../../../src/base/assert.ts'
 import type { KeyOrder } from './key-order.ts'
 import { shownList, type KeyUse, type Participant } from './observation.ts'
@@ -47,8 +47,8 @@ function orderReason(order: KeyOrder, from: Participant, to: Participant): strin
   if (successor?.participant === to) return `, for it read ${shownList(longest)} before that`
   if (unread.some(({ participant }) => participant === to) && reader !== undefined) {
     return successor?.participant === from
-      ? ` (nobody read the latter, and T${from.transaction.id} read all the rest of ${key})`
-      : ` (nobody read the latter; T${reader.id} read all the rest of ${key})`
+      ? ` (the latter was never read, and T${from.transaction.id} read all the rest of ${key})`
+      : ` (the latter was never read; T${reader.id} read all the rest of ${key})`
   }
   return reader === undefined ? '' : ` (T${reader.id} read ${shownList(longest)})`
 }

@@ -1,16 +1,18 @@
 /**
- * Snapshot isolation as a question about cycles: a history has it if and only if every cycle of
- * dependencies has two anti-dependencies one directly after the other (Fekete et al., 2005; with an
- * order in time that snapshots must respect: Cerone and Gotsman, "Analysing Snapshot Isolation",
- * 2016, theorem 9). To find a cycle without such a pair, each node is doubled: its second half is
- * where an anti-dependency leads to, and no anti-dependency leaves it. So any cycle of the doubled
- * graph will do.
+ * Reduces snapshot isolation to cycle detection. A history satisfies it if and only if every
+ * dependency cycle has two adjacent anti-dependencies (Fekete et al., 2005; for snapshots that must
+ * respect a time order, Cerone and Gotsman, "Analysing Snapshot Isolation", 2016, theorem 9). To
+ * find a cycle without such a pair, each node is split in two: anti-dependencies enter the second
+ * half, and none leaves it. Any cycle of this doubled graph is therefore a violation.
  */
 import { unreachable } from '../../../src/base/assert.ts'
 import { edgeKind, type Dependencies } from './dependencies.ts'
 import { Digraph, EdgeList } from './digraph.ts'
 
-/** Node n becomes `2n` (anything but `rw` led here) and `2n + 1` (`rw` led here). Labels stay. */
+/**
+ * Node n becomes `2n` (entered by any edge but `rw`) and `2n + 1` (entered by `rw`). Labels are
+ * preserved.
+ */
 export function snapshotGraph({ edges, nodeCount }: Dependencies): Digraph {
   const doubled = new EdgeList()
   for (let edge = 0; edge < edges.length; edge++) {

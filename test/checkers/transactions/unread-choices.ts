@@ -1,14 +1,14 @@
 /**
- * Appends to one key that nobody read came in some order, but nothing tells which. For
- * serializability it does not matter: any order of transactions that fits everything else orders
- * them too. Under snapshot isolation it does: of two that append to one key the second must have
- * seen the first ("first committer wins"), so each order adds a `ww` edge, and all these edges
- * together must leave the doubled graph (snapshot-graph.ts) without a cycle.
+ * Searches for an order of the unread appends to each key, which the history does not reveal. For
+ * serializability the order is irrelevant: any valid transaction order also orders them. Under
+ * snapshot isolation the second of two writers of a key must have seen the first (first committer
+ * wins), so each choice adds a `ww` edge, and together these edges must leave the doubled graph
+ * (snapshot-graph.ts) acyclic.
  *
- * Pairs that do not lie on a cycle of all dependencies together can follow any order that fits
- * those. For the others we search: a pair of which one order would close a cycle takes the other
- * one; where both would, or none does, the search turns back or branches. So the answer is exact,
- * unless the search exceeds its bounds.
+ * A pair that is not within one strongly connected component of the dependency graph can follow any
+ * topological order. The others need a backtracking search: if one order of a pair would close a
+ * cycle, the other is forced; if both would, the search backtracks; if neither would, it branches.
+ * The result is exact unless the search exceeds its budget.
  */
 import { groupBy } from '../group-by.ts'
 import type { Digraph } from './digraph.ts'
@@ -24,8 +24,7 @@ export interface Pair {
 export type ChoiceResult =
   | { readonly kind: 'possible' }
   /**
-   * Whichever order is chosen for `pair`, a cycle closes (maybe only by what that demands of other
-   * pairs).
+   * Either order of `pair` closes a cycle, possibly through the orders it forces on other pairs.
    */
   | { readonly kind: 'impossible'; readonly pair: Pair }
   | { readonly kind: 'unknown' }
@@ -34,8 +33,8 @@ const PAIRS_MAX = 2_000
 const EDGES_MAX = 20_000_000
 
 /**
- * `components`: the participants that lie on cycles of all dependencies together. `doubled` has no
- * cycle.
+ * `components` are the strongly connected components of the dependency graph. `doubled` must be
+ * acyclic.
  */
 export function chooseUnreadOrders(
   orders: readonly KeyOrder[],
@@ -68,7 +67,7 @@ export function chooseUnreadOrders(
 class Chooser {
   private readonly doubled: Digraph
   private readonly pairs: readonly Pair[]
-  /** Chosen so far: edges from the first of a pair to the second, by node, not by half. */
+  /** The edges chosen so far, from the first of a pair to the second, as undoubled nodes. */
   private readonly chosen = new Map<number, number[]>()
   private readonly metIn: Int32Array
   private search = 0
@@ -84,7 +83,7 @@ class Chooser {
     return this.chooseFor(this.pairs)
   }
 
-  /** Leaves `chosen` as it was, unless all can be chosen. */
+  /** Restores `chosen` unless every pair can be ordered. */
   private chooseFor(pairs: readonly Pair[]): ChoiceResult {
     const trail: Pair[] = []
     const giveBack = (result: ChoiceResult): ChoiceResult => {
@@ -129,8 +128,8 @@ class Chooser {
   }
 
   /**
-   * Whether a `ww` edge from `to` to `from` would close a cycle: whether a way leads from `from`,
-   * entered by it, to `to`.
+   * Whether a `ww` edge from `to` to `from` would close a cycle: whether a path leads from `from`,
+   * entered by that edge, to `to`.
    */
   private leads(from: number, to: number): boolean {
     const { offsets, targets } = this.doubled

@@ -1,4 +1,4 @@
-/** What nodes answer clients. */
+/** Fuzz targets for the responses that nodes send to clients. */
 import { decodePartitionRule } from '../../../src/client/dispatch/routes.ts'
 import { decodeConflict, decodeLogged } from '../../../src/client/wire/conflicts.ts'
 import {

@@ -7,7 +7,7 @@ import { SHARD_TARGETS } from './shard.ts'
 import { STORAGE_TARGETS } from './storage.ts'
 import { TEXT_TARGETS } from './texts.ts'
 
-/** A new decoder gets a line in one of these lists; test/fuzz/fuzz.test.ts asks for it. */
+/** Add each new decoder to one of these lists; test/fuzz/fuzz.test.ts enforces it. */
 export const TARGETS: readonly Target[] = [
   ...REQUEST_TARGETS,
   ...ANSWER_TARGETS,

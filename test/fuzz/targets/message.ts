@@ -3,8 +3,8 @@ import type { Decoder, Target } from '../target.ts'
 import { randomMessage } from '../wire-message.ts'
 
 /**
- * A protobuf message, and what its codec makes of it. Bytes that are no such message are refused by
- * the library, whose errors gRPC and the streams take for that.
+ * A fuzz target for a protobuf message and its codec. The protobuf library rejects bytes that are
+ * not such a message, and gRPC and the streams treat its errors as invalid input.
  */
 export function message<Message>(
   type: string,

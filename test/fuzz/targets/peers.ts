@@ -1,4 +1,4 @@
-/** What nodes send each other. */
+/** Fuzz targets for messages between nodes. */
 import {
   decodeAlarm,
   decodeDigestAnswer,

@@ -1,4 +1,7 @@
-/** What placement logs and tells: JSON, applied by machines that must not fail. */
+/**
+ * Fuzz targets for placement's JSON commands and state. Applying them must never fail the state
+ * machine.
+ */
 import {
   decodePlacementRow,
   encodePlacementRow,
@@ -37,7 +40,7 @@ export const PLACEMENT_TARGETS: readonly Target[] = [
     decode: (bytes) => {
       const machine = PlacementMachine.fromSnapshot(snapshot)
       machine.apply(machine.appliedIndex + 1, decodeCommand(bytes))
-      // What was accepted must be good enough for a restart and for other nodes.
+      // Accepted input must also survive a snapshot, for restarts and for other nodes.
       PlacementMachine.fromSnapshot(machine.toSnapshot())
       new ClusterView().apply(decodeDelta(encodeDelta(machine.view.toDelta())))
     },

@@ -1,4 +1,4 @@
-/** What clients send: requests of every method, and the frames of a session. */
+/** Fuzz targets for client input: the requests of every method, and session frames. */
 import { REQUESTS } from '../../../src/gen/schema.js'
 import { ADMIN_SERVICE, KV_SERVICE } from '../../../src/net/grpc/services.ts'
 import { decodeConflictsRead } from '../../../src/net/wire/conflict-codec.ts'
@@ -32,7 +32,7 @@ import { randomMessage } from '../wire-message.ts'
 
 const CLIENT = 'ab'.repeat(16)
 
-/** A request as its method gets it, and what the gateway reads out of it. */
+/** A target that decodes a request and then parses it as the gateway does. */
 const request = (
   path: string,
   covers: readonly Decoder[],
@@ -102,7 +102,7 @@ const READ: readonly Target[] = [
   ),
 ]
 
-/** Of the other methods only the check that all have: their handlers need a node. */
+/** The other methods get only the common validation, because their handlers need a node. */
 const UNREAD = Object.keys(REQUESTS)
   .filter((path) => !READ.some(({ name }) => name === path))
   .map((path) => request(path, [], (message) => message))

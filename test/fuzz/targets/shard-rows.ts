@@ -1,4 +1,4 @@
-/** Rows and contexts of a shard that has done a little of everything. */
+/** Sample rows and contexts from a shard that has applied every kind of operation. */
 import { timestamp } from '../../../src/base/ids.ts'
 import type { KeyBounds } from '../../../src/shard/rows/keys.ts'
 import type { Row } from '../../../src/storage/engine.ts'

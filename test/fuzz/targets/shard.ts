@@ -1,4 +1,4 @@
-/** What a shard writes: commands and answers, rows of the engine, chunks of snapshots. */
+/** Fuzz targets for a shard's formats: commands, replies, engine rows and snapshot chunks. */
 import { crc32 } from '@node-rs/crc32'
 import fc from 'fast-check'
 import { keyOfText, segment } from '../../../src/base/ids.ts'

@@ -1,4 +1,4 @@
-/** Files of the data directory. */
+/** Fuzz targets for the files of the data directory. */
 import { RELEASE } from '../../../src/base/release.ts'
 import { crc32c } from '@node-rs/crc32'
 import { ByteReader, ByteWriter } from '../../../src/base/bytes.ts'
@@ -62,7 +62,7 @@ function logFile(): Buffer {
 
 const DIRECTORY = '/data'
 
-/** Opens a directory with this file in it, as far as the file is read. */
+/** Opens a data directory that contains this file, far enough to read it. */
 async function opened(name: string, content: Buffer): Promise<void> {
   const fileSystem = new MemoryDisk().mount()
   await fileSystem.makeDirectory(DIRECTORY)

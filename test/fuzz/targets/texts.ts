@@ -1,4 +1,4 @@
-/** Files that people write or keep: settings, topologies, certificates, what kvctl reads. */
+/** Fuzz targets for user-supplied files: settings, topologies, certificates and kvctl input. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -26,7 +26,7 @@ import { oneOf, type Target } from '../target.ts'
 const EXAMPLE = readFileSync('deploy/cluster.example.yaml')
 const [HOST] = readTopology(EXAMPLE.toString(), 'cluster.yaml').hosts
 
-/** Lets `use` work with a file that has this content. */
+/** Calls `use` with the path of a file that has this content. */
 function asFile<T>(content: Buffer, use: (path: string) => T): T {
   const directory = mkdtempSync(join(tmpdir(), 'ringkv-fuzz-'))
   try {
@@ -66,7 +66,10 @@ const LINES = [
 
 const SCRIPTS = ['put a 1 --int\nincr a 5\nget a', 'if a exists\ndel b\nelse\nput b "x y"']
 
-/** A CA, a certificate and its key. Their numbers are random: only here a seed is not enough. */
+/**
+ * A CA, a certificate and its key. They are random, so only these cases are not reproducible from a
+ * seed.
+ */
 async function madeCertificates(): Promise<readonly Buffer[]> {
   const room = new CertificateRoom()
   try {
@@ -106,7 +109,7 @@ const PACKET = { ca: 'the CA', certificate: 'a certificate', key: 'a key' }
 export const TEXT_TARGETS: readonly Target[] = [
   text('a join token', 'text', [encodeToken(SECRET)], decodeToken, [decodeToken]),
   {
-    name: 'a sealed packet',
+    name: 'an encrypted packet',
     covers: [decodePacket],
     form: 'bytes',
     sample: () => sealPacket(PACKET, SECRET),

@@ -1,8 +1,8 @@
 /**
- * Runs that once failed, with the bug that they found. A seed draws another run as soon as anything
- * changes that takes random numbers or time, so each keeps what was drawn: `recorded/SEED.jsonl`
- * has the options of the run in its first line, and in each other line one fault. `npm run sim --
- * --seed N --record` prints that of any seed.
+ * Regression runs: simulations that once failed, each with the bug that it found. A seed produces a
+ * different run whenever code that consumes randomness or time changes, so the drawn values are
+ * recorded: `recorded/SEED.jsonl` has the run's options on its first line and one fault on each
+ * other line. `npm run sim -- --seed N --record` prints this for any seed.
  */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -10,26 +10,26 @@ import type { Fault } from '../faults.ts'
 import type { SimulationOptions } from '../simulation.ts'
 
 export interface Regression {
-  /** What was wrong. */
+  /** The bug that the run found. */
   readonly name: string
   readonly options: SimulationOptions
 }
 
 export const REGRESSIONS: readonly Regression[] = [
   {
-    name: 'after one wall clock had been ahead for a while, nodes refused the times that other nodes had given out',
+    name: 'after one wall clock had been ahead, nodes rejected timestamps that other nodes had issued',
     options: recorded(214),
   },
   {
-    name: 'entries behind a snapshot were acknowledged before it, and looked lost until it was installed',
+    name: 'entries after a snapshot were acknowledged before it, and appeared lost until it was installed',
     options: recorded(108),
   },
   {
-    name: 'a snapshot transfer whose offer had been replaced was counted for ever, until no follower got one any more',
+    name: 'a snapshot transfer whose offer was replaced kept its slot, until no follower could get a snapshot',
     options: recorded(9035),
   },
   {
-    name: 'a node with a wrong clock kept a shard: it looked for an heir at the instants at which the core had forgotten who lives',
+    name: 'a node with a wrong clock kept leading: it chose a transferee just when the core had reset its liveness flags',
     options: recorded(9095),
   },
   {
@@ -41,7 +41,7 @@ export const REGRESSIONS: readonly Regression[] = [
     options: recorded(23008),
   },
   {
-    name: 'a node that replayed a split put its halves into a map that did not know the rest: tokens had no owner, watches no place',
+    name: 'a node that replayed a split put its halves into an incomplete map, leaving tokens and watches without a shard',
     options: recorded(48),
   },
   {
@@ -49,11 +49,11 @@ export const REGRESSIONS: readonly Regression[] = [
     options: recorded(194),
   },
   {
-    name: 'a shard whose living nodes all had wrong clocks took no commands any more: there was nobody to give it to',
+    name: 'a shard whose live nodes all had wrong clocks accepted no commands, since it had no transferee',
     options: recorded(180),
   },
   {
-    name: 'a stale read was judged by clocks that had just been set right, which its gateway did not know yet',
+    name: 'a stale read was checked against just-corrected clocks that its gateway did not know yet',
     options: recorded(90014),
   },
   {
@@ -61,7 +61,7 @@ export const REGRESSIONS: readonly Regression[] = [
     options: recorded(270),
   },
   {
-    name: 'the simulator waited for the answer of a node that was being removed',
+    name: 'the simulator waited for the response of a node that was being removed',
     options: recorded(332),
   },
   {

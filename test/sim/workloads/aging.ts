@@ -1,8 +1,8 @@
 /**
- * The past under garbage collection: a keyspace that keeps history for a second only, whose keys
- * are overwritten, deleted and let expire. Each key has one writer, so what it held at any time is
- * known: a read in the past must say exactly that, or `SNAPSHOT_TOO_OLD`; and while a hold
- * keeps the time, it must say it (docs/design/05-transactions.md "Garbage").
+ * Workload: historical reads under MVCC garbage collection. The keyspace retains history for one
+ * second, and its keys are overwritten, deleted and expired. Each key has one writer, so its value
+ * at any timestamp is known. A historical read must return exactly that value or
+ * `SNAPSHOT_TOO_OLD`, and must return the value while a protected timestamp covers it.
  */
 import assert from 'node:assert/strict'
 import type { PlacementCommand, PlacementReply } from '../../../src/placement/command.ts'
@@ -17,20 +17,18 @@ const WORKERS = 3
 const KEYS = 2
 const PAUSE_MS = 100
 const HOLD_MS = 600_000
-/**
- * Where one clock alone is further off, for the moment until that is noticed, nothing is promised.
- */
+/** Maximum clock offset. Beyond it nothing is guaranteed until the offset is detected. */
 const CLOCK_DOUBT_MICROS = 2_000_000
 
 interface Written {
   readonly at: number
   /** undefined = deleted. */
   readonly value: string | undefined
-  /** 0 = never. */
+  /** Expiry timestamp; 0 = never. */
   readonly expiry: number
 }
 
-/** What is known of one key. Where that ends, its writer goes on with another one. */
+/** The known history of one key. After an unknown outcome, its writer moves to a new key. */
 class Life {
   readonly key: string
   readonly versions: Written[] = []
@@ -111,14 +109,14 @@ export class Aging implements Workload {
     const pick = worker.random.float()
     if (pick < 0.55) {
       if (await this.write(worker, life)) return
-      // Nobody knows what it holds from here on, nor when it came to it.
+      // The key's value and its timestamp are unknown from here on.
       this.lives.splice(this.lives.indexOf(life), 1)
       own[which] = this.newLife()
     } else if (pick < 0.97) await this.read(worker, life)
     else await this.hold(worker, life)
   }
 
-  /** Whether it is known what became of it. */
+  /** Returns whether the outcome is known. */
   private async write(worker: Worker, { key, versions }: Life): Promise<boolean> {
     const { random } = worker
     const options = { keyspace: KEYSPACE, timeoutMs: worker.timeoutMs() }
@@ -146,7 +144,7 @@ export class Aging implements Workload {
     if (written === undefined) return
     const at = known?.readAt ?? written.at + random.integer(0, 1_000)
     const expected = life.at(at)
-    // Its own newest version may be later than what the node that is asked believes to be now.
+    // Its newest version may be ahead of the current time on the node that serves the read.
     if (at > worker.client.dispatcher.newestTimestamp) return
     const options = { keyspace: KEYSPACE, timeoutMs: worker.timeoutMs(), at }
     const ended = await worker.ask(`${life.key} at ${at}`, options.timeoutMs, () =>
@@ -181,7 +179,7 @@ export class Aging implements Workload {
     }
   }
 
-  /** What an operator would do, at whichever node is up. */
+  /** Proposes the command once, as an administrator would, through any node that is up. */
   private async placeOnce(command: PlacementCommand): Promise<PlacementReply | undefined> {
     const { running } = this.world.cluster
     const node = running.length === 0 ? undefined : choose(this.world.random, running)

@@ -1,6 +1,6 @@
 /**
- * Accounts on many shards whose sum never changes: interactive transfers, one-shot transfers, and
- * every way to read many keys at once, each of which must see the same sum [SER, ATOM].
+ * Workload: the bank test. Interactive and one-shot transfers move amounts between accounts on many
+ * shards, and every kind of multi-key read must see the same total [SER, ATOM].
  */
 import assert from 'node:assert/strict'
 import type { Client } from '../../../src/client/api/client.ts'
@@ -13,7 +13,7 @@ const ACCOUNTS = 8
 const START = 100n
 const WORKERS = 4
 const PAUSE_MS = 200
-/** Times whose answers are remembered. */
+/** Number of past timestamps whose results are remembered. */
 const PAST_MAX = 8
 
 type Balances = readonly (bigint | undefined)[]
@@ -104,19 +104,19 @@ export class Bank implements Workload {
 
   private async scan(worker: Worker, timeoutMs: number): Promise<void> {
     const newestBefore = worker.client.dispatcher.newestTimestamp
-    // A scan's deadline is that of each of its pages.
+    // A scan's timeout applies to each of its pages.
     const ended = await worker.ask('sum by scan', timeoutMs * (2 + ACCOUNTS), () =>
       this.readByScan(worker.client, timeoutMs),
     )
     this.checkEnded('by scan', ended)
     const at = worker.client.dispatcher.newestTimestamp
-    // Then it is the time at which the scan was read, on all of its pages.
+    // In that case `at` is the scan's timestamp, on all of its pages.
     if (ended.type === 'ok' && at > newestBefore) this.remember(at, ended.answer)
   }
 
   /**
-   * The past does not change: a time that was read once is read again, from whichever replicas have
-   * it.
+   * Repeats an earlier read at its timestamp, on any replica that can serve it. The result must be
+   * the same.
    */
   private async readPast(worker: Worker, timeoutMs: number): Promise<void> {
     const { random } = worker
@@ -160,7 +160,7 @@ export class Bank implements Workload {
 
   private checkEnded(how: string, ended: Ended<Balances>): void {
     if (ended.type !== 'ok') return
-    // A snapshot may trail by the skew of clocks, to before the accounts were opened.
+    // A snapshot may lag by the clock skew, to before the accounts were opened.
     const isOpen = ended.answer.some((value) => value !== undefined)
     if (isOpen) this.check(how, ended.answer)
   }

@@ -1,8 +1,8 @@
 /**
- * Values that expire. Each key belongs to one writer, who gives every value a time to live or none,
- * takes some over with `ifAbsent`, and remembers what it knows; readers look at the past, where
- * expiry is judged by the time of the read. A value is never seen at or past its expiry, and is
- * there until then, as far as anybody knows [TTL].
+ * Workload: TTLs. Each key has one writer, which puts values with or without a TTL, sometimes with
+ * `ifAbsent`, and tracks the outcomes. Readers read at past timestamps, where expiry is evaluated
+ * at the read timestamp. A value must be visible until its expiry, as far as the outcomes are
+ * known, and never at or after it [TTL].
  */
 import assert from 'node:assert/strict'
 import type { Client } from '../../../src/client/api/client.ts'
@@ -17,35 +17,37 @@ const WRITERS = 3
 const READERS = 2
 const WRITE_PAUSE_MS = 400
 const READ_PAUSE_MS = 150
-/** How far back readers look, at most. */
+/** Maximum age of a historical read. */
 const BACK_MS = 4_000
 const MICROS = 1_000
-/** So often a writer asks what became of a write before it goes on. */
+/** Probability that a writer resolves an unknown outcome before it continues. */
 const RESOLVES = 0.5
 
 /** A version that certainly exists. */
 interface Written {
   readonly value: string
   readonly at: number
-  /** 0 = never. */
+  /** Expiry timestamp; 0 = never. */
   readonly expiry: number
 }
 
-/** A write that may have happened, or may happen yet, also after writes that were begun later. */
+/**
+ * A write with an unknown outcome. It may still be applied, even after writes that started later.
+ */
 interface Loose {
   readonly value: string
   readonly expiry: number
   readonly ifAbsent: boolean
-  /** The key had a version of this time before the write began. */
+  /** The timestamp of a version that existed before the write started. */
   readonly after: number
 }
 
 /** The key before its first version. */
 const NOTHING: Written = { value: '', at: 0, expiry: 1 }
 
-/** What is known of a key. */
+/** The known and possible versions of a key. */
 class Known {
-  /** In the order of their times. */
+  /** In timestamp order. */
   readonly versions: Written[] = []
   readonly loose = new Map<string, Loose>()
 
@@ -53,12 +55,12 @@ class Known {
     this.loose.set(write.value, { ...write, after: this.newestAt(Infinity).at })
   }
 
-  /** It is known now when this value was written. */
+  /** Records the now known timestamp of this value's write. */
   happened(value: string, at: number): void {
     const write = this.loose.get(value)
     if (write === undefined) {
       const known = this.versions.find((version) => version.value === value)
-      assert.equal(at, known?.at, `${value} is of another time now, or had been refused`)
+      assert.equal(at, known?.at, `${value} has a different timestamp now, or had been rejected`)
       return
     }
     const { after, expiry, ifAbsent } = write
@@ -68,12 +70,12 @@ class Known {
     assert(below.at < at, `${value} and ${below.value} are both of ${at}`)
     assert(
       !ifAbsent || this.mayBeAbsent(at),
-      `${value} was put at ${at} as if absent over ${below.value}, which lives until ${below.expiry}`,
+      `${value} was put at ${at} with ifAbsent over ${below.value}, which expires at ${below.expiry}`,
     )
     this.versions.splice(this.versions.indexOf(below) + 1, 0, { value, at, expiry })
   }
 
-  /** Of the versions that are certain. */
+  /** The newest certain version at this timestamp. */
   newestAt(at: number): Written {
     return this.versions.findLast((version) => version.at <= at) ?? NOTHING
   }
@@ -132,7 +134,7 @@ export class Brief implements Workload {
     if (ended.type === 'ok') known.happened(value, ended.answer.timestamp)
     else if (ended.type === 'fail') known.loose.delete(value)
     else if (random.float() < RESOLVES) {
-      // A writer that does not ask goes on while its write may still happen.
+      // A writer that does not resolve continues while its write may still be applied.
       const resolved = await worker.resolved(ended)
       if (resolved === 'fail') known.loose.delete(value)
     }
@@ -178,7 +180,7 @@ export class Brief implements Workload {
     }
   }
 
-  /** Every version that is certain is there, and nothing else but what may have happened. */
+  /** Checks that every certain version exists, and no others but those with an unknown outcome. */
   private judgeHistory(which: number, found: readonly KeyVersion[]): void {
     const { versions, loose } = this.known[which]!
     const certain = new Map(versions.map((version) => [version.at, version]))
@@ -189,9 +191,12 @@ export class Brief implements Workload {
           value === undefined ? write.expiry === expiry : write.value === value,
         )
       const shownAs = `${keyOf(which)} at ${timestamp} in history`
-      assert(one !== undefined, `${shownAs}: nobody wrote ${String(value)}, until ${expiry}`)
+      assert(
+        one !== undefined,
+        `${shownAs}: ${String(value)} with expiry ${expiry} was never written`,
+      )
       assert.equal(expiry, one.expiry, shownAs)
-      // What had expired before the next version came has no value.
+      // A version that expired before the next one was written has no value.
       if (value !== undefined || expiry === 0) assert.equal(value, one.value, shownAs)
       certain.delete(timestamp)
       loose.delete(one.value)

@@ -1,7 +1,7 @@
 /**
- * Much data: large values all over the ring, so that logs fill, files roll over and are freed,
- * checkpoints come often, and followers that were away need snapshots. What was acknowledged is
- * there in the end [DUR].
+ * Workload: large values all over the ring, so that logs fill, log files roll over and are freed,
+ * checkpoints are frequent, and lagging followers need snapshots. Every acknowledged write must
+ * exist at the end [DUR].
  */
 import assert from 'node:assert/strict'
 import type { World } from '../world.ts'
@@ -15,7 +15,7 @@ const VALUE_CHARACTERS = 4_000
 export class Bulk implements Workload {
   readonly name = 'bulk'
   private readonly world: World
-  /** Rounds of each key that may be found: the last one acknowledged, and those begun since. */
+  /** The rounds that each key may hold: the last acknowledged one, and those started since. */
   private readonly possible = new Map<string, Set<number>>()
   private lastRound = 0
 
@@ -39,7 +39,7 @@ export class Bulk implements Workload {
     }
   }
 
-  /** Each worker has keys of its own, so what it wrote last is what is there. */
+  /** Each worker has its own keys, so it must read its own last write. */
   private async step(worker: Worker, own: number): Promise<void> {
     const key = `bulk-${WORKERS * worker.random.integer(0, KEYS - 1) + own}`
     const round = ++this.lastRound

@@ -1,14 +1,12 @@
 /**
- * Devices that edit without a connection and commit later, against each other and against plain
- * writers (docs/design/04-versions-and-conflicts.md "A context", "Resolution"). A device keeps its
- * session as its program should, before every commit; when its process dies it comes back with what
- * it had kept, and commits again without knowing how the last commit ended.
+ * Workload: offline sessions. Devices edit without a connection and commit later, in conflict with
+ * each other and with online writers. A device saves its session before every commit. After a crash
+ * it restores the saved session and commits again, without knowing the outcome of the last commit.
  *
- * What must hold is kept apart from how the store does it, in sums and sets: every change that a
- * device made and did not drop is in the result exactly once. Amounts move between counters in one
- * commit, so their sum is the same at every moment; elements are unique, and what was put into a
- * list and not taken out is in it once; lines are in their text once; a register holds no value
- * that lost.
+ * The checks use sums and sets, independently of how the store merges: every change that a device
+ * made and did not drop is in the result exactly once. Amounts move between counters in one commit,
+ * so their sum is constant. List elements are unique, and each one added and not removed appears
+ * once. Each text line appears once. A register never holds a value that lost a conflict.
  */
 import assert from 'node:assert/strict'
 import { RingKvError } from '../../../src/base/errors.ts'
@@ -25,9 +23,9 @@ import { insist, startWorkers, type Worker, type Workload } from './workload.ts'
 const DEVICES = 3
 const PAUSE_MS = 250
 const RETRY_MS = 300
-/** Amounts move from one to another: on shards of their own. */
+/** Counters between which amounts move, placed on different shards. */
 const COUNTERS = ['offline-counter-0', 'offline-counter-1', 'offline-counter-2'] as const
-/** As counters, but every conflict is refused, and the edit made again. */
+/** A counter whose conflicts are always rejected, after which the edit is redone. */
 const GUARDED = 'offline-guarded'
 const LISTS = ['offline-list-0', 'offline-list-1'] as const
 const TEXT = 'offline-text'
@@ -40,7 +38,7 @@ const POLICIES = new Map<string, Policy>([
   [REGISTER, 'lww'],
 ])
 
-/** What must be found at the end. */
+/** The expected final state. */
 class Books {
   readonly sums = new Map<string, bigint>(COUNTERS.map((key) => [key, 0n]))
   guarded = 0n
@@ -94,7 +92,7 @@ export class Conflicts implements Workload {
     assert(value === undefined || !books.lost.has(value), `${REGISTER}: ${value} had lost`)
   }
 
-  /** Makes a key, once. */
+  /** Creates a key if it does not exist. */
   private async make(worker: Worker, key: string, value: ValueInput): Promise<void> {
     for (;;) {
       const options = { ifAbsent: true, timeoutMs: 2_000 }
@@ -106,7 +104,7 @@ export class Conflicts implements Workload {
     }
   }
 
-  /** Amounts move in one commit: at every moment the sum of all counters is the same. */
+  /** Checks the sum of all counters, which is constant because amounts move in one commit. */
   private async audit(auditor: Worker): Promise<void> {
     const timeoutMs = 5_000
     const ended = await auditor.ask('sum of the offline counters', timeoutMs, () =>
@@ -121,7 +119,7 @@ export class Conflicts implements Workload {
     if (ended.type === 'ok') assert.equal(ended.answer, 0n, 'the sum of the counters')
   }
 
-  /** Somebody with a connection, who knows nothing of devices. */
+  /** An online writer that is unaware of the devices. */
   private async write(writer: Worker): Promise<void> {
     const timeoutMs = writer.timeoutMs()
     const value = `plain-${++this.lastPlain}`
@@ -131,7 +129,7 @@ export class Conflicts implements Workload {
   }
 }
 
-/** One device: its session, and its present process. */
+/** One device: its offline session and its current process. */
 class Device {
   private readonly world: World
   private readonly books: Books
@@ -139,7 +137,7 @@ class Device {
   private readonly name: string
   private life: ClientLife | undefined
   private session: OfflineSession
-  /** The session as the device keeps it for its next process. */
+  /** The saved session, from which the next process restarts. */
   private kept: string
   /** Lines that the device wants in the text. */
   private readonly ownLines = new Set<string>()
@@ -169,7 +167,7 @@ class Device {
     }
   }
 
-  /** Everything that is pending is committed, whatever it takes. */
+  /** Commits all pending edits, retrying as often as needed. */
   async settle(): Promise<void> {
     while (this.session.pending.length > 0) {
       await this.commit()
@@ -235,7 +233,7 @@ class Device {
     this.putLines()
   }
 
-  /** Every line of its own that is not in the text goes in somewhere. */
+  /** Inserts each of its own lines that is missing from the text at a random position. */
   private putLines(): void {
     const lines = (this.session.get(TEXT) as string).split('\n')
     const missing = [...this.ownLines].filter((line) => !lines.includes(line))
@@ -279,8 +277,8 @@ class Device {
   }
 
   /**
-   * As a person would: changes of numbers and lists are made again, lines are put into the text
-   * that is there now.
+   * Resolves conflicts as a user would: redoes changes to numbers and lists, and inserts its lines
+   * into the current text.
    */
   private async settleConflicts(life: ClientLife, keys: readonly string[]): Promise<string> {
     const options = { timeoutMs: 2_000 }
@@ -299,7 +297,8 @@ class Device {
   }
 
   /**
-   * Makes a request with the present process. When it dies the next one begins with what was kept.
+   * Makes a request with the current process. If that crashes, the next one restores the saved
+   * session.
    */
   private async attempt(
     what: string,
@@ -328,7 +327,7 @@ class Device {
   }
 }
 
-/** What is there already need not be made. */
+/** Ignores the error for a key that already exists. */
 function unlessThere(error: unknown): void {
   if (!isConflict(error)) throw error
 }

@@ -1,7 +1,8 @@
 /**
- * Exactly once: counters that are only ever incremented, with retries inside the SDK and resolving
- * outside. In the end each holds the sum of what happened, within what remained unknown [ONCE,
- * DUR]. Increments of one counter by one worker after the other must also answer rising sums.
+ * Workload: exactly-once increments, with the SDK's retries and explicit resolution of unknown
+ * outcomes. At the end each counter must hold the sum of the applied increments, plus at most those
+ * with an unknown outcome [ONCE, DUR]. Consecutive increments of a counter by one worker must
+ * return increasing sums.
  */
 import assert from 'node:assert/strict'
 import type { IncrementResult } from '../../../src/client/api/client.ts'
@@ -57,7 +58,7 @@ export class Counters implements Workload {
     const timeoutMs = worker.timeoutMs()
     const key = keyOf(counter)
     const least = this.least[counter]!
-    // Counted before: it may happen while nobody knows.
+    // Count it as unknown first, since it may be applied without a response.
     this.unknown[counter]! += by
     const start = ++this.clock
     const ended = await worker.ask(`increment ${key} by ${by}`, timeoutMs, () =>

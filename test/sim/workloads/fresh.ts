@@ -1,8 +1,9 @@
 /**
- * Many clients read a few keys all the time, and others write them now and then. What one client
- * has been shown, no client may be shown less of later [SER]. A leader that serves beside another
- * one is wrong for moments only. So clients must read in these moments, on both sides of a
- * partition, while others write to the other leader: no client here waits for long.
+ * Workload: stale-read detection. Many clients continuously read a few keys that others
+ * occasionally write. Once any client has seen a version, no later read may return an older one
+ * [SER]. A deposed leader can serve stale data only briefly, so clients must read during that
+ * window, on both sides of a partition, while others write to the new leader. All timeouts here are
+ * therefore short.
  */
 import assert from 'node:assert/strict'
 import { choose } from '../faults.ts'
@@ -19,7 +20,7 @@ const TIMEOUT_MS = 150
 export class Fresh implements Workload {
   readonly name = 'fresh'
   private readonly world: World
-  /** The newest version of each key in any answer. */
+  /** The newest version of each key in any response. */
   private readonly newest = new Map(KEYS.map((key) => [key, 0]))
   private lastValue = 0n
 
@@ -60,15 +61,15 @@ export class Fresh implements Workload {
     const ended = await worker.ask(`put ${value} to ${key}`, TIMEOUT_MS, () =>
       worker.client.put(key, value, { timeoutMs: TIMEOUT_MS }),
     )
-    // A repeated answer may not know the version any more.
+    // A deduplicated response may no longer include the version.
     if (ended.type !== 'ok' || ended.answer.timestamp === 0) return
     assert(ended.answer.timestamp > before, `${key}: a write is not above what was seen before`)
     this.seen(key, ended.answer.timestamp, before)
   }
 
-  /** @param before the newest that any client had seen when this was asked */
+  /** @param before the newest version that any client had seen when this request started */
   private seen(key: string, version: number, before: number): void {
-    assert(version >= before, `${key}: version ${version} after somebody had seen ${before}`)
+    assert(version >= before, `${key}: version ${version} after a client had seen ${before}`)
     if (version > this.newest.get(key)!) this.newest.set(key, version)
   }
 }

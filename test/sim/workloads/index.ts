@@ -1,4 +1,4 @@
-/** All workloads by name. A run has all of them unless it is told otherwise. */
+/** All workloads by name. Options of the run can select a subset. */
 import type { World } from '../world.ts'
 import { Aging } from './aging.ts'
 import { Bank } from './bank.ts'

@@ -1,8 +1,7 @@
 /**
- * Single keys under everything that can be done to one: get, put, delete, increment, append,
- * conditions and contexts. Each key's history must be linearizable, with the versions that were
- * answered [SER, DUR, ONCE, HB]. Keys change every few seconds, so that no history becomes too long
- * to be checked.
+ * Workload: every single-key operation (get, put, delete, increment, append), with conditions and
+ * contexts. Each key's history, including the returned versions, must be linearizable [SER, DUR,
+ * ONCE, HB]. The keys change every few seconds, which keeps each history short enough to check.
  */
 import assert from 'node:assert/strict'
 import type { Entry } from '../../../src/client/wire/entries.ts'
@@ -22,9 +21,9 @@ import { insist, startWorkers, type Ended, type Worker, type Workload } from './
 
 const KEYS = 3
 const WORKERS = 6
-/** Now and then in a hurry: what is wrong for moments only is seen by who asks all the time. */
+/** Mean pauses between requests. The short one catches violations that last only briefly. */
 const PAUSES_MS = [15, 100, 100]
-/** So long a set of keys is used. */
+/** How long one set of keys is used. */
 const EPOCH_MS = 5_000
 
 type Recorded = Operation<StoreCall, StoreAnswer>
@@ -73,7 +72,7 @@ export class Keys implements Workload {
       timeoutMs,
       () => this.make(worker, key, call, timeoutMs),
     )
-    // An outcome that is found out later is as good as an answer, without what the answer said.
+    // A resolved outcome counts as a response, but without its contents.
     const outcome = await worker.resolved(ended)
     this.record(worker.process, key, call, outcomeOf(ended, outcome), start)
   }
@@ -174,12 +173,12 @@ function answerOfGet(entry: Entry | undefined): StoreAnswer {
   }
 }
 
-/** A repeated answer may not know it any more. */
+/** A deduplicated response may no longer include the version. */
 function versionOf(timestamp: number): number | undefined {
   return timestamp === 0 ? undefined : timestamp
 }
 
-/** An error that says something about the state is an answer. */
+/** An error that reveals the state counts as a response. */
 function refusalOf(error: unknown): StoreAnswer | undefined {
   if (isConflict(error)) {
     const version = error.details?.conflicts[0]?.theirs?.timestamp

@@ -1,8 +1,8 @@
 /**
- * Transactions that read and append to lists on many shards, interactive and at once: strictly
- * serializable, by the graph of what each saw of the others (Elle) [SER, ATOM]. Some are followed
- * at once by a plain read of what they wrote, while participants still wait to be told that it is
- * committed.
+ * Workload: Elle's list-append test. Interactive and one-shot transactions read and append to lists
+ * on many shards, and their dependency graph must be strictly serializable [SER, ATOM]. Some are
+ * immediately followed by a plain read of their writes, while participants are still waiting for
+ * the commit decision.
  */
 import assert from 'node:assert/strict'
 import type { Entry } from '../../../src/client/wire/entries.ts'
@@ -17,14 +17,14 @@ import { listHistory, type RecordedHistory } from '../history.ts'
 import type { World } from '../world.ts'
 import { insist, startWorkers, type Worker, type Workload } from './workload.ts'
 
-/** Few are fought for, many are on many shards. */
+/** Key counts to choose from: few keys give contention, many span many shards. */
 const KEYS = [3, 8]
 const LOOKS_AFTERWARDS = 0.3
 const WORKERS = 5
 const PAUSE_MS = 150
 const STEPS_MAX = 4
 const WAYS = ['interactively', 'interactively', 'at once', 'at once', 'plainly'] as const
-/** So long a set of keys is used, which keeps lists short. */
+/** How long one set of keys is used, which keeps lists short. */
 const EPOCH_MS = 4_000
 
 type Way = (typeof WAYS)[number]
@@ -80,7 +80,7 @@ export class Lists implements Workload {
   ): Promise<ListTransaction['status']> {
     const timeoutMs = worker.timeoutMs()
     const start = ++this.clock
-    // What was learnt last, and stands if the transaction happened.
+    // The steps of the latest attempt, which count if the transaction committed.
     let steps = wishes.map((wish) => stepOf(wish, undefined))
     const what = `${way} ${wishes.map(shownWish).join(', ')}`
     const ended = await worker.ask(what, timeoutMs, async () => {
@@ -129,7 +129,7 @@ export class Lists implements Workload {
     )
   }
 
-  /** Without a transaction: alone against all of them. */
+  /** Runs one step outside a transaction, concurrently with the transactions. */
   private async plainly(worker: Worker, wish: Wish, timeoutMs: number): Promise<ListStep[]> {
     const { client } = worker
     const { key, element } = wish
@@ -177,7 +177,7 @@ function stepOf({ key, element }: Wish, elements: readonly Element[] | undefined
   return element === undefined ? { f: 'read', key, elements } : { f: 'append', key, element }
 }
 
-/** No list is an empty one. */
+/** An absent list counts as empty. */
 function elementsOf(value: unknown): readonly Element[] {
   return ((value ?? []) as readonly bigint[]).map(Number)
 }

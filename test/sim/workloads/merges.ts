@@ -1,8 +1,7 @@
 /**
- * Writes with contexts that conflict all the time and are merged: no committed update may be
- * missing from the result, whoever wrote what on top of which version
- * (docs/design/04-versions-and-conflicts.md). Ints merge by difference, lists by their elements,
- * `abort` refuses.
+ * Workload: constantly conflicting writes with contexts. No committed update may be missing from
+ * the merged result, whichever version it was based on. Ints merge by difference, lists merge by
+ * element, and the policy `abort` rejects.
  */
 import assert from 'node:assert/strict'
 import { isConflict } from '../../../src/client/wire/errors.ts'
@@ -17,7 +16,7 @@ export class Merges implements Workload {
   readonly name = 'merges'
   private readonly world: World
   private readonly sums = Array.from({ length: KEYS }, () => ({ known: 0n, unknown: 0n }))
-  /** How often an aborting writer got through. */
+  /** Number of successful writes under the policy `abort`, per key. */
   private readonly swaps = Array.from({ length: KEYS }, () => ({ known: 0n, unknown: 0n }))
   private readonly elements = new Map<bigint, { key: string; certain: boolean }>()
   private lastElement = 0n
@@ -54,15 +53,13 @@ export class Merges implements Workload {
     return this.join(worker, key)
   }
 
-  /**
-   * Reads an int, waits, and writes it back with something added: a merge where others were faster.
-   */
+  /** Reads an int, waits, and writes back a larger one, which merges with any concurrent writes. */
   private async add(worker: Worker, key: number): Promise<void> {
     const by = BigInt(worker.random.integer(1, 9))
     await this.write(worker, `merged-${key}`, this.sums[key]!, by, 'auto')
   }
 
-  /** The same, but only if nobody was faster. */
+  /** Likewise, but as a compare-and-swap that fails after a concurrent write. */
   private async swap(worker: Worker, key: number): Promise<void> {
     await this.write(worker, `swapped-${key}`, this.swaps[key]!, 1n, 'abort')
   }
@@ -82,7 +79,7 @@ export class Merges implements Workload {
     await this.world.pause(worker.random.integer(0, 200))
     const timeoutMs = worker.timeoutMs()
     const value = ((entry?.value as bigint | undefined) ?? 0n) + by
-    // An int that is not there yet cannot be merged: the first writer makes it.
+    // An absent int cannot be merged, so the first writer creates it.
     const conditions =
       entry === undefined ? { ifAbsent: true } : { context: entry.context, onConflict }
     books.unknown += by
@@ -122,7 +119,7 @@ export class Merges implements Workload {
   private checkList(key: string, list: readonly bigint[]): void {
     assert.equal(new Set(list).size, list.length, `${key}: an element twice in ${list.join()}`)
     for (const element of list) {
-      assert.equal(this.elements.get(element)?.key, key, `${key}: nobody put ${element} there`)
+      assert.equal(this.elements.get(element)?.key, key, `${key}: ${element} was never added`)
     }
     for (const [element, { key: at, certain }] of this.elements) {
       assert(at !== key || !certain || list.includes(element), `${key}: ${element} is missing`)

@@ -1,8 +1,8 @@
 /**
- * Pairs of keys of which one must always be there: a worker takes one away only if it sees the
- * other. Two workers that take away one each at the same moment are both right alone, and wrong
- * together [SER: write skew]. So workers meet at one pair, the keys of which mostly are on two
- * shards, and act within a moment.
+ * Workload: write skew [SER]. At least one key of each pair must always exist, and a worker deletes
+ * one only if it sees the other. Two workers that concurrently delete one key each are individually
+ * correct, but together break the invariant. Workers therefore race on the same pair, whose keys
+ * are usually on two shards.
  */
 import assert from 'node:assert/strict'
 import type { Client } from '../../../src/client/api/client.ts'
@@ -12,7 +12,7 @@ import { insist, startWorkers, type Worker, type Workload } from './workload.ts'
 
 const PAIRS = 2
 const PAUSE_MS = 60
-/** Mean time between the two workers that meet. */
+/** Mean delay between the two racing workers. */
 const APART_MS = 1
 const WAYS = ['interactively', 'at once', 'at once'] as const
 const LOOKS = ['interactively', 'at once'] as const
@@ -22,7 +22,7 @@ type Present = readonly [left: boolean, right: boolean]
 export class Pairs implements Workload {
   readonly name = 'pairs'
   private readonly world: World
-  /** Those that have been put there once. */
+  /** The pairs that have been initialized. */
   private readonly begun = new Set<number>()
 
   constructor(world: World) {
@@ -113,7 +113,7 @@ async function look(
   }
   const then = keys.map((key) => ({ op: 'get' as const, key }))
   const { results } = await client.transactOnce({ then }, { timeoutMs })
-  // A repeated answer does not say what was there.
+  // A deduplicated response does not include the values read.
   const there = (i: number): boolean => {
     const result = results?.[i]
     return result?.kind !== 'read' || result.entry !== undefined

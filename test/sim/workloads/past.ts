@@ -1,8 +1,8 @@
 /**
- * The past does not change: what a scan saw as of its time is there as of this time for ever,
- * whichever node leads the shards then [TS]. A client that reads at a time carries that time to the
- * leaders, which protects what it saw. To leave the past without this help, readers sleep in
- * between, and writers never read.
+ * Workload: repeatable historical reads. What a scan saw at its timestamp must stay the same at
+ * that timestamp, across leader changes [TS]. A read at a timestamp advances the leaders' clocks
+ * past it, which would mask a violation. To avoid that, readers pause between reads, and writers
+ * never read.
  */
 import assert from 'node:assert/strict'
 import { exponential } from '../faults.ts'
@@ -27,7 +27,7 @@ export class Past implements Workload {
   }
 
   async run(): Promise<void> {
-    // In a slower world there would be nothing to see between a write and the next one.
+    // Compensate for the pace, or there would be nothing to observe between two writes.
     const { pace } = this.world
     const readers = await startWorkers(this.world, READERS, 1_000)
     const writers = await startWorkers(this.world, WRITERS, 1_050)
@@ -38,7 +38,7 @@ export class Past implements Workload {
   }
 
   verify(): Promise<void> {
-    // Everything has been compared while it ran.
+    // Everything was checked during the run.
     return Promise.resolve()
   }
 
@@ -54,12 +54,12 @@ export class Past implements Workload {
   private async readTwice(worker: Worker): Promise<void> {
     const newestBefore = worker.client.dispatcher.newestTimestamp
     const timeoutMs = worker.timeoutMs()
-    // A scan's deadline is that of each of its pages.
+    // A scan's timeout applies to each of its pages.
     const scanned = await worker.ask('scan', timeoutMs * (2 + KEYS.length), () =>
       scan(worker, timeoutMs),
     )
     const at = worker.client.dispatcher.newestTimestamp
-    // Then it is the time of the scan.
+    // Otherwise `at` is the scan's timestamp.
     if (scanned.type !== 'ok' || at <= newestBefore) return
     await this.world.pause(exponential(worker.random, SLEEP_MS))
     const again = await worker.ask(`read at ${at}`, timeoutMs, async () => {

@@ -1,8 +1,8 @@
 /**
- * Rooms with so many beds: a guest looks who is there (a scan of the room's partition), and moves
- * in if there is a bed. What the scan did not see must not have changed when the transaction
- * commits, or a room fills beyond its beds [SER: phantoms]. The reception, on a shard of its own,
- * keeps the count, by increments: a guest that moves reads nothing but the range of the scan.
+ * Workload: phantoms [SER], modeled as hotel rooms with a fixed number of beds. A guest scans the
+ * room's partition and moves in if a bed is free. If an insert into the scanned range went
+ * undetected at commit, the room would be overbooked. A reception counter on another shard is
+ * updated by blind increments, so a moving guest reads nothing but the scanned range.
  */
 import assert from 'node:assert/strict'
 import type { Transaction } from '../../../src/client/api/transaction.ts'
@@ -17,7 +17,7 @@ const PAUSE_MS = 80
 
 interface Seen {
   readonly guests: readonly string[]
-  /** What the reception says, if it was asked. */
+  /** The reception counter, if it was read. */
   readonly count: bigint | undefined
 }
 
@@ -74,7 +74,7 @@ export class Rooms implements Workload {
     this.check(room, ended.answer)
   }
 
-  /** Guests come back: a scan passes everybody who was ever there. */
+  /** Guest names are reused, because a scan passes the tombstone of every past guest. */
   private newGuest(room: number, guests: readonly string[]): string {
     for (;;) {
       const name = `{room-${room}}:guest-${++this.lastGuest % NAMES}`

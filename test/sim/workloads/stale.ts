@@ -1,8 +1,8 @@
 /**
- * Reads that any replica answers. One writer counts each pair of keys up, both in one transaction
- * over two shards; readers look at pairs by stale and snapshot reads. Both keys are always equal,
- * as each read is one cut; and an answer is never older than it may be: by the clocks of the nodes,
- * and by the floor that the reader names [SER, TS].
+ * Workload: follower reads. One writer per pair of keys increments both in a cross-shard
+ * transaction, and readers read the pairs with stale and snapshot reads. Both keys must always be
+ * equal, since each read is a consistent cut. No result may be older than the allowed staleness, by
+ * the nodes' clocks, or than the reader's minimum timestamp [SER, TS].
  */
 import assert from 'node:assert/strict'
 import type { KeyedEntry } from '../../../src/client/wire/entries.ts'
@@ -44,7 +44,7 @@ export class Stale implements Workload {
   }
 
   verify(): Promise<void> {
-    // Every read was judged when it ended.
+    // Every read was checked when it completed.
     return Promise.resolve()
   }
 
@@ -99,7 +99,10 @@ export class Stale implements Workload {
     return entries
   }
 
-  /** Judged by time, not by count: a write of unknown outcome may happen after the next ones. */
+  /**
+   * Checks by timestamp, not by count, because a write with an unknown outcome may be applied after
+   * later ones.
+   */
   private check(pair: number, entries: readonly KeyedEntry[], oldest: Written | undefined): void {
     const values = entries.map(({ value }) => value as bigint)
     const shown = `pair ${pair} was read as [${values.join()}]`
@@ -111,8 +114,8 @@ export class Stale implements Workload {
   }
 
   /**
-   * No gateway takes a time before this for now. It goes by the time that nodes agree on, which may
-   * be behind all of their wall clocks: those were set right a moment ago.
+   * A lower bound on any gateway's current time. Gateways use cluster time, which may lag all wall
+   * clocks just after those were corrected.
    */
   private earliestClock(): number {
     const { all, running } = this.world.cluster

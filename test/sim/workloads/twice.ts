@@ -1,9 +1,9 @@
 /**
- * A client that forgets: it sends the same bytes again, at once or later, through other gateways,
- * without saying so, as a `retryPolicy` or a proxy does. Each request is a condition with two
- * branches over several shards, so a copy that is evaluated anew comes to another branch. All
- * copies must hear of one outcome, byte for byte or without results; each request happens once or
- * not at all; and no locks are left [ONCE, ATOM].
+ * Workload: unmarked duplicates. A client sends the same bytes again, immediately or later, through
+ * other gateways and without the `resent` flag, as a gRPC `retryPolicy` or a proxy does. Each
+ * request is a conditional cross-shard transaction, so a copy that was evaluated again would take
+ * the other branch. All copies must report the same outcome, byte for byte or without results; each
+ * request is applied at most once; and no locks remain [ONCE, ATOM].
  */
 import assert from 'node:assert/strict'
 import { errorCodeOfWire } from '../../../src/base/errors.ts'
@@ -19,17 +19,17 @@ const PAUSE_MS = 300
 /** Mean time from one copy to the next. */
 const COPIES_APART_MS = [0, 1, 20, 400, 4_000]
 const COPIES_MAX = 4
-/** Longer than what waits for anything but a stray lock; shorter than ids live. */
+/** Longer than any wait except one for a leaked lock, and shorter than the lifetime of an id. */
 const FREE_WITHIN_MS = 30_000
 const ID_LIFE_MICROS = 300_000_000
 const ANSWER_WITHIN_MS = 20_000
 
-/** What one request has come to, as far as its copies were told. */
+/** The outcome of one request, as reported to its copies. */
 interface Sent {
   readonly name: string
   readonly set: number
   outcome: 'then' | 'otherwise' | 'aborted' | 'unknown'
-  /** The first whole answer. */
+  /** The first complete response. */
   answer: string | undefined
   timestamp: number
 }
@@ -78,7 +78,7 @@ export class Twice implements Workload {
     for (const { name, outcome } of this.sent.filter((sent) => sent.set === set)) {
       const happened = then.includes(name) ? 'then' : otherwise.includes(name) ? 'otherwise' : 'no'
       const isTrue = outcome === 'unknown' || happened === (outcome === 'aborted' ? 'no' : outcome)
-      assert(isTrue, `request ${name} was told ${outcome}, and is in: ${happened}`)
+      assert(isTrue, `request ${name} was reported as ${outcome}, but applied is ${happened}`)
     }
   }
 
@@ -111,7 +111,7 @@ export class Twice implements Workload {
     }
   }
 
-  /** `off`: what the gate is asked for beyond what it was seen at. */
+  /** `off` is the offset of the gate condition from the gate's last observed value. */
   private request(sent: Sent, sequence: number, off: bigint): wire.TransactRequest.$Properties {
     const { name, set } = sent
     const bytes = (of: string): Buffer => Buffer.from(key(of, set))
@@ -169,14 +169,20 @@ export class Twice implements Workload {
     }
     if (done!.resultsForgotten) return
     const answer = Buffer.from(encodeMessage(wire.TransactResponse, done!)).toString('hex')
-    assert(sent.answer === undefined || sent.answer === answer, `${sent.name}: two answers`)
+    assert(
+      sent.answer === undefined || sent.answer === answer,
+      `${sent.name}: two different responses`,
+    )
     sent.answer = answer
   }
 
   private told(sent: Sent, outcome: Sent['outcome']): void {
     const { name } = sent
     const isFirst = sent.outcome === 'unknown'
-    assert(isFirst || sent.outcome === outcome, `${name}: told ${sent.outcome}, then ${outcome}`)
+    assert(
+      isFirst || sent.outcome === outcome,
+      `${name}: reported ${sent.outcome}, then ${outcome}`,
+    )
     sent.outcome = outcome
   }
 }

@@ -1,8 +1,8 @@
 /**
- * Watches under faults. Writers put, delete and transact; watchers take all of it down, some of
- * them stop now and then and go on from their token, and some are slow. Whatever dies: no
- * acknowledged write is left out, new versions of a key come in order, and nothing new comes at or
- * below what was said to be resolved.
+ * Workload: watches. Writers put, delete and transact while watchers record all events. Some
+ * watchers periodically stop and resume from their token, and some are slow. Under any fault, no
+ * acknowledged write may be missing, the new versions of a key must arrive in order, and no new
+ * event may arrive at or below the resolved timestamp.
  */
 import assert from 'node:assert/strict'
 import type { SeededRandom } from '../../../src/base/random.ts'
@@ -26,7 +26,7 @@ interface Written {
   readonly value: string | undefined
 }
 
-/** What one watcher was told, over all its watches. */
+/** The events that one watcher received, over all its watches. */
 class Log {
   readonly name: string
   resolved = 0
@@ -84,7 +84,7 @@ export class Watch implements Workload {
   private readonly logs: Log[] = []
   private stopped = false
   private readonly stops: (() => void)[] = []
-  /** Watches begin behind this. */
+  /** Watches start after this timestamp. */
   private from = 0
 
   constructor(world: World) {
@@ -108,8 +108,8 @@ export class Watch implements Workload {
   async verify(): Promise<void> {
     const client = await this.world.newClient()
     const { timestamp } = await insist(this.world, () => client.put(`${PREFIX}last`, 'last'))
-    // What is resolved moves on also on shards where nothing is written: at once, or when true time
-    // has caught up with a clock that was ahead. The simulation bounds that.
+    // The resolved timestamp also advances on shards without writes: immediately, or when true time
+    // catches up with a clock that was ahead. The simulation bounds that wait.
     while (this.logs.some(({ resolved }) => resolved < timestamp)) {
       await this.world.pause(LOOK_MS)
     }
@@ -118,7 +118,9 @@ export class Watch implements Workload {
     for (const log of this.logs) log.check(this.written, this.from)
   }
 
-  /** Watcher 0 watches on, 1 stops now and then and goes on as another client, 2 is slow. */
+  /**
+   * Watcher 0 runs continuously, 1 periodically stops and resumes as another client, and 2 is slow.
+   */
   private async follow(random: SeededRandom, log: Log, kind: number): Promise<void> {
     while (!this.stopped) {
       const life = await this.world.newLife()

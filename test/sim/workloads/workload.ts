@@ -1,6 +1,8 @@
 /**
- * What a workload is: workers that ask until they are told to stop, and a verdict about what they
- * were answered.
+ * The workload interface and shared helpers. A workload runs workers that send requests until the
+ * simulation stops them, and then verifies the responses and the final state. To add one, implement
+ * `Workload` and list it in index.ts. Tags such as [SER] in a workload's opening comment name the
+ * guarantees that it checks.
  */
 import assert from 'node:assert/strict'
 import { RingKvError } from '../../../src/base/errors.ts'
@@ -19,37 +21,39 @@ export interface Workload {
    * false.
    */
   run(): Promise<void>
-  /** After everything is healed and quiet: reads what is left, and throws if it does not fit. */
+  /**
+   * Called after the cluster has healed and quiesced. Reads the final state, and throws if it is
+   * wrong.
+   */
   verify(): Promise<void>
-  /** What was asked and answered, where a checker of recorded histories can judge it. */
+  /** The recorded history, if a history checker supports this workload. */
   history?(): RecordedHistory
 }
 
-/** How one request ended. */
+/** The outcome of one request. */
 export type Ended<Answer> =
   | { readonly type: 'ok'; readonly answer: Answer }
   | { readonly type: 'fail'; readonly error: RingKvError }
   | {
       readonly type: 'info'
       readonly error: RingKvError
-      /** What may have happened, one of them at most. Their outcome can be asked for. */
+      /** The operations that may have been applied, at most one of them. They can be resolved. */
       readonly operations: readonly UnresolvedOperation[]
     }
 
 const INSIST_PAUSE_MS = 500
-/** How late an answer may come after its deadline. */
+/** Maximum time by which a response may miss its deadline. */
 const LATE_MS_MAX = 2_000
 
 /**
- * One worker: a client with one request under way at a time, and another client when that one
- * crashes.
+ * A client with one request in flight at a time. When its process crashes, a new one replaces it.
  */
 export class Worker {
   readonly world: World
   readonly random: SeededRandom
-  /** Unique in the run. */
+  /** The worker's process number in histories; unique within the run. */
   readonly process: number
-  /** Requests answered well. */
+  /** Number of successful requests. */
   okCount = 0
   private life: ClientLife
 
@@ -60,15 +64,12 @@ export class Worker {
     this.random = world.random.fork()
   }
 
-  /** The present one. */
+  /** The client of the current process. */
   get client(): Client {
     return this.life.client
   }
 
-  /**
-   * Does `step` again and again, with pauses of a mean of `pauseMs` in between, until the world
-   * stops.
-   */
+  /** Repeats `step`, with a mean pause of `pauseMs`, until the simulation stops. */
   async loop(pauseMs: number, step: () => Promise<void>): Promise<void> {
     try {
       while (this.world.active) {
@@ -80,14 +81,12 @@ export class Worker {
     }
   }
 
-  /** A deadline for the next request: usually generous, sometimes cruel. */
+  /** A timeout for the next request: usually generous, sometimes very short. */
   timeoutMs(): number {
     return choose(this.random, [200, 1_000, 5_000, 10_000])
   }
 
-  /**
-   * Makes a request; says what it says about what happened. Anything but a `RingKvError` is a bug.
-   */
+  /** Makes a request and classifies its outcome. Any error other than a `RingKvError` is a bug. */
   async ask<Answer>(
     what: string,
     timeoutMs: number,
@@ -122,7 +121,8 @@ export class Worker {
   }
 
   /**
-   * The next life knows what this one had begun. A transaction may have begun anew several times.
+   * The next process knows which writes this one started. A transaction may have had several
+   * attempts.
    */
   private crashed(life: ClientLife): Ended<never> {
     const operations = life.takeBegun()
@@ -131,10 +131,7 @@ export class Worker {
     return operations.length === 0 ? { type: 'fail', error } : { type: 'info', error, operations }
   }
 
-  /**
-   * What became of a request of unknown outcome, as far as can be found out: asks for it now and
-   * then, as a careful program would.
-   */
+  /** Resolves an unknown outcome if possible, by polling as a careful application would. */
   async resolved(ended: Ended<unknown>): Promise<'ok' | 'fail' | 'info'> {
     if (ended.type !== 'info' || ended.operations.length === 0) return ended.type
     let outcome: 'fail' | 'info' = 'fail'
@@ -157,7 +154,7 @@ export class Worker {
   }
 }
 
-/** Asks until there is an answer: for the end, when everything is well again. */
+/** Retries until the request succeeds. For the final verification, after all faults are healed. */
 export async function insist<Answer>(world: World, ask: () => Promise<Answer>): Promise<Answer> {
   for (;;) {
     try {
@@ -170,7 +167,7 @@ export async function insist<Answer>(world: World, ask: () => Promise<Answer>): 
   }
 }
 
-/** Workers with a client each. */
+/** Starts workers, each with its own client. */
 export async function startWorkers(
   world: World,
   count: number,
