@@ -6,7 +6,7 @@ import { eventually } from './harness/eventually.ts'
 describe("the SDK's admin client", () => {
   const cluster = useCluster()
 
-  it('manages keyspaces and holds, and reports the status', async () => {
+  it('manages keyspaces and protected timestamps, and reports the status', async () => {
     await using admin = await RingKv.connectAdmin(cluster.current.endpoints)
     const { clusterId, nodesUp, shards, shardsWithLeader } = await admin.status()
     assert.deepEqual([clusterId, nodesUp, shardsWithLeader], [cluster.current.clusterId, 3, shards])
@@ -30,7 +30,7 @@ describe("the SDK's admin client", () => {
     const hold = await admin.takeHold({ keyspace: 'typed', purpose: 'test', lifeMs: 60_000 })
     const renewed = await admin.renewHold(hold.id, 120_000)
     assert.ok(renewed.expiresAt > hold.expiresAt)
-    await eventually('the hold is listed', async () => {
+    await eventually('the protected timestamp is listed', async () => {
       return (await admin.listHolds()).some(({ id, at }) => id === hold.id && at === hold.at)
     })
     await admin.releaseHold(hold.id)

@@ -10,7 +10,7 @@ describe('the audit file of a running node', () => {
   const directory = mkdtempSync(join(tmpdir(), 'ringkv-audit-'))
   after(() => rmSync(directory, { recursive: true }))
 
-  it('has what was changed, and nothing is changed without it if it is required', async () => {
+  it('records changes, and with --audit-required rejects changes that it cannot record', async () => {
     const [port] = await freePorts(1)
     const address = `127.0.0.1:${port}`
     const file = join(directory, 'audit')
@@ -39,7 +39,7 @@ describe('the audit file of a running node', () => {
     const refused = await kvctl('keyspace', 'create', 'orders')
     assert.equal(refused.code, 1)
     assert.match(refused.said, /cannot write its audit log/)
-    assert.equal((await kvctl('put', 'a', 'data is taken all the same')).code, 0)
+    assert.equal((await kvctl('put', 'a', 'data writes still succeed')).code, 0)
     node.signal('SIGTERM')
     assert.equal((await node.exit()).code, 0)
   })

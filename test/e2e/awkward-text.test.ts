@@ -1,7 +1,8 @@
 /**
- * Every method of Kv and Admin, valid and invalid, with awkward Unicode, through the gRPC server of
- * real nodes. Each request gets a response or a typed error with readable text, and no node ends or
- * logs a bug. FUZZ_SEED and FUZZ_RUNS explore further.
+ * Calls every method of Kv and Admin with valid and invalid requests that contain awkward Unicode,
+ * through the gRPC server of real nodes. Each request must get a response or a typed error with
+ * readable text, and no node may exit or log an error. Set FUZZ_SEED and FUZZ_RUNS to explore
+ * further.
  */
 import assert from 'node:assert/strict'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -31,7 +32,7 @@ const SEED = Number(process.env['FUZZ_SEED'] ?? 33)
 const RUNS = Number(process.env['FUZZ_RUNS'] ?? 8)
 const TIMEOUT_MS = 30_000
 /**
- * For requests without a deadline: random ones may wait for a keyspace or a time that never comes.
+ * Bounds requests without a deadline: a random one may wait for a keyspace or a timestamp forever.
  */
 const FLAGS = ['--request-timeout', '300ms']
 
@@ -39,7 +40,7 @@ const KV = methodsOf('Kv').filter(({ name }) => name !== 'Session')
 const ADMIN = methodsOf('Admin')
 const asIs = (bytes: Buffer): Buffer => bytes
 
-/** A request's error; undefined = it succeeded. */
+/** The error of a request, or undefined if it succeeded. */
 type Failure = wire.Error.$Properties | undefined
 
 describe('requests with awkward text', () => {
@@ -83,7 +84,7 @@ function sendEverything(nodes: number, isSecure: boolean): void {
     client = new Client(listen, shown, nameOfServer(listen))
   })
 
-  // A change of users or roles ends the sessions that are open.
+  // Each test gets a new session, because a change of users or roles closes the open ones.
   beforeEach(async () => {
     const stream = client.makeBidiStreamRequest('/ringkv.v1.Kv/Session', asIs, asIs)
     session = new RawSession(stream).hello('😀')
@@ -94,7 +95,7 @@ function sendEverything(nodes: number, isSecure: boolean): void {
   afterEach(() => {
     session.close()
     for (const node of cluster.nodes) {
-      assert(node.running, `node ${node.id} has ended: ${node.process!.stderr}`)
+      assert(node.running, `node ${node.id} has exited: ${node.process!.stderr}`)
       assert.deepEqual(node.log().match(/^.*"level":[56]0.*$/gm), null)
     }
   })
@@ -155,7 +156,7 @@ function sendEverything(nodes: number, isSecure: boolean): void {
     return checked((await Promise.race([session.answer(id), ended, late])).error ?? undefined)
   }
 
-  /** A session must give each write its operation id, and each watch its number. */
+  /** On a session, each write needs an operation id and each watch needs a number. */
   function validOnSession(name: string, message: { puts?: object[] }): Promise<Failure> {
     const header = () => ({ id: { sequence: ++sequence, expiry: known.now + 300_000_000 } })
     const puts = message.puts?.map((put) => ({ ...put, header: header() }))
@@ -164,7 +165,7 @@ function sendEverything(nodes: number, isSecure: boolean): void {
     return onSession(bodyOf(name), encode(type, whole), TIMEOUT_MS)
   }
 
-  /** Texts that end inside a character at even and at odd limits, and some of the seed. */
+  /** Texts that are cut inside a character at both even and odd limits, plus random ones. */
   const texts = (count: number): string[] => [
     ...['', 'k'].map((prefix) => prefix + '😀'.repeat(300)),
     ...fc.sample(
@@ -173,7 +174,7 @@ function sendEverything(nodes: number, isSecure: boolean): void {
     ),
   ]
 
-  it('succeed when they are valid, and name the key unharmed when a shard rejects them', async () => {
+  it('succeed when valid, and name the key without corruption when a shard rejects them', async () => {
     const send = async (text: string, by: typeof unary): Promise<void> => {
       for (const [name, request] of Object.entries(KV_REQUESTS)) {
         assert.equal(await by(name, request(text, known)), undefined, name)

@@ -1,6 +1,6 @@
 /**
- * Requests that no well-behaved client sends, straight over gRPC. Each is answered with an error
- * that says what is wrong, nothing is changed, and the connection serves the next request.
+ * Sends requests that no well-behaved client would send, directly over gRPC. Each must fail with an
+ * error that explains the problem, change nothing, and leave the connection usable.
  */
 import assert from 'node:assert/strict'
 import { RingKvError, type ErrorCode } from '../../src/base/errors.ts'
@@ -15,7 +15,7 @@ import {
 import { useCluster } from './harness/cluster.ts'
 import { errorOf, RawClient, type RawSession } from './harness/raw-client.ts'
 
-const KEY = Buffer.from('witness')
+const KEY = Buffer.from('sentinel')
 
 describe('bad input', () => {
   const cluster = useCluster()
@@ -35,7 +35,7 @@ describe('bad input', () => {
   afterEach(async () => {
     session.close()
     const { row } = await client.call(KV_SERVICE.Get, { key: KEY })
-    assert.equal(row?.timestamp, version, 'the witness was changed')
+    assert.equal(row?.timestamp, version, 'the sentinel key was changed')
   })
   after(() => client.close())
 
@@ -44,13 +44,13 @@ describe('bad input', () => {
       await call
     } catch (error) {
       assert(error instanceof RingKvError, `no coded error: ${String(error)}`)
-      assert.doesNotMatch(error.message, /\bat \S+:\d+/, 'a stack trace')
+      assert.doesNotMatch(error.message, /\bat \S+:\d+/, 'the message contains a stack trace')
       return error.code
     }
-    throw new Error('it was answered without an error')
+    throw new Error('the call succeeded unexpectedly')
   }
 
-  /** Sessions must say who writes what. */
+  /** Every write on a session needs an operation id. */
   function newHeader(): wire.WriteHeader.$Properties {
     return { id: { sequence: ++sequence, expiry: version + 60_000_000 } }
   }
@@ -60,7 +60,7 @@ describe('bad input', () => {
     assert.equal(get?.row?.value?.string, 'unchanged')
   }
 
-  // ---- wrong requests, by both ways to call -----------------------------------------------------
+  // ---- invalid requests, as unary calls and on a session ----------------------------------------
 
   const value = { string: 'x' }
   const put = (more: object) => ({ put: { key: KEY, value, ...more } })
@@ -74,21 +74,21 @@ describe('bad input', () => {
   const wrong: readonly (readonly [string, ErrorCode, wire.Request.$Properties])[] = [
     ['an empty key', 'KEY_INVALID', put({ key: Buffer.alloc(0) })],
     ['a key of 4097 bytes', 'KEY_INVALID', put({ key: Buffer.alloc(4097, 1) })],
-    ['an empty key to read', 'KEY_INVALID', { get: { key: Buffer.alloc(0) } }],
+    ['a read of an empty key', 'KEY_INVALID', { get: { key: Buffer.alloc(0) } }],
     ['a large value', 'VALUE_TOO_LARGE', put({ value: big((1 << 20) + 1) })],
     ['a long list', 'VALUE_TOO_LARGE', put({ value: list(1 << 20) })],
     ['no value', 'INVALID_ARGUMENT', put({ value: null })],
-    ['a value of no kind', 'INVALID_ARGUMENT', put({ value: {} })],
+    ['a value without a type', 'INVALID_ARGUMENT', put({ value: {} })],
     ['an unknown keyspace', 'KEYSPACE_UNKNOWN', put({ keyspace: 'nowhere' })],
-    ['an unknown keyspace to read', 'KEYSPACE_UNKNOWN', { get: { keyspace: 'no', key: KEY } }],
+    ['a read in an unknown keyspace', 'KEYSPACE_UNKNOWN', { get: { keyspace: 'no', key: KEY } }],
     ['an unknown policy', 'INVALID_ARGUMENT', put({ onConflict: 99 })],
-    ['a context that is none', 'CONFLICT', put({ context: Buffer.from('rubbish') })],
-    ['own dots that fall', 'INVALID_ARGUMENT', put({ ownDots: [3, 2] })],
-    ['an int added to text', 'TYPE_MISMATCH', { increment: { key: KEY, by: 1n } }],
-    ['elements added to text', 'TYPE_MISMATCH', { listAppend: { key: KEY, elements: [value] } }],
+    ['a malformed context', 'CONFLICT', put({ context: Buffer.from('rubbish') })],
+    ['own dots in descending order', 'INVALID_ARGUMENT', put({ ownDots: [3, 2] })],
+    ['an increment of a string', 'TYPE_MISMATCH', { increment: { key: KEY, by: 1n } }],
+    ['a list append to a string', 'TYPE_MISMATCH', { listAppend: { key: KEY, elements: [value] } }],
     ['too many operations', 'TXN_TOO_LARGE', { transact: { then: operations(1025) } }],
     [
-      'too many bytes at once',
+      'a transaction with too many bytes',
       'TXN_TOO_LARGE',
       {
         transact: {
@@ -98,17 +98,17 @@ describe('bad input', () => {
         },
       },
     ],
-    ['a future to read at', 'CLOCK_AHEAD', { get: { key: KEY, at: 2 ** 52 } }],
-    ['a future to scan at', 'CLOCK_AHEAD', { scan: { at: 2 ** 52 } }],
-    ['a future floor', 'CLOCK_AHEAD', { begin: { floor: 2 ** 52 } }],
-    ['a cursor that is none', 'INVALID_ARGUMENT', { scan: { cursor: Buffer.from('rubbish') } }],
+    ['a read at a future timestamp', 'CLOCK_AHEAD', { get: { key: KEY, at: 2 ** 52 } }],
+    ['a scan at a future timestamp', 'CLOCK_AHEAD', { scan: { at: 2 ** 52 } }],
+    ['a minimum timestamp in the future', 'CLOCK_AHEAD', { begin: { floor: 2 ** 52 } }],
+    ['a malformed cursor', 'INVALID_ARGUMENT', { scan: { cursor: Buffer.from('rubbish') } }],
     [
-      'an id that outlives everything',
+      'an id that expires in the far future',
       'CLOCK_AHEAD',
       put({ header: { id: { client: Buffer.alloc(16, 7), sequence: 1, expiry: 2 ** 52 } } }),
     ],
     [
-      'an id of a strange length',
+      'an id of the wrong length',
       'INVALID_ARGUMENT',
       put({ header: { id: { client: Buffer.alloc(5), sequence: 1, expiry: 1 } } }),
     ],
@@ -119,13 +119,13 @@ describe('bad input', () => {
     ],
     ['an actor of 65 bytes', 'INVALID_ARGUMENT', put({ actor: 'a'.repeat(65) })],
     [
-      'a compare without relation',
+      'a comparison without a relation',
       'INVALID_ARGUMENT',
       { transact: { compare: [{ key: KEY, value }], then: operations(1) } },
     ],
-    ['an operation without kind', 'INVALID_ARGUMENT', { transact: { then: [{}] } }],
-    ['a commit of nothing', 'INVALID_ARGUMENT', { commit: {} }],
-    ['a resolve without id', 'INVALID_ARGUMENT', { resolve: { keys: [{ key: KEY }] } }],
+    ['an operation without a kind', 'INVALID_ARGUMENT', { transact: { then: [{}] } }],
+    ['an empty commit', 'INVALID_ARGUMENT', { commit: {} }],
+    ['a resolve request without an id', 'INVALID_ARGUMENT', { resolve: { keys: [{ key: KEY }] } }],
   ]
   const unaryMethods = {
     get: KV_SERVICE.Get,
@@ -140,12 +140,12 @@ describe('bad input', () => {
   } as const
 
   for (const [what, code, request] of wrong) {
-    it(`answers ${what} with ${code}`, async () => {
+    it(`rejects ${what} with ${code}`, async () => {
       const [body] = Object.keys(request) as (keyof typeof unaryMethods)[]
       const method = unaryMethods[body!] as Method<unknown, unknown>
       const message = request[body!]!
       assert.equal(await unaryError(client.call(method, message)), code)
-      // On a session the actor is the session's.
+      // On a session, the actor comes from the hello message.
       if (what.startsWith('an actor')) return
       const header = 'header' in message ? message.header : newHeader()
       assert.equal(errorOf(await session.ask({ [body!]: { ...message, header } })), code)
@@ -153,9 +153,9 @@ describe('bad input', () => {
     })
   }
 
-  // ---- wrong bytes ------------------------------------------------------------------------------
+  // ---- malformed bytes --------------------------------------------------------------------------
 
-  it('refuses a frame that is no frame, and only that session', async () => {
+  it('closes only the affected session on a malformed frame', async () => {
     const other = client.session().hello()
     await isServed(other)
     session.sendBytes(Buffer.from([0x0f, 0xff, 0xff, 0xff, 0xff]))
@@ -165,22 +165,21 @@ describe('bad input', () => {
     other.close()
   })
 
-  it('refuses a request that reaches beyond its frame', async () => {
+  it('rejects a request that extends beyond its frame', async () => {
     const frame = encodeMessage(wire.ClientFrame, { requests: [{ id: 1, get: { key: KEY } }] })
     session.sendBytes(frame.subarray(0, frame.length - 3))
     assert.equal((await session.ended).code, 3)
   })
 
-  it('answers a request whose body is rubbish by its id, and goes on', async () => {
-    // Field 2 of the frame holds: id = 77, then a `get` (field 3) that claims more bytes than there
-    // are.
+  it('responds to a request with a malformed body by its id, and keeps the session open', async () => {
+    // Field 2 of the frame contains id = 77, then a `get` (field 3) whose length exceeds the frame.
     session.sendBytes(Buffer.from([0x12, 0x06, 0x08, 77, 0x1a, 0x05, 0x0a, 0x7f]))
     assert.equal(errorOf(await session.answer(77)), 'INVALID_ARGUMENT')
     await isServed(session)
   })
 
-  it('answers a request of a kind from the future with UNIMPLEMENTED', async () => {
-    // Field 1000, a message; and no body at all.
+  it('rejects a request of an unknown kind with UNIMPLEMENTED', async () => {
+    // First a message in field 1000, then a request without a body.
     session.sendBytes(Buffer.from([0x12, 0x06, 0x08, 78, 0xc2, 0x3e, 0x01, 0x00]))
     assert.equal(errorOf(await session.answer(78)), 'UNIMPLEMENTED')
     session.sendBytes(Buffer.from([0x12, 0x02, 0x08, 79]))
@@ -188,7 +187,7 @@ describe('bad input', () => {
     await isServed(session)
   })
 
-  it('ignores fields from the future', async () => {
+  it('ignores unknown fields', async () => {
     const future = Buffer.from([0xc2, 0x3e, 0x02, 0x01, 0x02])
     const get = Buffer.concat([encodeMessage(wire.GetRequest, { key: KEY }), future])
     const answer = await client.callBytes(KV_SERVICE.Get.path, get)
@@ -197,7 +196,7 @@ describe('bad input', () => {
     await isServed(session)
   })
 
-  it('ends a session that does not say hello first, or twice', async () => {
+  it('closes a session that omits the hello message or sends it twice', async () => {
     const rude = client.session()
     void rude.ask({ get: { key: KEY } })
     assert.equal((await rude.ended).code, 3)
@@ -205,12 +204,12 @@ describe('bad input', () => {
     assert.equal((await session.ended).code, 3)
   })
 
-  it('refuses bytes that are no message', async () => {
+  it('rejects bytes that do not decode as a message', async () => {
     const call = client.callBytes(KV_SERVICE.Put.path, Buffer.from([0x0a, 0xff]))
     assert.equal(await unaryError(call), 'INVALID_ARGUMENT')
   })
 
-  it('refuses a message beyond the size that it takes', async () => {
+  it('rejects a message that exceeds the size limit', async () => {
     const bytes = Buffer.alloc(15 << 20)
     const value = { bytes }
     assert.equal(
@@ -223,14 +222,14 @@ describe('bad input', () => {
     assert.equal((await session.ended).code, 3)
   })
 
-  it('does nothing after a deadline that has passed', async () => {
+  it('does not execute a call whose deadline has passed', async () => {
     const late = client.call(KV_SERVICE.Put, { key: KEY, value }, -1000)
     await assert.rejects(late, (error: { code: number | string }) =>
       [4, 'DEADLINE'].includes(error.code),
     )
   })
 
-  it('answers everything of a flood, however little of it is right', async () => {
+  it('responds to every request of a flood of mostly invalid ones', async () => {
     const asked = Array.from({ length: 3000 }, (_, index) =>
       session.ask(index % 3 === 0 ? { get: { key: KEY } } : { get: { key: Buffer.alloc(0) } }),
     )
@@ -240,7 +239,7 @@ describe('bad input', () => {
     })
   })
 
-  it('refuses bad keyspaces', async () => {
+  it('rejects invalid keyspace definitions', async () => {
     const create = (request: wire.CreateKeyspaceRequest.$Properties): Promise<unknown> =>
       client.call(ADMIN_SERVICE.CreateKeyspace, request)
     for (const name of ['', 'with blank', 'x'.repeat(1000)]) {
@@ -250,14 +249,14 @@ describe('bad input', () => {
     assert.equal(await unaryError(create(other)), 'ALREADY_EXISTS')
   })
 
-  it('says that an unknown method is not implemented', async () => {
+  it('reports an unknown method as not implemented', async () => {
     const call = client.callBytes('/ringkv.v1.Kv/Destroy', Buffer.alloc(0))
     await assert.rejects(call, (error: { code: number }) => error.code === 12)
   })
 
   // ---- standard services ------------------------------------------------------------------------
 
-  it('answers health checks', async () => {
+  it('responds to health checks', async () => {
     for (const service of ['', 'ringkv.v1.Kv']) {
       const request = Buffer.concat([Buffer.from([0x0a, service.length]), Buffer.from(service)])
       const answer = await client.callBytes('/grpc.health.v1.Health/Check', request)
@@ -266,8 +265,8 @@ describe('bad input', () => {
   })
 
   it('lists its services by reflection', async () => {
-    // ServerReflectionRequest with list_services (field 7); the names come back as text among a few
-    // tags.
+    // A ServerReflectionRequest with list_services (field 7). The response has the names as plain
+    // text.
     const stream = client.stream('/grpc.reflection.v1.ServerReflection/ServerReflectionInfo')
     const answer = new Promise<string>((resolve, reject) => {
       stream.on('data', (bytes: Buffer) => resolve(bytes.toString('latin1')))
@@ -279,9 +278,9 @@ describe('bad input', () => {
     for (const service of ['ringkv.v1.Kv', 'ringkv.v1.Admin']) assert(names.includes(service))
   })
 
-  // ---- what only nodes should call --------------------------------------------------------------
+  // ---- node-to-node services --------------------------------------------------------------------
 
-  describe('on the services between nodes', () => {
+  describe('on the node-to-node services', () => {
     const node = () => cluster.current.node(1)
     const rubbish = Buffer.from('c0ffee00ffffffffff', 'hex')
 
@@ -290,7 +289,7 @@ describe('bad input', () => {
       await isServed(session)
     })
 
-    it('refuses strangers', async () => {
+    it('rejects callers from another cluster', async () => {
       const stranger = { clusterId: 'another', node: 2 }
       const calls = [
         client.call(INTERNAL_SERVICE.Heartbeat, stranger),
@@ -318,7 +317,7 @@ describe('bad input', () => {
     }
 
     it('survives forged unary calls', async () => {
-      // Refused or taken for nonsense, but not for long.
+      // These may be rejected or accepted; the node only has to survive them.
       await Promise.allSettled(forged())
     })
 
@@ -328,7 +327,7 @@ describe('bad input', () => {
       ['Listen', RAFT_SERVICE.Listen.path],
       ['FetchSnapshot', RAFT_SERVICE.FetchSnapshot.path],
     ] as const) {
-      it(`survives rubbish on ${name}`, async () => {
+      it(`survives malformed bytes on ${name}`, async () => {
         const { clusterId } = cluster.current
         const hello = encodeMessage(wire.RaftHello, { clusterId, node: 0, bootId: '', to: 1 })
         const request = encodeMessage(wire.SnapshotRequest, { clusterId })
@@ -340,7 +339,7 @@ describe('bad input', () => {
           stream.write(bytes)
           stream.write(rubbish)
           stream.end()
-          // Some of these wait for more; the node must live through either.
+          // Some of these streams wait for more input. The node must survive in either case.
           const timer = setTimeout(() => stream.cancel(), 500)
           await ended
           clearTimeout(timer)

@@ -1,6 +1,6 @@
 /**
- * Ways in which a node must not start: each ends at once with its own exit code, and says why in a
- * line for each mistake.
+ * Conditions under which a node must not start. Each makes it exit immediately with a specific exit
+ * code and one line of explanation per problem.
  */
 import assert from 'node:assert/strict'
 import { mkdirSync, renameSync, writeFileSync } from 'node:fs'
@@ -12,10 +12,10 @@ import { useCluster } from './harness/cluster.ts'
 import { eventually } from './harness/eventually.ts'
 import { freePorts } from './harness/ports.ts'
 
-describe('bad starts', () => {
+describe('a node fails to start', () => {
   const cluster = useCluster()
 
-  /** That it ends for this reason, has a line for each, and that the cluster does not notice. */
+  /** Asserts the exit code and the message, and that the running cluster is unaffected. */
   async function refuses(child: Child, kind: FatalKind, reason: RegExp): Promise<void> {
     const { code } = await child.exit()
     assert.equal(code, FATAL_EXIT_CODES[kind], child.stderr)
@@ -62,7 +62,7 @@ describe('bad starts', () => {
     await refuses(child, 'address-in-use', /cannot serve HTTP/)
   })
 
-  it('on a data directory that cannot be one', async () => {
+  it('on a data directory path that is below a file', async () => {
     const file = join(cluster.current.directory, 'file')
     writeFileSync(file, 'not a directory')
     const child = cluster.current.node(1).spawn(['--data', join(file, 'data')])
@@ -83,13 +83,13 @@ describe('bad starts', () => {
 
   const wrongSettings: readonly (readonly [string, readonly string[], RegExp])[] = [
     ['a setting out of range', ['--replicas', '9'], /replicas/],
-    ['an address that is none', ['--listen', 'here'], /listen: expected HOST:PORT/],
-    ['a port beyond the last', ['--listen', '127.0.0.1:70000'], /listen/],
-    ['settings that do not fit together', ['--raft-election', '100ms'], /raft-election/],
-    ['a node id that is no member', ['--node-id', '77'], /77 is not among/],
-    ['plaintext for strangers', ['--listen', '0.0.0.0:7000'], /loopback/],
-    ['a file that is not there', ['--config', '/nowhere/ringkv.yaml'], /cannot read/],
-    ['a flag that does not exist', ['--colour', 'red'], /--colour/],
+    ['a malformed address', ['--listen', 'here'], /listen: expected HOST:PORT/],
+    ['a port out of range', ['--listen', '127.0.0.1:70000'], /listen/],
+    ['inconsistent settings', ['--raft-election', '100ms'], /raft-election/],
+    ['a node id that is not in the member list', ['--node-id', '77'], /77 is not among/],
+    ['plaintext on a non-loopback address', ['--listen', '0.0.0.0:7000'], /loopback/],
+    ['a missing configuration file', ['--config', '/nowhere/ringkv.yaml'], /cannot read/],
+    ['an unknown flag', ['--colour', 'red'], /--colour/],
   ]
   for (const [what, flags, reason] of wrongSettings) {
     it(`with ${what}`, async () => {
@@ -98,7 +98,7 @@ describe('bad starts', () => {
     })
   }
 
-  it('with a file that is wrong, naming file and line', async () => {
+  it('with an invalid configuration file, and names the file and line', async () => {
     const directory = join(cluster.current.directory, 'config')
     mkdirSync(directory)
     const file = join(directory, 'ringkv.yaml')
@@ -110,7 +110,7 @@ describe('bad starts', () => {
     await refuses(unknown, 'bad-configuration', /raftTock/)
   })
 
-  it("keeps another cluster's node out, even at a member's address", async () => {
+  it("as a member when it belongs to another cluster, even at a member's address", async () => {
     const { current } = cluster
     const away = current.node(3)
     const kv = await current.connect()
@@ -123,9 +123,9 @@ describe('bad starts', () => {
     ])
     const admin = new AdminClient([away.listen], { timeoutMs: 2000 })
     try {
-      const status = await eventually('the stranger listens', () => admin.status())
+      const status = await eventually('the foreign node listens', () => admin.status())
       assert.equal(status.clusterId, 'another')
-      await eventually('the others take node 3 for dead', async () => {
+      await eventually('the other nodes consider node 3 down', async () => {
         const { nodesUp } = await current.node(1).admin.status()
         return nodesUp === 2
       })

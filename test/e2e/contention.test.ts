@@ -1,6 +1,5 @@
 /**
- * Transactions that all want the same few keys, on different shards, without any faults: every one
- * gets its turn.
+ * Transactions contend for the same few keys on different shards, without faults. None may starve.
  */
 import assert from 'node:assert/strict'
 import { useCluster } from './harness/cluster.ts'
@@ -14,7 +13,7 @@ const TRANSFERS = 400
 describe('contention', () => {
   const cluster = useCluster()
 
-  it('lets every transaction through in the end, and nothing else fails', async () => {
+  it('eventually commits every transaction, without any errors', async () => {
     const kv = await cluster.current.connect({ timeoutMs: 30_000 })
     const bank = await Bank.open(kv, 'contended:', 3, SEED, false)
     const counters = new Counters(kv, 'contended-counter:', 2, 4)

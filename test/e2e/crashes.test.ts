@@ -1,6 +1,6 @@
 /**
- * Everything dies at once, and logs come back damaged: what was acknowledged stays, and what is
- * damaged is not believed.
+ * Kills all nodes at once, and damages Raft logs. Acknowledged writes must survive, and corruption
+ * must be detected.
  */
 import assert from 'node:assert/strict'
 import { eventually } from './harness/eventually.ts'
@@ -13,19 +13,19 @@ import { UniquePuts } from './workloads/unique-puts.ts'
 const EXIT_LOG_CORRUPT = 68
 
 describe('crashes', () => {
-  // Small log files, so that there are several, and checkpoints while the test runs.
+  // Small log files and frequent checkpoints, so that the test covers rotation and truncation.
   const cluster = useCluster({
     flags: ['--log-file-size', '1MiB', '--checkpoint-bytes', '256KiB'],
   })
 
-  it('finds everything acknowledged after all nodes were killed at once', async () => {
+  it('keeps every acknowledged write when all nodes are killed at once', async () => {
     const kv = await cluster.current.connect({ timeoutMs: 30_000 })
     const puts = new UniquePuts(kv, 'crash:', 8)
     const counters = new Counters(kv, 'crash-counter:', 4, 2)
     const bank = await Bank.open(kv, 'crash-account:', 6, 7)
     for (let crash = 1; crash <= 3; crash++) {
       const before = puts.acknowledged
-      await eventually('writers write', () => puts.acknowledged >= before + 100)
+      await eventually('more writes are acknowledged', () => puts.acknowledged >= before + 100)
       await Promise.all(cluster.current.nodes.map((node) => node.kill()))
       for (const node of cluster.current.nodes) node.start()
       await cluster.current.whole()
@@ -40,7 +40,7 @@ describe('crashes', () => {
     const puts = new UniquePuts(kv, 'torn:', 4)
     for (const node of cluster.current.nodes) {
       const before = puts.acknowledged
-      await eventually('writers write', () => puts.acknowledged >= before + 50)
+      await eventually('more writes are acknowledged', () => puts.acknowledged >= before + 50)
       await node.kill()
       tearNextFrame(node.data)
       node.start()
@@ -50,7 +50,7 @@ describe('crashes', () => {
     await puts.check(kv)
   })
 
-  it('refuses a log that is damaged in the middle, and says where', async () => {
+  it('does not start on a log that is corrupt in the middle, and reports the offset', async () => {
     const kv = await cluster.current.connect()
     await kv.put('undamaged', 'yes')
     const node = cluster.current.node(2)

@@ -1,7 +1,6 @@
 /**
- * A caller with a deadline, and a leader that is alone: the answer is ours, with code, id and
- * advice, and there before gRPC's own "deadline exceeded". Every kind of call, straight over gRPC;
- * the two other nodes stand still.
+ * Calls a node whose two peers are paused, with every kind of call and directly over gRPC. The node
+ * must return its own error, with a code and an operation id, before gRPC's "deadline exceeded".
  */
 import assert from 'node:assert/strict'
 import { RingKvError, type ErrorCode } from '../../src/base/errors.ts'
@@ -10,12 +9,12 @@ import { useCluster } from './harness/cluster.ts'
 import { keysIn } from './harness/keys.ts'
 import { errorOf, RawClient, type RawSession } from './harness/raw-client.ts'
 
-/** Of every call here: the margin is then 250 ms, which a busy machine needs. */
+/** The deadline of every call. It gives a response margin of 250 ms, which a busy machine needs. */
 const TIMEOUT_MS = 5_000
 const UNREACHED: readonly ErrorCode[] = ['NO_QUORUM', 'DEADLINE']
 const MAYBE: readonly ErrorCode[] = ['OUTCOME_UNKNOWN', ...UNREACHED]
 
-describe('deadlines of calls at a node that is cut off from the others', () => {
+describe('call deadlines at a node that cannot reach its peers', () => {
   const cluster = useCluster()
   let client: RawClient
   let session: RawSession
@@ -25,7 +24,7 @@ describe('deadlines of calls at a node that is cut off from the others', () => {
   beforeEach(async () => {
     client = new RawClient(cluster.current.node(1).listen)
     session = client.session().hello()
-    // One key in each shard: transactions meet several, and some of them were led here.
+    // One key per shard, so that transactions span shards and this node leads some of them.
     const shards = await cluster.current.shardIds()
     const found = await Promise.all(
       shards.map((shard) => keysIn(cluster.current, shard, 'deadlines:', 1)),
@@ -46,11 +45,11 @@ describe('deadlines of calls at a node that is cut off from the others', () => {
       assert(error instanceof RingKvError, `no coded error: ${String(error)}`)
       return error
     }
-    throw new Error('it was answered without an error')
+    throw new Error('the call succeeded unexpectedly')
   }
 
   /**
-   * A read may be answered while the leader's lease lasts; if it is not, it is refused with a code.
+   * A read may succeed while the leader's lease lasts. Otherwise it must fail with an error code.
    */
   async function answerOrRefusal(call: Promise<unknown>): Promise<RingKvError | undefined> {
     const [outcome] = await Promise.allSettled([call])
@@ -83,7 +82,7 @@ describe('deadlines of calls at a node that is cut off from the others', () => {
     ]
   }
 
-  it('answers every unary call with a code, and an unknown outcome with its id', async () => {
+  it('rejects every unary call with a code, and reports an unknown outcome with its id', async () => {
     let unknown = 0
     const asked = keys.slice(0, 3).flatMap((key) =>
       calls(key).map(async ([name, method, request, expected]) => {
@@ -91,7 +90,7 @@ describe('deadlines of calls at a node that is cut off from the others', () => {
           client.call(method as typeof KV_SERVICE.Put, request, TIMEOUT_MS),
         )
         if (error === undefined && expected === UNREACHED) return
-        assert(error, `${name}: answered without an error`)
+        assert(error, `${name}: succeeded unexpectedly`)
         assert(expected.includes(error.code), `${name}: ${error.code} ${error.message}`)
         if (error.code !== 'OUTCOME_UNKNOWN') return
         unknown++
@@ -103,7 +102,7 @@ describe('deadlines of calls at a node that is cut off from the others', () => {
     assert(unknown > 0, 'no write had reached a log')
   })
 
-  it('names the id that the client gave, too, and answers a request to resolve it', async () => {
+  it('reports an id that the client chose, and responds to a request to resolve it', async () => {
     const id = {
       client: Buffer.alloc(16, 9),
       sequence: 77,
@@ -120,7 +119,7 @@ describe('deadlines of calls at a node that is cut off from the others', () => {
     assert.equal(code, 'OUTCOME_UNKNOWN')
   })
 
-  it('answers every put of a batch for itself, with its id', async () => {
+  it('reports a separate error for every put of a batch, with its id', async () => {
     const puts = keys.map((key) => ({ key, value: { int: 4n } }))
     const { results } = await client.call(KV_SERVICE.BatchPut, { puts }, TIMEOUT_MS)
     assert.equal(results.length, puts.length)
@@ -138,7 +137,7 @@ describe('deadlines of calls at a node that is cut off from the others', () => {
     assert(UNREACHED.includes(watch.code), watch.code)
   })
 
-  it('answers requests of a session before their time is up', async () => {
+  it('responds to session requests before their deadline', async () => {
     const timeoutMs = TIMEOUT_MS
     const header = () => ({
       id: { sequence: ++sequence, expiry: Date.now() * 1000 + 60_000_000 },
@@ -152,13 +151,14 @@ describe('deadlines of calls at a node that is cut off from the others', () => {
       session.ask({ timeoutMs, watch: { watch: 1 } }),
     ])
     assert(performance.now() - began < timeoutMs, 'too late')
-    // A watch begins whatever is down, and says which ranges have no answer yet.
+    // A watch may start while shards are unavailable, and reports the ranges that have not
+    // responded.
     for (const answer of answers) {
       if (!answer.watch && !answer.get) assert(MAYBE.includes(errorOf(answer)!), errorOf(answer))
     }
   })
 
-  it('answers admin calls that need placement, and says of changes that they may happen', async () => {
+  it('responds to admin calls that need the placement group, with a code for a pending change', async () => {
     const reads = await Promise.allSettled([
       client.call(ADMIN_SERVICE.Status, {}, TIMEOUT_MS),
       client.call(ADMIN_SERVICE.ListShards, {}, TIMEOUT_MS),
@@ -173,7 +173,7 @@ describe('deadlines of calls at a node that is cut off from the others', () => {
     assert(['OUTCOME_UNKNOWN', 'NO_QUORUM'].includes(code), code)
   })
 
-  it('stays sane with almost no time', async () => {
+  it('keeps serving after calls with very short deadlines', async () => {
     for (const timeoutMs of [1, 5, 25]) {
       const asked = keys.map((key) =>
         client.call(KV_SERVICE.Put, { key, value: { int: 6n } }, timeoutMs).catch(() => undefined),

@@ -1,4 +1,4 @@
-/** What becomes of a cluster of `kvctl dev` that is started twice, elsewhere, or left alone. */
+/** Tests a `kvctl dev` cluster that is started twice, moved to other ports, resized or orphaned. */
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -12,7 +12,7 @@ import { kvctlProgram, kvdProgram } from './harness/program.ts'
 
 const READY_TIMEOUT_MS = 60_000
 
-describe('a cluster of kvctl dev', () => {
+describe('a kvctl dev cluster', () => {
   let directory = ''
   let basePort = 0
   let dev: Child
@@ -63,29 +63,29 @@ describe('a cluster of kvctl dev', () => {
   const nodePids = (): number[] =>
     [...dev.stdout.matchAll(/^ {2}node \d .* pid (\d+)$/gm)].map((match) => Number(match[1]))
 
-  it('is not disturbed by a second start, whatever its ports', async () => {
+  it('is not disturbed by a second start on the same or other ports', async () => {
     const before = endpoints()
     const other = String(await freeBasePort())
-    await refused(/running already \(node 1 at .*, process \d+/, '--base-port', other)
-    await refused(/running already/, '--base-port', String(basePort))
+    await refused(/already running \(node 1 at .*, process \d+/, '--base-port', other)
+    await refused(/already running/, '--base-port', String(basePort))
     await refused(/has 3 nodes/, '--base-port', other, '--nodes', '2')
     assert.equal(endpoints(), before)
     assert.equal(await kvctl('get', 'greeting'), 'hello\n')
   })
 
-  it('leaves nothing behind where its ports are in use', async () => {
+  it('creates no files if its ports are unavailable', async () => {
     const data = join(directory, 'new', 'data')
     await refused(/the port is in use/, '--base-port', String(basePort), '--data', data)
-    await refused(/--base-port is at most/, '--base-port', '70000', '--data', data)
+    await refused(/--base-port must be at most/, '--base-port', '70000', '--data', data)
     assert.equal(existsSync(join(directory, 'new')), false)
   })
 
-  it('says which of its files is damaged', async () => {
+  it('names the file that is corrupt', async () => {
     const data = join(directory, 'damaged')
     mkdirSync(data)
     writeFileSync(join(data, 'founded.json'), '{"nodes":')
     const port = String(await freeBasePort())
-    await refused(/founded\.json is damaged/, '--data', data, '--base-port', port)
+    await refused(/founded\.json is corrupt/, '--data', data, '--base-port', port)
   })
 
   it('leaves no node behind when kvctl is killed before its nodes run', async () => {
@@ -102,15 +102,15 @@ describe('a cluster of kvctl dev', () => {
     assert.deepEqual(await exited, [0, null])
   })
 
-  it('ends when kvctl is killed, and starts again where its neighbours were', async () => {
+  it('exits when kvctl is killed, and restarts on shifted ports', async () => {
     const pids = nodePids()
     assert.equal(pids.length, 3)
     dev.signal('SIGKILL')
-    await eventually('its nodes end', () => !pids.some(isAlive))
+    await eventually('its nodes exit', () => !pids.some(isAlive))
     dev = await started(basePort + 1)
     assert.match(endpoints(), new RegExp(`^127.0.0.1:${basePort + 2},`))
     assert.equal(await kvctl('get', 'greeting'), 'hello\n')
-    assert.match(await kvctl('status'), /healthy/)
+    assert.match(await kvctl('status'), /\bhealthy\b/)
   })
 
   it('grows by a node that joins while it runs, and by --nodes at its next start', async () => {
@@ -128,7 +128,7 @@ describe('a cluster of kvctl dev', () => {
     assert.equal(await kvctl('get', 'greeting'), 'hello\n')
   })
 
-  it('ends with an error when all its nodes have died and nobody can start them again', async () => {
+  it('exits with an error when all nodes have died and standard input is closed', async () => {
     dev.endInput('')
     for (const pid of nodePids()) process.kill(pid, 'SIGKILL')
     assert.equal((await dev.exit()).code, 1)
@@ -136,7 +136,7 @@ describe('a cluster of kvctl dev', () => {
     dev = await started(basePort)
   })
 
-  it('goes on without a node that was removed, also at its next start', async () => {
+  it('continues without a removed node, also after a restart', async () => {
     await kvctl('node', 'remove', '4', '--wait')
     await dev.says('node 4 was removed')
     dev.signal('SIGINT')

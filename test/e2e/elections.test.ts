@@ -1,4 +1,6 @@
-/** What clients see while a shard has no leader: they wait, and are answered. */
+/**
+ * Tests what clients see while a shard has no leader: requests wait for the election, then succeed.
+ */
 import assert from 'node:assert/strict'
 import { KV_SERVICE } from '../../src/net/grpc/services.ts'
 import { useCluster } from './harness/cluster.ts'
@@ -12,7 +14,7 @@ describe('elections', () => {
   const cluster = useCluster()
 
   for (let round = 1; round <= 2; round++) {
-    it(`let requests to every surviving node wait and succeed (${round})`, async () => {
+    it(`delay requests to every surviving node, which then succeed (${round})`, async () => {
       const { current } = cluster
       const shard = (await current.shardIds())[round]!
       const keys = await keysIn(current, shard, `election-${round}:`, 2 * REQUESTS_EACH)
@@ -43,15 +45,16 @@ describe('elections', () => {
     })
   }
 
-  it('say so when no quorum is left, before the deadline, and lose nothing', async () => {
+  it('report a lost quorum before the deadline, and lose no data', async () => {
     const { current } = cluster
     const kv = await current.connect({ timeoutMs: 2000 })
     await kv.put('quorum', 'before')
     const [, second, third] = current.nodes
     await Promise.all([second!.kill(), third!.kill()])
     await assert.rejects(kv.put('quorum', 'perhaps'))
-    // Only now: until its lease ends a leader that is left alone may read.
-    await assert.rejects(kv.get('quorum'), /leader|answer/)
+    // Read only after the put has failed: an isolated leader may serve reads until its lease
+    // expires.
+    await assert.rejects(kv.get('quorum'), /leader|respon(d|se)/)
     second!.start()
     third!.start()
     await current.whole()

@@ -1,8 +1,8 @@
 /**
- * A node that leads stands still, or is cut off: no connection to it breaks. What it led is served
- * by others, through every other gateway, also one that has no replica of the shard. How long that
- * takes is measured by `npm run bench:failover`, and promised in simulated time
- * (test/cluster/failover.test.ts); here no request may wait for the old leader.
+ * Pauses or partitions a leader, so that no connection to it breaks. Other nodes must take over its
+ * shards, and every other gateway must find them, including one without a replica of the shard.
+ * This test only checks that no request waits for the old leader; `npm run bench:failover` measures
+ * the delay, and test/cluster/failover.test.ts bounds it in simulated time.
  */
 import assert from 'node:assert/strict'
 import { useCluster } from './harness/cluster.ts'
@@ -11,7 +11,7 @@ import { namespacesAllowed } from './harness/namespaces.ts'
 import { GatewayPuts } from './harness/probes.ts'
 import type { ClusterNode } from './harness/real-cluster.ts'
 
-/** Far below what it takes until a connection without an answer is given up. */
+/** The request timeout, far below the time after which an unresponsive connection is closed. */
 const PATIENCE_MS = 5_000
 const ASK_EVERY_MS = 100
 const WATCHED_MS = 3_000
@@ -22,17 +22,17 @@ describe('a failover', () => {
   const stopped = (node: ClusterNode): void => node.pause()
   const isolated = (node: ClusterNode): void => node.isolate()
   for (const [what, happens] of [
-    ['stands still', stopped],
-    ['is cut off', isolated],
+    ['is paused', stopped],
+    ['is partitioned', isolated],
   ] as const) {
     if (happens === isolated && !NETWORKS) {
-      it.skip('where a leader is cut off: needs root and network namespaces')
+      it.skip('when a leader is partitioned: needs root and network namespaces')
       continue
     }
-    describe(`where a leader of five nodes ${what}`, () => {
+    describe(`when a leader among five nodes ${what}`, () => {
       const cluster = useCluster({ nodes: 5, namespaces: NETWORKS })
 
-      it('keeps no request of another gateway waiting for it', async () => {
+      it('leaves no request at another gateway waiting for the old leader', async () => {
         const { nodes } = cluster.current
         const keys: string[] = []
         for (const shard of await cluster.current.shardIds()) {

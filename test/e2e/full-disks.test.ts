@@ -1,6 +1,6 @@
 /**
- * Nodes on small file systems of their own that are filled up by somebody else. Needs root, for
- * mounting; skipped otherwise.
+ * Runs each node on its own small file system, which another program fills. Mounting needs root;
+ * the tests are skipped otherwise.
  */
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
@@ -21,8 +21,8 @@ describe('nodes whose disks are nearly full', function () {
 
   before(async function () {
     if (process.getuid?.() !== 0) this.skip()
-    // With its first write RocksDB takes as much of the disk as a write buffer has. That may be
-    // during `fill`, and must fit into what is left.
+    // On its first write, RocksDB preallocates the size of a write buffer. That may happen during
+    // `fill`, so it must fit into the remaining space.
     cluster = await Cluster.start({ flags: ['--disk-reserve', '64MiB', '--write-buffer', '4MiB'] })
     for (const node of current().nodes) {
       await node.stop()
@@ -57,15 +57,15 @@ describe('nodes whose disks are nearly full', function () {
     writeFileSync(join(path, 'filler'), Buffer.alloc(bavail * bsize - RESERVE * 0.8))
   }
 
-  it('hand over what they lead, and status names them', async () => {
+  it('transfer their leaderships, and are named by status', async () => {
     fill(1)
     const kv = await current().connect()
     for (let number = 0; number < 50; number++) await kv.put(`key-${number}`, 'v')
-    await eventually('node 1 leads nothing', async () => {
+    await eventually('node 1 leads no shard', async () => {
       const nodes = await current().node(2).admin.listNodes()
       return nodes.find(({ id }) => id === 1)!.leaders === 0
     })
-    await eventually('status says so', async () => {
+    await eventually('status reports the full disk', async () => {
       const { exit, stdout } = await current().kvctl(['status'])
       return exit.code === EXIT_UNWELL && /the disk of node 1 is nearly full/.test(stdout)
     })
@@ -75,12 +75,12 @@ describe('nodes whose disks are nearly full', function () {
     assert.equal((causes[0] as { kind: string }).kind, 'disk-full')
   })
 
-  it('refuse at once when all are, take reads and deletes, and go on when there is room', async () => {
+  it('reject writes promptly if all are full, serve reads and deletes, and recover with free space', async () => {
     const kv = await current().connect()
     fill(2)
     fill(3)
-    // Until the nodes have looked at their disks they take some.
-    await eventually('writes are refused', () =>
+    // The nodes accept writes until their next disk check.
+    await eventually('writes are rejected', () =>
       kv.put('early', 'w').then(
         () => false,
         (error: unknown) => error instanceof RingKvError && error.code === 'DISK_FULL',
@@ -92,20 +92,20 @@ describe('nodes whose disks are nearly full', function () {
         kv.put(`key-${number}`, 'w'),
         (error: unknown) => error instanceof RingKvError && error.code === 'DISK_FULL',
       )
-      assert(performance.now() - since < PROMPTLY_MS, 'it took its time')
+      assert(performance.now() - since < PROMPTLY_MS, 'the rejection was slow')
     }
     assert.equal((await kv.get('key-1'))?.value, 'v')
     await kv.delete('key-1')
     for (const node of current().nodes) rmSync(join(node.data, 'filler'))
-    await eventually('writes are taken again', () =>
+    await eventually('writes are accepted again', () =>
       kv.put('key-1', 'w').then(
         () => true,
         () => false,
       ),
     )
-    await eventually('status says that all is well', async () => {
+    await eventually('status reports a healthy cluster', async () => {
       const { exit, stdout } = await current().kvctl(['status'])
-      return exit.code === 0 && /healthy/.test(stdout)
+      return exit.code === 0 && /\bhealthy\b/.test(stdout)
     })
   })
 })

@@ -1,4 +1,4 @@
-/** What gRPC libraries of other languages send, over plain HTTP/2. */
+/** Sends what the gRPC libraries of other languages send, over plain HTTP/2. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { connect } from 'node:http2'
@@ -26,7 +26,7 @@ describe('conventions of other gRPC libraries', () => {
     })
   }
 
-  it('takes the bearer scheme in any letter case', () => {
+  it('accepts the bearer scheme in any letter case', () => {
     for (const scheme of ['Bearer', 'bearer', 'BEARER']) {
       const metadata = new Metadata()
       metadata.set('authorization', `${scheme} ToKen`)

@@ -1,4 +1,4 @@
-/** New machines join by a token that is good once, and stolen certificates are worth nothing. */
+/** Tests joining with a single-use token, and the revocation of certificates. */
 import assert from 'node:assert/strict'
 import { copyFileSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
@@ -10,7 +10,7 @@ import { freePorts } from './harness/ports.ts'
 import { kvctlProgram, kvdProgram } from './harness/program.ts'
 import { Cluster } from './harness/real-cluster.ts'
 
-describe('a machine that is invited', () => {
+describe('an invited node', () => {
   const room = new CertificateRoom()
   const children: Child[] = []
   let cluster: Cluster
@@ -35,7 +35,7 @@ describe('a machine that is invited', () => {
     room.remove()
   })
 
-  /** Passwords are asked for. */
+  /** Runs kvctl with a password on standard input, for the commands that prompt for one. */
   async function kvctl(...args: string[]): Promise<string> {
     const { ca, certificate, key } = room.files('client-admin')
     const child = new Child(kvctlProgram(), args, {
@@ -60,13 +60,16 @@ describe('a machine that is invited', () => {
   async function answers(address: string): Promise<number> {
     const admin = new AdminClient([address], { timeoutMs: 2_000, tls: room.files('client-admin') })
     try {
-      return await eventually(`a node at ${address}`, async () => (await admin.status()).nodeId)
+      return await eventually(
+        `a node responds at ${address}`,
+        async () => (await admin.status()).nodeId,
+      )
     } finally {
       admin.close()
     }
   }
 
-  it('joins with its token alone, and comes back without it', async () => {
+  it('joins with only its token, and restarts without it', async () => {
     const invited = JSON.parse(await kvctl('node', 'invite', '127.0.0.1', '-o', 'json')) as {
       readonly token: string
       readonly join: readonly string[]
@@ -83,20 +86,20 @@ describe('a machine that is invited', () => {
     assert.equal(await answers(listen), 4)
   })
 
-  it('is refused with a token that was used, is misspelt, or is for another host', async () => {
+  it('is rejected if its token is already used, mistyped, or for another host', async () => {
     const refused = async (shown: string, address = other): Promise<string> => {
       const child = kvd(address, 'refused', '--join', cluster.endpoints[0]!, '--join-token', shown)
       assert.equal((await child.exit()).code, 64, child.stderr)
       return child.stderr
     }
     assert.match(await refused(token), /has been used by another data directory/)
-    assert.match(await refused(`${token.slice(0, -1)}!`), /typing mistake/)
+    assert.match(await refused(`${token.slice(0, -1)}!`), /join token is mistyped/)
     const elsewhere = (await kvctl('node', 'invite', 'db9.example', '-o', 'name')).trim()
     assert.match(await refused(elsewhere), /is for db9\.example, and others reach this node at 127/)
     assert.match(await kvctl('node', 'invite', '--list'), /127\.0\.0\.1 .* used[^]*db9\.example/)
   })
 
-  it('is shut out when its certificate is revoked, until it has a new one', async () => {
+  it('is locked out when its certificate is revoked, until it has a new one', async () => {
     const own = join(cluster.directory, 'invited/tls/node.crt')
     const password = 'correct horse battery'
     const added = await kvctl('user', 'add', 'ada', '--role', 'root', '--password')
@@ -109,27 +112,30 @@ describe('a machine that is invited', () => {
     assert.match(await kvctl('cert', 'revoke', own), /^OK revoked node 127\.0\.0\.1 [0-9A-F]+\n$/)
     assert.match(await kvctl('cert', 'revoked'), /node 127\.0\.0\.1/)
     await invited.says('peer-disconnected')
-    await invited.says('the cluster does not take this node: this certificate has been revoked')
+    await invited.says('the cluster rejects this node: this certificate has been revoked')
     const silent = async () => {
       const nodes = await cluster.node(1).admin.listNodes()
       return nodes.find(({ id }) => id === 4)!.liveness !== 'up'
     }
-    await eventually('the others miss it', silent, 15_000)
+    await eventually('the other nodes no longer consider it up', silent, 15_000)
     const kv = await cluster.connect()
     await kv.put('still', 'served')
-    // All tokens are void now. The library logs in again.
+    // The revocation invalidates all access tokens, so the SDK has to log in again.
     await eventually('ada is served', () => ada.put('by', 'the next token').catch(() => undefined))
     await kvctl('cert', 'renew', 'node-127.0.0.1-2.crt')
     const { certificate, key } = room.files('node-127.0.0.1-2')
     copyFileSync(key, own.replace('.crt', '.key'))
     copyFileSync(certificate, own)
-    await invited.says('the cluster takes this node now')
+    await invited.says('the cluster now accepts this node')
   })
 
-  it('keeps people from revoking what they show themselves', async () => {
-    const refused = /^4: .*you show this certificate yourself/
+  it("rejects revoking the caller's or the serving node's own certificate", async () => {
+    const refused = /^4: .*you are using this certificate/
     assert.match(await kvctl('cert', 'revoke', 'client-admin.crt'), refused)
-    assert.match(await kvctl('cert', 'revoke', 'node-127.0.0.1.crt'), /^4: .*give them new ones/)
+    assert.match(
+      await kvctl('cert', 'revoke', 'node-127.0.0.1.crt'),
+      /^4: .*renew their certificates first/,
+    )
     assert.equal(readFileSync(room.files('node-127.0.0.1').key, 'utf8').includes('PRIVATE'), true)
   })
 })

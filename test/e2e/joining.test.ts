@@ -1,4 +1,4 @@
-/** Real processes that join a cluster, restart without flags, and are refused. */
+/** Tests real processes that join a cluster, restart without flags, or are rejected. */
 import assert from 'node:assert/strict'
 import { cpSync } from 'node:fs'
 import { join } from 'node:path'
@@ -11,7 +11,7 @@ import { eventually } from './harness/eventually.ts'
 import { freePorts } from './harness/ports.ts'
 import { kvdProgram } from './harness/program.ts'
 
-describe('a process that joins', () => {
+describe('a joining node', () => {
   let cluster: Cluster
   let listen: string
   let other: string
@@ -38,7 +38,11 @@ describe('a process that joins', () => {
 
   async function serves(address: string): Promise<number> {
     const admin = new AdminClient([address], { timeoutMs: 2_000 })
-    const kv = await eventually(`a node at ${address}`, () => RingKv.connect([address]), 30_000)
+    const kv = await eventually(
+      `a node responds at ${address}`,
+      () => RingKv.connect([address]),
+      30_000,
+    )
     try {
       await kv.put('who', address)
       assert.equal((await kv.get('who'))?.value, address)
@@ -56,7 +60,7 @@ describe('a process that joins', () => {
     assert.equal(lines.length, 1, child.stderr)
   }
 
-  it('serves, and comes back by its directory alone, elsewhere too', async () => {
+  it('serves, and restarts from its data directory alone at another address', async () => {
     const child = kvd(listen, 'joined', '--join', cluster.endpoints.join(','))
     assert.equal(await serves(listen), 4)
     child.signal('SIGTERM')
@@ -67,7 +71,7 @@ describe('a process that joins', () => {
     await again.exited
   })
 
-  it('is refused, and not registered, if it cannot be reached at its advertised address', async () => {
+  it('is rejected and not registered if it is unreachable at its advertised address', async () => {
     const [own, unused] = await freePorts(2)
     const flags = ['--join', cluster.endpoints[0]!, '--advertise', `127.0.0.1:${unused}`]
     const child = kvd(`127.0.0.1:${own}`, 'unreachable', ...flags)
@@ -76,7 +80,7 @@ describe('a process that joins', () => {
       await child.says(`cannot reach it at its advertised address 127.0.0.1:${unused}`)
       const addresses = (await admin.listNodes()).map(({ address }) => address)
       assert(!addresses.includes(`127.0.0.1:${unused}`))
-      // A client that comes too early is told to try again.
+      // A client that connects before the node has joined gets a retryable error.
       await assert.rejects(RingKv.connect([`127.0.0.1:${own}`], { timeoutMs: 500 }), {
         code: 'NO_QUORUM',
       })
@@ -87,7 +91,7 @@ describe('a process that joins', () => {
     }
   })
 
-  it('ends when a copy of its directory is started', async () => {
+  it('exits if it runs on a copy of the data directory of a running node', async () => {
     cpSync(join(cluster.directory, 'joined'), join(cluster.directory, 'copy'), { recursive: true })
     const original = kvd(listen, 'joined')
     assert.equal(await serves(listen), 4)
@@ -97,15 +101,15 @@ describe('a process that joins', () => {
     await original.exited
   })
 
-  it('is refused where it wants another cluster, or says nothing of any', async () => {
+  it('does not start if it expects another cluster, or is given none', async () => {
     const flags = ['--join', cluster.endpoints[0]!, '--cluster-id', 'another']
     await refused(kvd(other, 'foreign', ...flags), 'cluster-foreign')
     await refused(kvd(other, 'nothing'), 'bad-configuration')
   })
 
-  it('stops at once while it waits for a cluster', async () => {
+  it('stops immediately on SIGTERM while it waits for a cluster', async () => {
     const child = kvd(other, 'waiting', '--join', listen)
-    await child.says('no member takes this node yet')
+    await child.says('waiting to join the cluster')
     child.signal('SIGTERM')
     assert.deepEqual(await child.exited, { code: 0, signal: null })
   })

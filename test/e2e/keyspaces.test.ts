@@ -1,7 +1,4 @@
-/**
- * Keyspaces from the command line, as operators and their scripts use them
- * (docs/design/06-placement.md, docs/design/07-interfaces.md).
- */
+/** Tests the keyspace commands of kvctl, as administrators and their scripts use them. */
 import assert from 'node:assert/strict'
 import { EXIT_CONFLICT, EXIT_NOT_FOUND, EXIT_OK, EXIT_USAGE } from '../../src/cli/kvctl/exit.ts'
 import { useCluster } from './harness/cluster.ts'
@@ -21,8 +18,8 @@ describe('kvctl keyspace', () => {
     return stdout.trimEnd().split('\n')
   }
 
-  it('makes one that can be used at once, shows it, changes it, and drops it', async () => {
-    // The cluster is that of all tests: others may have left a keyspace.
+  it('creates a keyspace that is usable immediately, then shows, alters and drops it', async () => {
+    // The cluster is shared, so other tests may have left keyspaces.
     const before = await names()
     const made = await kvctl(
       'keyspace',
@@ -50,27 +47,27 @@ describe('kvctl keyspace', () => {
     assert.match(gone.stderr, /"users" was dropped/)
   })
 
-  it('can be repeated by scripts, and says what is in the way', async () => {
+  it('creates idempotently, and reports how an existing keyspace differs', async () => {
     assert.equal((await kvctl('keyspace', 'create', 'again', '--policy', 'text')).code, EXIT_OK)
     const again = await kvctl('keyspace', 'create', 'again', '--policy', 'text')
     assert.equal(again.code, EXIT_OK)
-    assert.match(again.stdout, /existed already/)
+    assert.match(again.stdout, /already exists with these rules/)
     const other = await kvctl('keyspace', 'create', 'again')
     assert.equal(other.code, EXIT_CONFLICT)
     assert.match(other.stderr, /policy is "text", not "auto"/)
   })
 
-  it('refuses what cannot be, with an exit code that says why', async () => {
+  it('rejects invalid commands with a specific exit code', async () => {
     const cases: [string[], number, RegExp][] = [
       [['show', 'nobody'], EXIT_NOT_FOUND, /no keyspace "nobody"/],
       [['alter', 'nobody', '--quota', '1'], EXIT_NOT_FOUND, /no keyspace "nobody"/],
       [['drop', 'nobody', '--yes'], EXIT_NOT_FOUND, /no keyspace "nobody"/],
       [['drop', 'default', '--yes'], EXIT_USAGE, /cannot be dropped/],
       [['drop', 'default'], EXIT_USAGE, /--yes/],
-      [['alter', 'default', '--partition', 'all'], EXIT_USAGE, /fixed for ever/],
+      [['alter', 'default', '--partition', 'all'], EXIT_USAGE, /partition rule cannot be changed/],
       [['alter', 'default'], EXIT_USAGE, /--policy, --retention or --quota/],
       [['alter', 'default', '--retention', '1s'], EXIT_USAGE, /transaction lifetime/],
-      [['create', '7up'], EXIT_USAGE, /a keyspace name is a letter/],
+      [['create', '7up'], EXIT_USAGE, /a keyspace name must be a letter/],
       [['create', 'big', '--quota', 'lots'], EXIT_USAGE, /is not a size/],
     ]
     for (const [args, code, message] of cases) {

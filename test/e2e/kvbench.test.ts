@@ -13,7 +13,7 @@ describe('kvbench against a cluster', () => {
 
   after(() => cluster.destroy())
 
-  /** The run is so short that its operations outlast it. They count all the same. */
+  /** The run is so short that its operations finish after it. They must still be counted. */
   async function kvbench(line: string): Promise<Summary & { readonly stderr: string }> {
     const load = line.includes('--rate') ? line : `--in-flight 2 ${line}`
     const words = `--duration 1ms --warm-up 0s -o json ${load}`.split(' ')
@@ -29,7 +29,7 @@ describe('kvbench against a cluster', () => {
     ['scan --keys 3 --workers 2', '{bench:0}:2'],
     ['txn --keys 500', 'bench:{t499}:b'],
   ] as const) {
-    it(`puts what it reads: ${line}`, async () => {
+    it(`preloads the keys that it reads: ${line}`, async () => {
       const { errors, misses, latencyMs } = await kvbench(line)
       assert.deepEqual([errors, misses], [{}, 0])
       assert.ok(latencyMs['max']! > 0)
@@ -38,7 +38,7 @@ describe('kvbench against a cluster', () => {
   }
 
   for (const workload of ['ycsb-d', 'ycsb-e', 'ycsb-f']) {
-    it(`finds all that ${workload} reads`, async () => {
+    it(`finds every key that ${workload} reads`, async () => {
       const { errors, misses } = await kvbench(`${workload} --keys 200 --in-flight 200`)
       assert.deepEqual([errors, misses], [{}, 0])
     })
@@ -51,15 +51,15 @@ describe('kvbench against a cluster', () => {
     })
   }
 
-  it('begins all that was due, though that takes it many turns', async () => {
+  it('starts every scheduled operation, even if that takes many event loop turns', async () => {
     const flags = '--keys 1000000000 --no-fill --connections 3 --timeout 50s'
     const { misses, errors } = await kvbench(`get --rate 4000000 ${flags}`)
     assert.deepEqual(errors, {})
-    // The last one is due at the very end.
-    assert.ok(misses === 3999 || misses === 4000, `${misses} were answered`)
+    // The last operation is scheduled exactly at the end of the run.
+    assert.ok(misses === 3999 || misses === 4000, `${misses} operations completed`)
   })
 
-  it('says why operations fail', async () => {
+  it('reports why operations fail', async () => {
     const { errors, stderr } = await kvbench('put --value-bytes 1025KiB')
     assert.deepEqual(Object.keys(errors), ['VALUE_TOO_LARGE'])
     assert.match(stderr, /more than the limit of 1048576/)

@@ -7,7 +7,7 @@ import { VERSION } from '../../src/base/version.ts'
 import { TemporaryDirectory } from '../storage/temporary-directory.ts'
 import { kvctlProgram } from './harness/program.ts'
 
-describe('the compiled code that the build keeps for kvctl', () => {
+describe("kvctl's V8 code cache", () => {
   const directories = new TemporaryDirectory()
   let copy: string
   let bundle: string
@@ -20,7 +20,7 @@ describe('the compiled code that the build keeps for kvctl', () => {
     cpSync(built, copy, { recursive: true, filter: (path) => !path.endsWith('.map') })
     symlinkSync(join(built, '..', '..', 'node_modules'), join(copy, 'node_modules'))
     writeFileSync(join(copy, 'package.json'), '{"type": "module"}')
-    assert(existsSync(`${bundle}.v8`), 'the build has kept no code')
+    assert(existsSync(`${bundle}.v8`), 'the build wrote no code cache')
   })
   after(() => directories.removeAll())
 
@@ -29,15 +29,15 @@ describe('the compiled code that the build keeps for kvctl', () => {
       encoding: 'utf8',
     }).trim()
 
-  it('may be damaged, or missing', () => {
+  it('is ignored if it is corrupt or missing', () => {
     writeFileSync(`${bundle}.v8`, readFileSync(`${bundle}.v8`).fill(0, 4096, 8192))
     assert.equal(version(), VERSION)
     rmSync(`${bundle}.v8`)
     assert.equal(version(), VERSION)
   })
 
-  it('is not taken for a bundle that has changed', () => {
-    // It keeps its length, which is all that V8 looks at.
+  it('is not used for a bundle that has changed', () => {
+    // Keep the length, which is all that V8 checks.
     const changed = 'console.log("changed");process.exit();//'
     const text = readFileSync(bundle, 'utf8')
     writeFileSync(bundle, changed.padEnd(text.length))

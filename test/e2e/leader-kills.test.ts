@@ -1,6 +1,6 @@
 /**
- * Writers of every kind while leaders are killed with SIGKILL, again and again: nothing
- * acknowledged is lost, nothing happens twice, no transaction is seen in part.
+ * Repeatedly kills leaders with SIGKILL under mixed write load. No acknowledged write may be lost
+ * or applied twice, and no transaction may be partially visible.
  */
 import type { RingKvClient } from '../../src/client/index.ts'
 import { eventually } from './harness/eventually.ts'
@@ -10,7 +10,7 @@ import { Bank } from './workloads/bank.ts'
 import { Counters } from './workloads/counters.ts'
 import { UniquePuts } from './workloads/unique-puts.ts'
 
-/** `npm run bench:failover` kills more often, the simulator thousands of times. */
+/** `npm run bench:failover` kills more leaders, and the simulator kills thousands. */
 const KILLS = 8
 const SEED = 20_260_131
 
@@ -18,7 +18,7 @@ describe('killing leaders', function () {
   this.timeout(240_000)
   const cluster = useCluster()
 
-  it('loses no acknowledged write, repeats none, and tears no transaction', async () => {
+  it('loses no acknowledged write, duplicates none, and keeps transactions atomic', async () => {
     const kv = await cluster.current.connect({ timeoutMs: 20_000 })
     const puts = new UniquePuts(kv, 'put:', 4)
     const counters = new Counters(kv, 'counter:', 4, 2)
@@ -49,9 +49,7 @@ describe('killing leaders', function () {
   })
 })
 
-/**
- * Kills the shard's leader, measures until the shard takes a write again, and brings the node back.
- */
+/** Kills the shard's leader, measures the time until a write succeeds, and restarts the node. */
 async function killLeader(
   cluster: Cluster,
   kv: RingKvClient,
@@ -61,7 +59,7 @@ async function killLeader(
   const leader = await cluster.leaderOf(shard)
   const killedAt = performance.now()
   await leader.kill()
-  await eventually('the shard takes a write again', async () => {
+  await eventually('the shard accepts a write again', async () => {
     await kv.put(probe!, 'probe')
     return true
   })

@@ -1,10 +1,10 @@
-/** Real data by `kvctl load`, each node killed in turn, and every row read back as it went in. */
+/** Loads real data with `kvctl load`, kills each node in turn, and reads every row back. */
 import assert from 'node:assert/strict'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { useCluster } from './harness/cluster.ts'
 
-/** Text that systems have, the larger the better. */
+/** Large text files that most systems have. */
 const SOURCES = ['/usr/share/dict/words', '/etc/services', '/etc/mime.types', '/etc/protocols']
 const ROWS_MAX = 20_000
 
@@ -30,7 +30,7 @@ describe('loading real data', () => {
     assert.deepEqual(await scanned(), rows, 'at the end')
   })
 
-  it('goes on loading while a node dies', async () => {
+  it('continues loading when a node is killed', async () => {
     const { current } = cluster
     const rows = realRows()
     const lines = [...rows].map(([key, value]) => rowOf(`again:${key}`, value)).join('')
@@ -69,7 +69,7 @@ describe('loading real data', () => {
     assert.match((await current.kvctl(load)).stderr, /stored through line 1;/)
     const { exit, stdout, stderr } = await current.kvctl(load)
     assert.match(stdout, /loaded 1 rows/)
-    assert.match(stderr, /an earlier run of this load reported as wrong/)
+    assert.match(stderr, /an earlier run of this load reported as invalid/)
     assert.equal(exit.code, 1)
   })
 
@@ -78,15 +78,18 @@ describe('loading real data', () => {
     assert.equal(exit.code, 0, stderr)
     const lines = stdout.trimEnd().split('\n')
     const found = lines.map((line) => JSON.parse(line) as { key: string; value: unknown })
-    assert.equal(new Set(found.map(({ key }) => key)).size, found.length, 'a row came twice')
+    assert.equal(
+      new Set(found.map(({ key }) => key)).size,
+      found.length,
+      'a row was returned twice',
+    )
     const byKey = found.map(({ key, value }): [string, unknown] => [key, value])
     return new Map(byKey.toSorted(([left], [right]) => (left < right ? -1 : 1)))
   }
 })
 
 /**
- * Lines of this system's files under keys of their own, in order of key. Never empty: this file is
- * there.
+ * One row per line of the source files, sorted by key. Includes this file, so it is never empty.
  */
 function realRows(): Map<string, unknown> {
   const files = [...SOURCES.filter((path) => existsSync(path)), import.meta.filename]
@@ -94,7 +97,7 @@ function realRows(): Map<string, unknown> {
   for (const path of files) {
     for (const [index, line] of readFileSync(path, 'utf8').split('\n').entries()) {
       const number = String(index).padStart(6, '0')
-      // Every kind of value that a line of JSON can hold.
+      // Cover the value types of JSON input: string, list and integer.
       const value = index % 3 === 0 ? line : index % 3 === 1 ? [line, index] : index
       if (rows.length < ROWS_MAX) rows.push([`line:${path}:${number}`, value])
     }

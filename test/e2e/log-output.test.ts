@@ -32,7 +32,7 @@ describe('the log of a node', () => {
     await node.destroy()
   })
 
-  /** A FIFO that has a reader, and no room for a single byte. */
+  /** Creates a FIFO that has a reader but is completely full. */
   function fullPipe(name: string): number {
     execFileSync('mkfifo', [node.path(name)])
     const pipe = openSync(node.path(name), constants.O_RDWR | constants.O_NONBLOCK)
@@ -50,7 +50,7 @@ describe('the log of a node', () => {
     )
   }
 
-  it('does not block the node or its stop when stderr and the audit file are full pipes', async () => {
+  it('does not block the node or its shutdown when stderr and the audit file are full pipes', async () => {
     const pipe = fullPipe('stderr')
     fullPipe('audit')
     const child = node.start('exec 2>stderr', ['--audit-file', 'audit'])
@@ -60,7 +60,7 @@ describe('the log of a node', () => {
 
     let text = ''
     const buffer = Buffer.alloc(1 << 16)
-    await eventually('the lines that waited arrive', () => {
+    await eventually('the buffered lines arrive', () => {
       text += buffer.toString('utf8', 0, readSync(pipe, buffer))
       return text.includes('"msg":"node started"')
     })
@@ -71,7 +71,7 @@ describe('the log of a node', () => {
     assert.equal((await child.exit()).code, 0)
   })
 
-  it('drops lines when the reader of stderr has gone, and keeps the exit codes', async () => {
+  it('drops lines when the reader of stderr has exited, and preserves the exit codes', async () => {
     // The shell opens the FIFO for reading only until its stderr is open for writing.
     const closedPipe = 'test -p stderr || mkfifo stderr; exec 3<>stderr 2>stderr 3<&-'
     node.start(closedPipe)

@@ -1,4 +1,4 @@
-/** Replicas of real processes change their nodes, by kvctl, while a client writes. */
+/** Moves replicas between real processes with kvctl, and checks that the data is preserved. */
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { FATAL_EXIT_CODES } from '../../src/base/errors.ts'
@@ -8,7 +8,7 @@ import { eventually } from './harness/eventually.ts'
 import { freePorts } from './harness/ports.ts'
 import { kvctlProgram, kvdProgram } from './harness/program.ts'
 
-describe('shards that move to a node that joined', function () {
+describe('shards that move to a newly joined node', function () {
   this.timeout(240_000)
   let cluster: Cluster
   let newcomer: Child
@@ -45,7 +45,7 @@ describe('shards that move to a node that joined', function () {
     return replicas.map(({ node }) => node).sort()
   }
 
-  it('keep all data, and leave when the node is removed, which ends it', async () => {
+  it('keep all data, and move back when the node is removed, after which it exits', async () => {
     const kv = await cluster.connect({ timeoutMs: 20_000 })
     for (let i = 0; i < 50; i++) await kv.put(`before-${i}`, i)
     const [shard = 0] = await cluster.shardIds()
@@ -54,18 +54,21 @@ describe('shards that move to a node that joined', function () {
     const planned = (await json(...move, '--plan')) as { task?: number; moves: unknown[] }
     assert.deepEqual([planned.task, planned.moves.length], [undefined, 1])
 
-    // While the node sleeps nothing can be copied: the person has time to leave.
+    // The copy cannot finish while the node is paused, which leaves time to interrupt the wait.
     newcomer.signal('SIGSTOP')
     const { task } = (await json(...move)) as { task: number }
     const args = ['task', 'wait', `${task}`, '--endpoints', cluster.endpoints.join(',')]
     const waiting = new Child(kvctlProgram(), args)
-    await eventually('it waits', async () => {
+    await eventually('the task is waiting', async () => {
       const shown = (await json('task', 'show', `${task}`)) as { waiting: unknown[] }
       return shown.waiting.length > 0
     })
     waiting.signal('SIGINT')
     assert.equal((await waiting.exit()).code, 130)
-    assert.match(waiting.stderr, new RegExp(`task ${task} goes on; "kvctl ${args.join(' ')}"`))
+    assert.match(
+      waiting.stderr,
+      new RegExp(`task ${task} is still running; to wait for it, run "kvctl ${args.join(' ')}"`),
+    )
     newcomer.signal('SIGCONT')
 
     await json('task', 'wait', `${task}`)
@@ -82,7 +85,7 @@ describe('shards that move to a node that joined', function () {
     assert.equal((await newcomer.exit()).code, FATAL_EXIT_CODES['node-removed'])
     assert.deepEqual(await holders(shard), [1, 2, 3])
     const gone = (await json('node', 'remove', '4')) as { nothing: string }
-    assert.equal(gone.nothing, 'node 4 has been removed already')
+    assert.equal(gone.nothing, 'node 4 has already been removed')
     for (let i = 0; i < 50; i++) assert.equal((await kv.get(`before-${i}`))?.value, BigInt(i))
     await kv.close()
   })

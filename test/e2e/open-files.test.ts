@@ -40,7 +40,7 @@ describe('a node with a low limit on open files', () => {
   const get = (client: RawClient) =>
     client.call(KV_SERVICE.Get, { key: Buffer.from('k') }, TIMEOUT_MS)
 
-  /** Enough for the Raft log to need new files. */
+  /** Writes enough data for the Raft log to need new files. */
   async function write(client: RawClient): Promise<void> {
     const put = { key: Buffer.from('big'), value: { bytes: Buffer.alloc(100_000) } }
     for (let count = 0; count < 10; count++) await client.call(KV_SERVICE.Put, put, TIMEOUT_MS)
@@ -73,7 +73,7 @@ describe('a node with a low limit on open files', () => {
     assert(rejection instanceof RingKvError, rejection as Error)
     assert.equal(rejection.code, 'OVERLOADED')
 
-    // Connections that never say anything, on both ports.
+    // Open idle connections on both ports.
     let closed = 0
     for (const port of [Number(node.address.split(':')[1]), node.httpPort]) {
       for (let count = 0; count < LIMIT; count++) {
@@ -100,7 +100,7 @@ describe('a node with a low limit on open files', () => {
     await eventually('a new client takes the free slot', () => get(newClient()))
   })
 
-  it('does not start below the minimum, and says so', async () => {
+  it('does not start below the minimum limit, and reports it', async () => {
     const starved = node.start(`ulimit -n ${LIMIT - 1}`)
     assert.equal((await starved.exit()).code, 64)
     assert.match(starved.stderr, /^kvd: the limit on open files is 191/)

@@ -1,6 +1,6 @@
 /**
- * A leader that stands still (a long garbage collection, a stopped virtual machine) and then goes
- * on as if nothing had happened: it must not answer from what it knew before.
+ * Pauses a leader, as a long garbage collection or a suspended virtual machine would. When it
+ * resumes, it must not serve stale reads.
  */
 import assert from 'node:assert/strict'
 import { RingKvError } from '../../src/base/errors.ts'
@@ -18,7 +18,7 @@ describe('pausing leaders', () => {
   const cluster = useCluster()
 
   for (let round = 1; round <= ROUNDS; round++) {
-    it(`reads nothing stale and goes on writing elsewhere (${round})`, async () => {
+    it(`causes no stale read, and writes continue at a new leader (${round})`, async () => {
       const [shard] = await cluster.current.shardIds()
       const [key] = await keysIn(cluster.current, shard!, `register-${round}:`, 1)
       const register = new Register(key!)
@@ -29,19 +29,22 @@ describe('pausing leaders', () => {
         }
         const kv = await cluster.current.connect({ timeoutMs: 20_000 })
         register.writeBy(() => kv.increment(key!))
-        await eventually('some writes are through', () => register.acknowledged >= 5)
+        await eventually('some writes are acknowledged', () => register.acknowledged >= 5)
         const leader = await cluster.current.leaderOf(shard!)
         leader.pause()
         const pausedAt = performance.now()
         const before = register.acknowledged
         try {
-          await eventually('writes go on elsewhere', () => register.acknowledged >= before + 20)
+          await eventually(
+            'writes continue at a new leader',
+            () => register.acknowledged >= before + 20,
+          )
           await eventually('the pause is over', () => performance.now() - pausedAt >= PAUSE_MS)
         } finally {
           leader.resume()
         }
         const reads = register.reads
-        await eventually('reads go on everywhere', () => register.reads >= reads + 50)
+        await eventually('reads continue', () => register.reads >= reads + 50)
         await register.stop()
         assert.equal((await kv.get(key!))?.value, BigInt(register.acknowledged))
       } finally {
@@ -52,8 +55,8 @@ describe('pausing leaders', () => {
 })
 
 /**
- * A counter with one writer: a read must see at least what was acknowledged before it began, and at
- * most what was begun before it ended.
+ * A counter with one writer. A read must see at least the increments that were acknowledged before
+ * it started, and at most those that started before it returned.
  */
 class Register {
   acknowledged = 0
@@ -84,13 +87,13 @@ class Register {
         const { row } = await client.call(KV_SERVICE.Get, { key: this.key }, 10_000)
         value = row?.value?.int ?? 0n
       } catch (error) {
-        // The paused node may find that the deadline has passed while it stood.
+        // The deadline may have passed while the node was paused.
         if (error instanceof RingKvError) assert.match(error.code, /DEADLINE|NO_QUORUM/)
         return
       }
       this.reads++
       assert(value >= BigInt(least), `read ${value} after ${least} was acknowledged`)
-      assert(value <= BigInt(this.begun), `read ${value} when only ${this.begun} were begun`)
+      assert(value <= BigInt(this.begun), `read ${value} when only ${this.begun} were started`)
     })
   }
 

@@ -1,4 +1,4 @@
-/** `kvctl shard check` on real processes: it waits, and prints what each replica is. */
+/** Tests `kvctl shard check` on real processes: it waits, then prints the state of each replica. */
 import assert from 'node:assert/strict'
 import { useCluster } from './harness/cluster.ts'
 
@@ -36,7 +36,7 @@ describe('kvctl shard check', function () {
     assert.match(table.stdout, /OK.* \d+ versions/)
   })
 
-  it('says that there is no such shard', async () => {
+  it('reports an unknown shard', async () => {
     const { exit, stderr } = await cluster.current.kvctl(['shard', 'check', '77'])
     assert.equal(exit.code, 3)
     assert.match(stderr, /there is no shard 77/)

@@ -43,20 +43,23 @@ describe('a secure cluster', () => {
       },
     )
 
-  it('serves who has a certificate, and tells others what they lack', async () => {
+  it('serves clients with a trusted certificate, and tells others what is missing', async () => {
     const kv = await cluster.connect()
     await kv.put('greeting', 'hello')
     assert.equal((await kv.get('greeting'))?.value, 'hello')
-    await refused(undefined, /wants TLS: give CA, certificate and key/)
+    await refused(undefined, /requires TLS: specify a CA, certificate and key/)
     const eve = room.files('client-eve', 'foreign')
-    await refused(eve, /its certificate is of a CA that is not in your CA's file/)
-    // She trusts the cluster's CA, and the cluster does not trust hers.
+    await refused(eve, /its certificate is signed by a CA that is not in your CA file/)
+    // This client trusts the cluster's CA, but the cluster does not trust the client's.
     const both = `${readFileSync(eve.ca, 'utf8')}${readFileSync(room.files(NODE).ca, 'utf8')}`
     writeFileSync(`${eve.ca}.both`, both)
-    await refused({ ...eve, ca: `${eve.ca}.both` }, /show a certificate that it trusts/)
+    await refused(
+      { ...eve, ca: `${eve.ca}.both` },
+      /present a client certificate that the cluster trusts/,
+    )
   })
 
-  it('refuses an expired certificate, even from who does not look at it first', async () => {
+  it('rejects an expired certificate, even if the client skips its own check', async () => {
     const past = room.store('ca', Date.now() - 2 * DAY_MS)
     await past.create({ user: 'late' }, DAY_MS)
     const files = room.files('client-late')
@@ -65,7 +68,7 @@ describe('a secure cluster', () => {
     await assert.rejects(askAsNode(late, cluster.endpoints[0]!), { code: 7 })
   })
 
-  it("does not let a user's certificate do what nodes do", async () => {
+  it('rejects a user certificate on the node-to-node services', async () => {
     const user = readCredentials(room.files('client-admin'), Date.now())
     await assert.rejects(askAsNode(user, cluster.endpoints[0]!), { code: 7 })
     await assert.rejects(listenAsNode(user, cluster.endpoints[0]!), { code: 7 })
@@ -73,7 +76,7 @@ describe('a secure cluster', () => {
     await askAsNode(node, cluster.endpoints[0]!)
   })
 
-  it('has no node that starts with wrong files', async () => {
+  it('does not start a node with unsuitable certificate files', async () => {
     const own = room.files(NODE)
     const start = async (files: CredentialFiles) => {
       const flags = ['--data', `${room.directory}/none`, '--join', cluster.endpoints[0]!]
@@ -81,12 +84,12 @@ describe('a secure cluster', () => {
       assert.equal((await child.exit()).code, 64)
       return child.stderr
     }
-    assert.match(await start(room.files('client-admin')), /is one of the user "admin"/)
+    assert.match(await start(room.files('client-admin')), /belongs to the user "admin"/)
     const mixed = { ...own, key: room.files('client-admin').key }
     assert.match(await start(mixed), /is not the key of the certificate/)
   })
 
-  it('takes new certificates under load, and none that do not fit together', async () => {
+  it('reloads certificates under load, and ignores a mismatched key and certificate', async () => {
     const kv = await cluster.connect()
     let writing = true
     let written = 0
@@ -99,14 +102,14 @@ describe('a secure cluster', () => {
     const renewed = readFileSync(key)
     writeFileSync(key, before)
     const said = (text: string) =>
-      eventually(`all nodes say: ${text}`, () =>
+      eventually(`all nodes log: ${text}`, () =>
         Promise.resolve(cluster.nodes.every((node) => node.log().includes(text))),
       )
-    await said('the last good ones stay')
+    await said('the previous ones stay in use')
     await (await RingKv.connect(cluster.endpoints, { tls: room.files('client-admin') })).close()
     writeFileSync(key, renewed)
     await said('new connections use the new certificate')
-    // Nodes that come back meet the others with the new one.
+    // A restarted node connects to its peers with the new certificate.
     await cluster.node(2).stop()
     cluster.node(2).start()
     await cluster.whole()
@@ -115,7 +118,7 @@ describe('a secure cluster', () => {
     assert.ok(written > 0)
   })
 
-  it('changes its CA in three steps', async () => {
+  it('rotates its CA in three steps', async () => {
     const said = async (times: number) => {
       const text = 'new connections use the new certificate'
       await eventually(`${times} renewals`, () =>

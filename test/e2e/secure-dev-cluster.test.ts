@@ -33,22 +33,22 @@ describe('kvctl dev --secure', () => {
     return code === 0 ? child.stdout : `${code}: ${child.stderr}`
   }
 
-  it('lets in its user, and nobody without a certificate', async () => {
+  it('accepts its admin user, and rejects clients without a certificate', async () => {
     await start('--secure')
     assert.equal(await kvctl('put', 'greeting', 'hello'), 'OK\n')
     assert.equal(await kvctl('get', 'greeting'), 'hello\n')
     const address = `127.0.0.1:${basePort + 1}`
-    assert.match(await kvctl('get', 'greeting', '--endpoints', address), /^1: .*wants TLS/)
-    assert.match(await kvctl('status', '--endpoints', address), /^1: .*wants TLS/)
+    assert.match(await kvctl('get', 'greeting', '--endpoints', address), /^1: .*requires TLS/)
+    assert.match(await kvctl('status', '--endpoints', address), /^1: .*requires TLS/)
     const certs = join(directory, 'data', 'certs')
     renameSync(join(certs, 'client-admin.key'), join(certs, 'away.key'))
     assert.match(await kvctl('get', 'greeting'), /^3: .*private key is missing/)
     renameSync(join(certs, 'away.key'), join(certs, 'client-admin.key'))
   })
 
-  it('stays secure at the next start, whatever is said then', async () => {
+  it('stays secure when restarted without --secure', async () => {
     await start()
     assert.equal(await kvctl('get', 'greeting'), 'hello\n')
-    assert.match(dev.stdout, /nobody is let in without a certificate/)
+    assert.match(dev.stdout, /clients need a certificate/)
   })
 })

@@ -1,7 +1,7 @@
 /**
- * Shards are split by kvctl while writers of every kind are at work and leaders are killed with
- * SIGKILL, right before, right after and in the middle: nothing acknowledged is lost, nothing
- * happens twice, no transaction is seen in part.
+ * Splits shards with kvctl under mixed write load, and kills leaders with SIGKILL during and right
+ * after each split. No acknowledged write may be lost or applied twice, and no transaction may be
+ * partially visible.
  */
 import assert from 'node:assert/strict'
 import { useCluster, type Cluster } from './harness/cluster.ts'
@@ -20,7 +20,7 @@ interface Split {
   readonly end: number
 }
 
-/** As a person does it: repeated if the node that was asked dies. */
+/** Splits as an administrator would: the command is repeated if the node that serves it dies. */
 async function splitShard(cluster: Cluster, shard: number): Promise<Split> {
   const command = ['shard', 'split', String(shard), '-o', 'json']
   const planned = await cluster.kvctl([...command, '--plan'])
@@ -36,7 +36,7 @@ describe('splitting shards under load', function () {
   this.timeout(240_000)
   const cluster = useCluster({ shards: 2 })
 
-  it('loses no acknowledged write, repeats none, and tears no transaction, whoever is killed', async () => {
+  it('loses no acknowledged write, duplicates none, and keeps transactions atomic when leaders die', async () => {
     const kv = await cluster.current.connect({ timeoutMs: 20_000 })
     const puts = new UniquePuts(kv, 'put:', 4)
     const counters = new Counters(kv, 'counter:', 4, 2)
@@ -47,7 +47,7 @@ describe('splitting shards under load', function () {
       const shard = shards[round % shards.length]!
       const split = splitShard(cluster.current, shard)
       const leader = await cluster.current.leaderOf(shard)
-      // Every other time the leader dies while the split is under way, else when it is over.
+      // Kill the leader during the split in even rounds, and after it in odd rounds.
       if (round % 2 === 0) await leader.kill()
       const { child } = await split
       cluster.current.shards = shards.length + 1
@@ -64,7 +64,7 @@ describe('splitting shards under load', function () {
     console.log(`      bank: ${bank.transfers} transfers: ${bank.outcomes.toString()}`)
   })
 
-  it('says what it would do, does it once, and refuses what makes no sense', async () => {
+  it('prints a plan, splits idempotently, and rejects invalid arguments', async () => {
     const kvctl = (...args: string[]) => cluster.current.kvctl(['shard', 'split', ...args])
     const [shard] = await cluster.current.shardIds()
     const id = String(shard)
@@ -74,7 +74,7 @@ describe('splitting shards under load', function () {
     const at = String(plan.token)
     const first = JSON.parse((await kvctl(id, '--at', at, '-o', 'json')).stdout) as Split
     cluster.current.shards++
-    await eventually('the child on every map', async () => {
+    await eventually('every node knows the right-hand shard', async () => {
       await cluster.current.whole()
       return true
     })

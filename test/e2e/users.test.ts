@@ -1,4 +1,4 @@
-/** Users and their rights, as people meet them (docs/design/15-security.md "Who may do what"). */
+/** Tests authentication and role-based access control (RBAC) through kvctl and the SDK. */
 import assert from 'node:assert/strict'
 import { AdminClient } from '../../src/client/api/admin.ts'
 import type { LoginOptions } from '../../src/client/api/login-options.ts'
@@ -29,7 +29,7 @@ describe('users of a secure cluster', () => {
     room.remove()
   })
 
-  /** What kvctl prints as this user; with its exit code first if that is not 0. */
+  /** Runs kvctl as this user. Returns its output, or the exit code and the error if it fails. */
   async function kvctl(user: string, args: readonly string[], input = ''): Promise<string> {
     const { ca, certificate, key } = room.files(`client-${user}`)
     const login = { RINGKV_USER: user, RINGKV_PASSWORD: PASSWORD }
@@ -49,8 +49,8 @@ describe('users of a secure cluster', () => {
   const withoutCertificate = (login: LoginOptions) =>
     cluster.connect({ tls: { ca: room.files('client-admin').ca }, ...login })
 
-  it('may do what their roles grant, by certificate or password, and hear what is missing', async () => {
-    assert.match(await kvctl('ada', ['get', 'a:1']), /^1: .*"ada" is no user of this cluster/)
+  it('have the permissions of their roles, by certificate or password, and are told which they lack', async () => {
+    assert.match(await kvctl('ada', ['get', 'a:1']), /^1: .*"ada" is not a user of this cluster/)
     await kvctl('admin', ['role', 'add', 'readers'])
     await kvctl('admin', ['role', 'grant', 'readers', 'read', '--prefix', 'a:'])
     await kvctl('admin', ['role', 'add', 'writers'])
@@ -66,7 +66,7 @@ describe('users of a secure cluster', () => {
     await eventually('ada reads', async () => (await kvctl('ada', ['get', 'a:1'])) === 'v\n')
     assert.match(
       await kvctl('ada', ['put', 'a:1', 'w']),
-      /^1: .*"ada" lacks the right "write" on key "a:1" of keyspace "default"/,
+      /^1: .*"ada" lacks the permission "write" on key "a:1" of keyspace "default"/,
     )
     assert.match(await kvctl('ada', ['scan']), /"read" on all keys of keyspace "default"/)
     assert.match(await kvctl('bob', ['get', 'b:1']), /"read" on key "b:1"/)
@@ -76,19 +76,24 @@ describe('users of a secure cluster', () => {
     assert.match(await kvctl('admin', ['whoami']), /admin[^]*root[^]*all[^]*certificate/)
   })
 
-  it('change their own password, by the old one', async () => {
+  it('need their current password to change it', async () => {
     const passwd = (old: string, next: string) =>
       kvctl('bob', ['user', 'passwd', '-o', 'name'], `${old}\n${next}\n`)
-    assert.match(await passwd('a guess', 'battery staple'), /not the password that "bob" has now/)
+    assert.match(
+      await passwd('a guess', 'battery staple'),
+      /current password of user "bob" is incorrect/,
+    )
     assert.equal(await passwd(PASSWORD, 'battery staple'), 'bob\n')
-    await eventually('the old one is void', async () => {
-      return (await kvctl('bob', ['whoami'])).includes('no such user with this password')
+    await eventually('the old password is rejected', async () => {
+      return (await kvctl('bob', ['whoami'])).includes('invalid user name or password')
     })
     assert.match(await kvctl('admin', ['user', 'passwd', 'bob'], `${PASSWORD}\n`), /bob/)
-    await eventually('it is back', async () => (await kvctl('bob', ['whoami'])).includes('bob'))
+    await eventually('the original password works again', async () =>
+      (await kvctl('bob', ['whoami'])).includes('bob'),
+    )
   })
 
-  it('cannot be posed as', async () => {
+  it('cannot be impersonated', async () => {
     const refused = async (login: LoginOptions, reason: RegExp) => {
       const asked = async () => (await withoutCertificate(login)).get('a:1')
       await assert.rejects(asked(), (error: Error & { code?: string }) => {
@@ -97,9 +102,9 @@ describe('users of a secure cluster', () => {
         return true
       })
     }
-    await refused({}, /show a certificate that it trusts, or log in/)
-    await refused({ user: 'bob', password: 'a wrong one' }, /no such user with this password/)
-    await refused({ user: 'eve', password: 'a wrong one' }, /no such user with this password/)
+    await refused({}, /present a client certificate that the cluster trusts, or log in/)
+    await refused({ user: 'bob', password: 'a wrong one' }, /invalid user name or password/)
+    await refused({ user: 'eve', password: 'a wrong one' }, /invalid user name or password/)
     const key = { id: 'aa'.repeat(8), secret: 'bb'.repeat(32) }
     const claims = {
       cluster: cluster.clusterId,
@@ -107,8 +112,11 @@ describe('users of a secure cluster', () => {
       since: 1,
       untilMs: Date.now() + DAY_MS,
     }
-    await refused({ token: signToken(claims, key) }, /not given out here/)
-    await refused({ token: signToken({ ...claims, cluster: 'other' }, key) }, /of another cluster/)
+    await refused({ token: signToken(claims, key) }, /not issued by this cluster/)
+    await refused(
+      { token: signToken({ ...claims, cluster: 'other' }, key) },
+      /belongs to another cluster/,
+    )
     const admin = new AdminClient(cluster.endpoints, {
       timeoutMs: 5_000,
       tls: { ca: room.files('client-admin').ca },
@@ -118,7 +126,7 @@ describe('users of a secure cluster', () => {
     admin.close()
   })
 
-  it('are shut out within seconds when they are dropped, with what they have open', async () => {
+  it('lose access within seconds of being dropped, including open streams', async () => {
     const bob = await withoutCertificate({ user: 'bob', password: PASSWORD })
     await bob.put('a:2', 'v')
     const watching = (async () => {
@@ -137,7 +145,7 @@ describe('users of a secure cluster', () => {
     )
     assert.match(
       await kvctl('admin', ['user', 'drop', 'admin']),
-      /^4: .*nobody would have the role root/,
+      /^4: .*no user would have the role root/,
     )
   })
 })

@@ -1,4 +1,6 @@
-/** Who deploys a cluster onto the hosts of a test: a topology file, and calls of programs. */
+/**
+ * Acts as the administrator of the simulated hosts: writes the topology file and runs the programs.
+ */
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -11,12 +13,12 @@ const WITHIN_MS = 180_000
 
 export class Administrator {
   readonly topology: string
-  /** What `deploy` printed, for kvctl and clients. */
+  /** The environment variables that `deploy` printed, for kvctl and clients. */
   environment: Readonly<Record<string, string>> = {}
   private readonly hosts: Hosts
   private readonly cluster: string
 
-  /** @param cluster the line of the topology file about the cluster */
+  /** @param cluster the `cluster:` line of the topology file */
   constructor(hosts: Hosts, cluster: string) {
     this.hosts = hosts
     this.cluster = cluster
@@ -31,7 +33,7 @@ export class Administrator {
     writeFileSync(this.topology, [this.cluster, 'hosts:', ...list, ...more, ''].join('\n'))
   }
 
-  /** Begins a command of `ringkv-deploy`. */
+  /** Starts a `ringkv-deploy` command without waiting for it. */
   start(...args: readonly string[]): Child {
     const common = ['-f', this.topology, '--ssh-config', this.hosts.sshConfig]
     return new Child(deployProgram(), [...args, ...common], { cwd: this.hosts.folder })
@@ -42,7 +44,7 @@ export class Administrator {
     return (await this.ends(EXIT_OK, ...args)).stdout
   }
 
-  /** As `deploy`, where another exit code is right. */
+  /** Runs a `ringkv-deploy` command, and asserts that it exits with the given code. */
   async ends(wanted: number, ...args: readonly string[]): Promise<Child> {
     const child = this.start(...args)
     const { code } = await child.exit(WITHIN_MS)

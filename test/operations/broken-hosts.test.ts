@@ -1,7 +1,7 @@
 /**
- * Hosts that are broken on purpose: each command of `ringkv-deploy` ends with words that say where,
- * what and what to do, clients of the other hosts notice nothing, and the same command finishes
- * afterwards. Needs root; skipped otherwise.
+ * Breaks hosts on purpose. Each `ringkv-deploy` command must fail with a message that names the
+ * host, the problem and the remedy, must not affect clients of the other hosts, and must succeed
+ * when it is repeated after the repair. Needs root; skipped otherwise.
  */
 import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -18,10 +18,10 @@ import { SteadyLoad } from '../e2e/harness/steady-load.ts'
 import { Administrator } from './administrator.ts'
 
 const PACKAGE = `ringkv-${VERSION}-linux-x64.tar.gz`
-/** The host that vanishes, of three that are in the cluster from the beginning. */
+/** The host that fails, one of the three initial hosts. */
 const BROKEN = 2
 const NEWCOMER = 4
-/** Prints the time of ten seconds ago: hosts of tests have no clocks of their own. */
+/** A `date` that is ten seconds behind, because the simulated hosts share this machine's clock. */
 const LATE = '#!/bin/sh\nexec /run/date --date "10 seconds ago" "$@"\n'
 
 describe('a broken host', function () {
@@ -50,12 +50,12 @@ describe('a broken host', function () {
     ;(hosts as Hosts | undefined)?.destroy()
   })
 
-  /** That a command has told people each of these. */
+  /** Asserts that the command has printed each of these texts to stderr. */
   function says(child: Child, ...words: readonly string[]): void {
     for (const each of words) assert(child.stderr.includes(each), `"${each}" in ${child.stderr}`)
   }
 
-  /** Begins a command, and switches a host off as soon as the command has said this. */
+  /** Starts a command, and powers a host off as soon as the command prints `text`. */
   async function vanishes(id: number, text: string, ...args: readonly string[]): Promise<Child> {
     const child = administrator.start(...args)
     await child.says(text)
@@ -66,7 +66,7 @@ describe('a broken host', function () {
     return child
   }
 
-  /** It comes back, and the command finishes. */
+  /** Boots the host again, and asserts that the command now succeeds. */
   async function finishes(id: number, ...args: readonly string[]): Promise<void> {
     hosts.boot(id)
     await hosts.ready()
@@ -74,7 +74,7 @@ describe('a broken host', function () {
     load?.assertWell()
   }
 
-  it('is named where it does not take the key', async () => {
+  it('is named if it rejects the SSH key', async () => {
     const config = readFileSync(hosts.sshConfig, 'utf8')
     const key = `IdentityFile ${join(hosts.folder, 'user')}`
     const wrong = [
@@ -87,43 +87,43 @@ describe('a broken host', function () {
     says(ended, `${address}: root@${address}: Permission denied`, `does "ssh ${address} true" work`)
   })
 
-  it('is refused before anything is changed if its port is taken, or its clock is wrong', async () => {
+  it('is rejected before any change if its port is in use or its clock is wrong', async () => {
     hosts.run(1, 'sed -i "1i Port 22\\nPort 7400" /etc/ssh/sshd_config; kill -HUP 1')
     hosts.run(3, `cp /bin/date /run; printf '%b' '${LATE}' >/run/late; chmod +x /run/late`)
     hosts.run(3, 'mount --bind /run/late /bin/date')
     await hosts.ready()
     says(
       await administrator.ends(EXIT_CONFLICT, 'deploy'),
-      `${hosts.addressOf(1)}: port 7400: another program listens there`,
+      `${hosts.addressOf(1)}: port 7400: in use by another program`,
       `${hosts.addressOf(3)}: clock: `,
-      'behind most hosts; synchronise it',
-      'nothing was changed; mend that, and give the same command again',
+      'behind most hosts; synchronize it',
+      'nothing was changed; fix these problems and run the command again',
     )
     hosts.run(1, 'sed -i "/^Port 7400/d" /etc/ssh/sshd_config; kill -HUP 1')
     hosts.run(3, 'umount /bin/date')
     await hosts.ready()
   })
 
-  it('is named where its disk is full', async () => {
+  it('is named if its disk is full', async () => {
     hosts.run(1, 'mount -t tmpfs -o size=4m tmpfs /var/tmp')
     hosts.run(3, 'mount -o remount,size=8m /opt')
     const ended = await administrator.ends(EXIT_FAILED, 'deploy')
     says(
       ended,
       `${hosts.addressOf(1)}: install ${VERSION}: scp: `,
-      'is there room in /var/tmp?',
+      'is there free space in /var/tmp?',
       `${hosts.addressOf(3)}: install ${VERSION}: the package cannot be unpacked`,
       'the disk of /opt is full',
-      'what is done stays; mend the rest, and give the same command again',
+      'completed steps are kept; fix the errors and run the command again',
     )
-    assert(ended.stderr.split('\n').length < 15, 'a line for each file')
+    assert(ended.stderr.split('\n').length < 15, 'the output has a line for each file')
     hosts.run(1, 'umount /var/tmp')
     hosts.run(3, 'mount -o remount,size=1g /opt')
   })
 
-  it('vanishes while the cluster is made', async () => {
+  it('fails during deploy, which can be repeated', async () => {
     const ended = await vanishes(BROKEN, `: install ${VERSION}`, 'deploy')
-    says(ended, `${address}: `, 'give the same command again')
+    says(ended, `${address}: `, 'run the command again')
     await finishes(BROKEN, 'deploy', '-o', 'json')
     const tls = join(hosts.folder, 'broken-tls', 'certs')
     kv = await RingKv.connect(
@@ -139,28 +139,28 @@ describe('a broken host', function () {
     load = new SteadyLoad(kv)
   })
 
-  it('vanishes while it gets other settings', async () => {
+  it('fails during a configuration change, which can be resumed', async () => {
     administrator.write([1, 2, 3], 'defaults: {settings: {logLevel: debug}}')
     const node = `${address}:7400`
     const change = ['config', '--limit', address]
-    const ended = await vanishes(BROKEN, `${node}: other nodes take over`, ...change)
+    const ended = await vanishes(BROKEN, `${node}: transferring the leadership`, ...change)
     says(ended, node, `"ringkv-deploy resume --file ${administrator.topology} --ssh-config `)
     await finishes(BROKEN, 'resume')
     assert.equal(await administrator.deploy(...change, '-o', 'name'), '')
   })
 
-  it('vanishes while it is restarted', async () => {
+  it('fails during a rolling restart, which can be resumed', async () => {
     const again = ['rolling-restart', address]
     const ended = await vanishes(BROKEN, `: restart ${address}`, ...again, '--wait', '2s')
     says(ended, `${address}:7400`, `does "ssh ${address} true" work`, 'ringkv-deploy resume')
     await finishes(BROKEN, 'resume')
   })
 
-  it('vanishes while it gets another certificate', async () => {
+  it('fails during a certificate renewal, which can be repeated', async () => {
     const file = join(hosts.folder, 'broken-tls', 'certs', `node-${address}.crt`)
     const before = readFileSync(file, 'utf8')
     const renewal = administrator.start('certs', 'renew', '--all')
-    await eventually('it is made', () => readFileSync(file, 'utf8') !== before)
+    await eventually('the new certificate is created', () => readFileSync(file, 'utf8') !== before)
     hosts.kill(BROKEN)
     assert.equal((await renewal.exit()).code, EXIT_FAILED)
     says(renewal, address)
@@ -169,13 +169,13 @@ describe('a broken host', function () {
     assert.equal(used, readFileSync(file, 'utf8'))
   })
 
-  it('vanishes while it joins, and while it leaves', async () => {
+  it('fails during scale-out and scale-in, which can be repeated', async () => {
     administrator.write([1, 2, 3, NEWCOMER], 'defaults: {settings: {logLevel: debug}}')
     const newcomer = hosts.addressOf(NEWCOMER)
     says(await vanishes(NEWCOMER, `${newcomer}: install`, 'scale-out'), `${newcomer}: `)
     await finishes(NEWCOMER, 'scale-out')
     const leaving = ['scale-in', newcomer]
-    says(await vanishes(NEWCOMER, 'moves its replicas away', ...leaving), `${newcomer}: `)
+    says(await vanishes(NEWCOMER, 'is draining', ...leaving), `${newcomer}: `)
     await finishes(NEWCOMER, ...leaving)
     assert.equal(hosts.run(NEWCOMER, 'ls /srv /opt'), '/opt:\n\n/srv:\n')
   })

@@ -1,7 +1,7 @@
 /**
- * The life of a real cluster under load: it grows from three nodes to six, and shrinks until none
- * of its founders is left. One of them is not asked, but dies. Meanwhile nothing acknowledged is
- * lost, nothing happens twice, and no transaction is seen in part.
+ * Grows a real cluster from three nodes to six under load, then removes all initial members: two
+ * gracefully, and one after it is killed. No acknowledged write may be lost or applied twice, and
+ * no transaction may be partially visible.
  */
 import assert from 'node:assert/strict'
 import { FATAL_EXIT_CODES } from '../../src/base/errors.ts'
@@ -14,7 +14,7 @@ import { UniquePuts } from '../e2e/workloads/unique-puts.ts'
 const SHARDS = 4
 const SEED = 20_261_222
 
-describe('a cluster whose founders go', function () {
+describe('a cluster whose initial members are all removed', function () {
   this.timeout(300_000)
   let cluster: Cluster
 
@@ -32,14 +32,14 @@ describe('a cluster whose founders go', function () {
     return stdout
   }
 
-  /** Which nodes hold each shard, and which hold placement. */
+  /** The nodes that have a replica, for the placement group and then for each shard. */
   async function holders(): Promise<readonly (readonly number[])[]> {
     const placement = JSON.parse(await kvctl('placement', 'show', '-o', 'json')) as Placement
     const shards = JSON.parse(await kvctl('shard', 'list', '-o', 'json')) as readonly Shard[]
     return [placement.placementNodes, ...shards.map((it) => it.replicas.map(({ node }) => node))]
   }
 
-  it('keeps all data, and serves all the time', async () => {
+  it('keeps all data and stays available', async () => {
     const kv = await cluster.connect({ timeoutMs: 20_000 })
     const puts = new UniquePuts(kv, 'put:', 2)
     const counters = new Counters(kv, 'counter:', 2, 2)
@@ -47,7 +47,7 @@ describe('a cluster whose founders go', function () {
     const workloads = [puts, counters, bank]
 
     for (let node = 4; node <= 6; node++) await cluster.join()
-    await eventually('newcomers hold replicas', async () => {
+    await eventually('the new nodes have replicas', async () => {
       return new Set((await holders()).flat()).size === 6
     })
     for (const id of [1, 2]) {
@@ -56,11 +56,11 @@ describe('a cluster whose founders go', function () {
       assert.equal(code, FATAL_EXIT_CODES['node-removed'])
     }
     await cluster.node(3).kill()
-    await eventually('it is missed, and given up', async () => {
+    await eventually('node 3 is down and removed as lost', async () => {
       await kvctl('node', 'remove', '3', '--lost', '--wait')
       return true
     })
-    await eventually('all is on the three that joined', async () => {
+    await eventually('all replicas are on the three new nodes', async () => {
       const all = await holders()
       return all.every((nodes) => nodes.toSorted().join() === '4,5,6')
     })

@@ -17,7 +17,7 @@ const DISK_MIB = 64
 describe('RocksDB on a full disk', function () {
   this.timeout(120_000)
   let mountPoint = ''
-  /** Holds the mount namespace, so that the file system goes with it. */
+  /** The process that keeps the mount namespace alive. The file system disappears when it exits. */
   let holder: Child
   let disk = ''
   let engine: Engine

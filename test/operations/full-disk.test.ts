@@ -55,7 +55,7 @@ describe('a node whose disk fills up', function () {
     })
     await node.says('node started')
     kv = await RingKv.connect([address], { timeoutMs: 3_000 })
-    await eventually('the node takes a write', () => put().then(() => true))
+    await eventually('the node accepts a write', () => put().then(() => true))
   }
 
   afterEach(async () => {
@@ -88,15 +88,16 @@ describe('a node whose disk fills up', function () {
 
   async function assertRecovers(): Promise<void> {
     rmSync(ballast())
-    await eventually('the node takes writes again', () => put().then(() => true), 60_000)
+    await eventually('the node accepts writes again', () => put().then(() => true), 60_000)
     // More than a write buffer, so that RocksDB has to flush again.
-    for (let count = 0; count < 20; count++) await eventually('a put', () => put().then(() => true))
+    for (let count = 0; count < 20; count++)
+      await eventually('a put succeeds', () => put().then(() => true))
     for (const [key, value] of written) assert((await kv.get(key))?.value === value, key)
     node.signal('SIGTERM')
     assert.equal((await node.exit()).code, 0, node.stderr)
   }
 
-  it('rejects a burst of puts with DISK_FULL, and takes writes again when there is space', async () => {
+  it('rejects a burst of puts with DISK_FULL, and accepts writes again when there is space', async () => {
     await start(['--log-file-size', '4MiB'])
     writeFileSync(ballast(), Buffer.alloc((DISK_MIB - 40) * MIB))
     await writeUntilDiskFull()
@@ -111,7 +112,7 @@ describe('a node whose disk fills up', function () {
       through: ['unshare', '--mount', 'sh', '-c', intoSmallDisk, directory],
     })
     assert.equal((await kvctl.exit()).code, 1, kvctl.stderr)
-    assert.match(kvctl.stderr, /the output cannot be written: ENOSPC/)
+    assert.match(kvctl.stderr, /cannot write the output: ENOSPC/)
   })
 
   it('survives RocksDB running out of space because another program takes the last byte', async () => {
@@ -120,7 +121,7 @@ describe('a node whose disk fills up', function () {
     const writing = writeUntilDiskFull()
     assert.throws(() => writeFileSync(ballast(), Buffer.alloc(DISK_MIB * MIB)), { code: 'ENOSPC' })
     await writing
-    assert((await kv.get(early![0]))?.value === early![1], 'reads go on')
+    assert((await kv.get(early![0]))?.value === early![1], 'reads must still succeed')
     await assertRecovers()
   })
 })

@@ -1,6 +1,6 @@
 /**
- * The life of a secure cluster on hosts that have nothing but sshd, by `ringkv-deploy`. Clients
- * work all the time, and none of their requests may fail. Needs root; skipped otherwise.
+ * Runs the whole lifecycle of a secure cluster with `ringkv-deploy`, on hosts that have only sshd.
+ * Clients run throughout, and none of their requests may fail. Needs root; skipped otherwise.
  */
 import assert from 'node:assert/strict'
 import { copyFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
@@ -14,9 +14,9 @@ import { packProgram } from '../e2e/harness/program.ts'
 import { SteadyLoad } from '../e2e/harness/steady-load.ts'
 import { Administrator } from './administrator.ts'
 
-/** The same build under another name. */
+/** The version to upgrade to. Its package is the same build under another name. */
 const NEWER = '9.9.9'
-/** As `npm run package` names it. */
+/** The file name that `npm run package` uses. */
 const packageOf = (version: string): string => `ringkv-${version}-linux-x64.tar.gz`
 
 describe('a cluster on hosts', function () {
@@ -46,7 +46,7 @@ describe('a cluster on hosts', function () {
     return hosts.run(id, 'systemctl show --property MainPID --value ringkv@7400').trim()
   }
 
-  it('is checked before: a port that is taken is found', async () => {
+  it('fails the preflight check if a port is in use', async () => {
     administrator.write([1, 2, 3])
     hosts.run(2, 'sed -i "1i Port 22\\nPort 7500" /etc/ssh/sshd_config; kill -HUP 1')
     await hosts.ready()
@@ -61,7 +61,7 @@ describe('a cluster on hosts', function () {
     await hosts.ready()
   })
 
-  it('is made by one command, and kvctl works with what that prints', async () => {
+  it('is deployed by one command, which prints a working environment for kvctl', async () => {
     const printed = await administrator.deploy('deploy')
     const environment = Object.fromEntries(
       [...printed.matchAll(/^export (\w+)=(.*)$/gm)].map(([, name, value]) => [name!, value!]),
@@ -82,9 +82,9 @@ describe('a cluster on hosts', function () {
     load = new SteadyLoad(kv)
   })
 
-  it('changes a setting of a node, after it has shown the difference', async () => {
+  it('shows the difference and applies a changed setting to one node', async () => {
     const node = hosts.addressOf(3)
-    // Else a node that hangs is noticed after a minute.
+    // Shorten the watchdog, which otherwise takes a minute to detect a hung node.
     const quick = '/etc/systemd/system/ringkv@7400.service.d/quick.conf'
     hosts.run(3, `printf '[Service]\\nWatchdogSec=5\\n' >${quick}`)
     administrator.write([1, 2, 3], 'defaults: {settings: {logLevel: debug}}')
@@ -96,7 +96,7 @@ describe('a cluster on hosts', function () {
     load.assertWell()
   })
 
-  it('starts a node again that hangs', async () => {
+  it('restarts a hung node', async () => {
     const before = pidOn(3)
     hosts.run(3, `kill -STOP ${before}`)
     await eventually('another process runs', () => ![before, '0'].includes(pidOn(3)))
@@ -106,7 +106,7 @@ describe('a cluster on hosts', function () {
     load.assertWell()
   })
 
-  it('answers scripts with data, and people with text', async () => {
+  it('prints JSON for scripts, and text by default', async () => {
     const node = `${hosts.addressOf(3)}:7400`
     const data = async (...args: string[]): Promise<unknown> =>
       JSON.parse(await administrator.deploy(...args, '-o', 'json'))
@@ -116,24 +116,24 @@ describe('a cluster on hosts', function () {
     assert.deepEqual(await data('resume'), { restarted: [] })
     assert.deepEqual(await data('upgrade', VERSION), { restarted: [] })
     const { stderr } = await administrator.ends(EXIT_OK, 'upgrade', VERSION)
-    assert.equal(stderr, `there is nothing to do: all nodes run ${VERSION} already\n`)
+    assert.equal(stderr, `nothing to do: all nodes already run ${VERSION}\n`)
     const lines = (await data('logs', node, '-n', '1000')) as { message: string; level?: string }[]
     assert(lines.some(({ message, level }) => message === 'node started' && level === 'info'))
     const text = await administrator.deploy('logs', node, '-n', '1000')
     assert.match(text, new RegExp(`^\\d{4}-\\S+Z ${node} info  node started`, 'm'))
-    await eventually('it is back', async () => {
+    await eventually('all nodes are up again', async () => {
       return (await administrator.start('status').exit()).code === EXIT_OK
     })
     load.assertWell()
   })
 
-  it('grows by a host of the changed topology file', async () => {
+  it('scales out to a host that was added to the topology file', async () => {
     administrator.write([1, 2, 3, 4])
     await administrator.deploy('scale-out')
     load.assertWell()
   })
 
-  it('takes another CA in three steps, without a restart', async () => {
+  it('rotates its CA in three steps, without a restart', async () => {
     for (const step of [1, 2, 3]) {
       const said = await administrator.deploy('certs', 'rotate-ca')
       assert.match(said, new RegExp(`step ${step} of 3`))
@@ -141,7 +141,7 @@ describe('a cluster on hosts', function () {
     load.assertWell()
   })
 
-  it('has another machine take the place of a dead one', async () => {
+  it('replaces a dead host', async () => {
     hosts.kill(2)
     assert.match((await administrator.ends(EXIT_UNWELL, 'status')).stdout, /unreachable/)
     administrator.write([1, 3, 4, 5])
@@ -149,7 +149,7 @@ describe('a cluster on hosts', function () {
     load.assertWell()
   })
 
-  it('shrinks by a host, on which nothing is left', async () => {
+  it('scales in, and leaves no files on the removed host', async () => {
     await administrator.deploy('scale-in', hosts.addressOf(4))
     const left = hosts.run(4, 'find /srv /opt /etc/ringkv -mindepth 1 2>/dev/null || true')
     assert.equal(left, '')
@@ -158,7 +158,7 @@ describe('a cluster on hosts', function () {
     await administrator.kvctl('status')
   })
 
-  it('refuses a damaged package before anything stops', async () => {
+  it('rejects a corrupt package before it stops any node', async () => {
     const before = pidOn(1)
     const bytes = readFileSync(join(hosts.folder, packageOf(VERSION)))
     bytes[bytes.length >> 1]! ^= 1
@@ -169,13 +169,13 @@ describe('a cluster on hosts', function () {
     assert.equal(hosts.run(1, 'ls /opt/ringkv'), `${VERSION}\ncurrent\n`)
   })
 
-  it('is upgraded, also if the administrator dies in the middle', async () => {
+  it('resumes an upgrade after ringkv-deploy is killed', async () => {
     copyFileSync(join(hosts.folder, packageOf(VERSION)), join(hosts.folder, packageOf(NEWER)))
     const first = administrator.start('upgrade', NEWER)
-    await first.says('is back (1 of 3)', 120_000)
+    await first.says('restarted and healthy (1 of 3)', 120_000)
     first.signal('SIGKILL')
     const { stderr } = await administrator.ends(EXIT_CONFLICT, 'resume')
-    assert.match(stderr, new RegExp(`is at work on .* since .*: upgrade ${NEWER}`))
+    assert.match(stderr, new RegExp(`has held the lock on .* since .*: upgrade ${NEWER}`))
     await administrator.deploy('resume', '--take-over')
     for (const id of [1, 3, 5]) {
       const links = hosts.run(id, 'readlink /opt/ringkv/current /opt/ringkv/previous')
@@ -186,12 +186,12 @@ describe('a cluster on hosts', function () {
     load.assertWell()
   })
 
-  it('goes back by the version that is still installed', async () => {
+  it('rolls back to the version that is still installed', async () => {
     await administrator.deploy('upgrade', VERSION, '--limit', hosts.addressOf(1))
     await load.stop()
   })
 
-  it('is destroyed by its name only', async () => {
+  it('is destroyed only if its name is confirmed', async () => {
     await administrator.ends(EXIT_CONFLICT, 'destroy', '--yes', 'other')
     assert.equal((await administrator.kvctl('get', 'greeting')).trim(), 'hello')
     await administrator.deploy('destroy', '--yes', 'grown')

@@ -1,4 +1,4 @@
-/** What newcomers do first, on the Node.js that packages bring along: the newest LTS. */
+/** Runs a new user's first steps on the Node.js version that the release package bundles. */
 import { firstUse } from '../e2e/harness/first-use.ts'
 import { hasNewestNode, newestNode } from '../e2e/harness/newest-node.ts'
 

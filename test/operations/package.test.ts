@@ -1,4 +1,4 @@
-/** The package for hosts: what is unpacked from it runs where nothing else is installed. */
+/** Tests the release package, which must run on a host where nothing else is installed. */
 import assert from 'node:assert/strict'
 import { execFileSync, spawnSync } from 'node:child_process'
 import {
@@ -21,7 +21,7 @@ import { kvdProgram } from '../e2e/harness/program.ts'
 
 const READY_TIMEOUT_MS = 60_000
 const ARCHIVE = `ringkv-${VERSION}-linux-x64.tar.gz`
-/** Child puts the Node.js of the tests before each program; this takes it away again. */
+/** A wrapper that drops the Node.js executable, which `Child` puts before each program. */
 const WITHOUT_NODE = ['sh', '-c', 'shift; exec "$@"', 'sh']
 
 describe('package', () => {
@@ -31,13 +31,13 @@ describe('package', () => {
   before(function () {
     if (!hasNewestNode()) this.skip()
     directory = mkdtempSync(join(tmpdir(), 'ringkv-package-test-'))
-    kvdProgram() // is built when it is stale
+    kvdProgram() // rebuilds dist/ if it is stale
     installed = unpack(make('complete'))
   })
 
   after(() => rmSync(directory, { recursive: true, force: true }))
 
-  /** @returns the directory with the archive in it */
+  /** @returns the directory that contains the archive */
   function make(name: string, flags = '', umask = '022'): string {
     const out = join(directory, name)
     mkdirSync(out)
@@ -66,17 +66,17 @@ describe('package', () => {
     return Object.assign(child, { code })
   }
 
-  it('says what runs: its own Node.js, and the formats', async () => {
+  it('reports its version, its bundled Node.js and its format versions', async () => {
     const { stdout } = await run('kvd', '--version')
     assert.match(stdout, new RegExp(`^ringkv ${VERSION}\nnode 26\\.[^]*^log \\d+$`, 'm'))
   })
 
-  it('has no library that looks for files where it was built', () => {
+  it('has no library that refers to its build directory', () => {
     const libraries = join(installed, 'node', 'lib')
     const withPrefix = readdirSync(libraries).filter((name) =>
       readFileSync(join(libraries, name)).includes('_placehold_placehold'),
     )
-    // There it is only text in `process.config`, for compilers of add-ons.
+    // In libnode, the prefix is only text in `process.config`, used to compile add-ons.
     assert.match(withPrefix.join(), /^libnode\.so\.\d+$/)
   })
 
@@ -124,11 +124,11 @@ describe('package', () => {
     writeFileSync(file, 'data: ./nowhere\ninsecure: true\nlogmx: 1GiB\n')
     const { code, stderr } = await run('kvd', '--config', file, '--check')
     assert.equal(code, FATAL_EXIT_CODES['bad-configuration'])
-    assert.match(stderr, /ringkv\.yaml:3:1: logmx: there is no such setting; did you mean logMax\?/)
+    assert.match(stderr, /ringkv\.yaml:3:1: logmx: unknown setting; did you mean logMax\?/)
     assert(!readdirSync(directory).includes('nowhere'))
   })
 
-  it('notices a flipped bit, a lost file, and one that was not packed', async () => {
+  it('detects a flipped bit, a missing file and an extra file', async () => {
     const file = join(installed, 'dist', 'cli', 'kvd.js')
     const packed = readFileSync(file)
     assert.equal((await run('verify')).code, 0)
@@ -151,7 +151,7 @@ describe('package', () => {
     assert.equal((await run('verify')).code, 0)
   })
 
-  it('without Node.js takes that of the host, and has the same bytes whoever makes it', async () => {
+  it("uses the host's Node.js when built with --no-node, and is reproducible under any umask", async () => {
     const first = make('first', '--no-node')
     const second = make('second', '--no-node', '077')
     assert(readFileSync(join(first, ARCHIVE)).equals(readFileSync(join(second, ARCHIVE))))

@@ -1,10 +1,12 @@
-/** `kvd placement-recover` on real processes: most nodes of the placement group are gone. */
+/**
+ * Tests `kvd placement-recover` on real processes, after the placement group has lost its quorum.
+ */
 import assert from 'node:assert/strict'
 import type { Child } from '../e2e/harness/child.ts'
 import { Cluster } from '../e2e/harness/cluster.ts'
 import { eventually } from '../e2e/harness/eventually.ts'
 
-/** All five nodes hold placement. */
+/** The nodes to kill. All five nodes are members of the placement group. */
 const LOST = [1, 2, 3]
 const SURVIVOR = 4
 
@@ -26,7 +28,7 @@ describe('kvd placement-recover', function () {
     return Object.assign(child, { code })
   }
 
-  it('lets placement go on with what one node has, and the dead may come back', async () => {
+  it('restarts the placement group from one survivor, and lets the lost nodes return', async () => {
     for (const id of LOST) await cluster.node(id).kill()
     const running = await recover()
     assert.equal(running.code, 66, running.stderr)
@@ -34,13 +36,13 @@ describe('kvd placement-recover', function () {
     await cluster.node(SURVIVOR).stop()
     const look = await recover()
     assert.equal(look.code, 0, look.stderr)
-    assert.match(look.stdout, /held by nodes 1, 2, 3, 4, 5; this is node 4/)
+    assert.match(look.stdout, /members are nodes 1, 2, 3, 4, 5; this is node 4/)
     assert.equal((await recover('--apply')).code, 64)
     const done = await recover('--apply', '--accept-loss')
     assert.equal(done.code, 0, done.stderr)
-    assert.match(done.stdout, /^OK node 4 alone holds placement/)
+    assert.match(done.stdout, /^OK node 4 will start as the only member of the placement group/)
     cluster.node(SURVIVOR).start()
-    await eventually('placement takes changes again', async () => {
+    await eventually('the placement group accepts changes again', async () => {
       const { exit } = await cluster.kvctl(['keyspace', 'create', 'made-after'])
       return exit.code === 0
     })

@@ -125,7 +125,7 @@ describe('the recovery procedures of the runbook', function () {
     for (const words of PLACEMENT_RECOVERY) {
       const { code, text } = await cluster.run(withData(words, only))
       assert.equal(code, FATAL_EXIT_CODES['bad-configuration'])
-      assert.match(text, /needs no recovery/)
+      assert.match(text, /no recovery is needed/)
     }
     cluster.start(only)
     await assertServes()

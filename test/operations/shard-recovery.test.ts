@@ -1,4 +1,4 @@
-/** `kvctl shard recover` on real processes: two of three replicas are gone for good. */
+/** Tests `kvctl shard recover` on real processes, after two of three replicas are lost. */
 import assert from 'node:assert/strict'
 import { Cluster } from '../e2e/harness/cluster.ts'
 import { eventually } from '../e2e/harness/eventually.ts'
@@ -27,10 +27,10 @@ describe('kvctl shard recover', function () {
   const recover = (...flags: string[]) =>
     cluster.kvctl(['shard', 'recover', String(SHARD), ...flags])
 
-  it('puts a new shard in the place of one without a majority, and keeps what is left', async () => {
+  it('replaces a shard that has lost its quorum, and keeps the surviving data', async () => {
     const kv = await cluster.connect({ timeoutMs: 20_000 })
     await Promise.all(Array.from({ length: KEYS }, (_, i) => kv.put(`key-${i}`, i)))
-    // All replicas hear of the last write.
+    // Let all replicas receive the last write.
     await new Promise((resolve) => setTimeout(resolve, 1_000))
     const healthy = await recover('--plan')
     assert.equal(healthy.exit.code, 4, healthy.stderr)
@@ -51,12 +51,12 @@ describe('kvctl shard recover', function () {
     assert.equal((await recover('--apply')).exit.code, 2)
     const done = await recover('--apply', '--accept-loss')
     assert.equal(done.exit.code, 0, done.stderr)
-    assert.match(done.stdout, /OK.* shard \d+ has taken the place of shard 1/)
+    assert.match(done.stdout, /OK.* shard \d+ has replaced shard 1/)
     const again = await recover('--apply', '--accept-loss')
     assert.equal(again.exit.code, 0, again.stderr)
     for (let i = 0; i < KEYS; i++) assert.equal(Number((await kv.get(`key-${i}`))?.value), i)
     await kv.put('after', 'after')
-    // The dead come back, and hold nothing of the old shard.
+    // The killed nodes return, and must not bring the old shard back.
     for (const node of lost) cluster.node(node).start()
     await cluster.whole(120_000)
     assert.equal((await kv.get('after'))?.value, 'after')

@@ -1,6 +1,6 @@
 /**
- * The version of before and the present one in one cluster, as an upgrade has them: node by node,
- * back again and forward, under load that is checked.
+ * Runs the previous and the current release in one cluster, as a rolling upgrade does: node by
+ * node, with a rollback in between, under a checked workload.
  */
 import assert from 'node:assert/strict'
 import { FATAL_EXIT_CODES } from '../../src/base/errors.ts'
@@ -17,7 +17,7 @@ import { UniquePuts } from '../e2e/workloads/unique-puts.ts'
 
 const SEED = 20_261_222
 
-describe('an upgrade from the version of before', function () {
+describe('an upgrade from the previous release', function () {
   this.timeout(240_000)
   let older: OlderBuild
   let cluster: Cluster
@@ -58,7 +58,7 @@ describe('an upgrade from the version of before', function () {
     await cluster.whole()
   }
 
-  it('loses nothing, can be undone until it is final, and not after that', async () => {
+  it('loses no data, and can be rolled back until it is finalized but not afterwards', async () => {
     const kv = await cluster.connect({ timeoutMs: 20_000 })
     const bank = await Bank.open(kv, 'account:', 8, SEED)
     const workloads = [
@@ -66,7 +66,7 @@ describe('an upgrade from the version of before', function () {
       new Registers(kv, 'register:', 3, 4),
     ]
     const large: { value: string; at: number }[] = []
-    // They are stored otherwise from cluster version 3 on.
+    // The storage format of large values changes at cluster version 3.
     const putLarge = async (): Promise<void> => {
       const value = String(large.length).repeat(100_000)
       large.push({ value, at: (await kv.put('large', value)).timestamp })
@@ -86,11 +86,11 @@ describe('an upgrade from the version of before', function () {
 
     const { version, held } = await first.admin.showVersion()
     assert.deepEqual([version, held], [RELEASE.speaks.newest - 1, true])
-    const { said } = await eventually('every node is heard', async () => {
+    const { said } = await eventually('every node has reported its version', async () => {
       const answer = await kvctl(kvctlProgram(), 'cluster', 'finalize')
       return answer.code === 0 && answer
     })
-    assert.match(said, new RegExp(`has version ${RELEASE.speaks.newest}`))
+    assert.match(said, new RegExp(`the cluster version is ${RELEASE.speaks.newest}`))
     assert.match((await kvctl(older.kvctl, 'get', 'by-old')).said, /to both/)
 
     await putLarge()

@@ -10,7 +10,9 @@ root.resolvePath = (_origin, file) =>
   fileURLToPath(new URL(`../../../proto/${file}`, import.meta.url))
 root.loadSync(['ringkv/v1/kv.proto', 'ringkv/v1/admin.proto']).resolveAll()
 
-/** From proto/, not from the server's own tables, so that no method can be overlooked. */
+/**
+ * Reads the methods from proto/ rather than from the server's tables, so that none is overlooked.
+ */
 export function methodsOf(service: 'Kv' | 'Admin'): readonly protobuf.Method[] {
   return root.lookupService(`ringkv.v1.${service}`).methodsArray
 }
@@ -60,14 +62,14 @@ const bytes = fc.oneof(
   { weight: 1, arbitrary: fc.constantFrom(...NOT_UTF8, Buffer.alloc(16, 1), Buffer.alloc(32, 2)) },
 )
 
-/** Random values of these fields are nearly always rejected before the rest is looked at. */
+/** Random values in these fields nearly always fail validation before the rest is examined. */
 const STRICTLY_CHECKED = new Set(['header', 'context', 'cursor', 'token', 'actor', 'floor', 'at'])
 
 function mostly(usual: unknown, other: fc.Arbitrary<unknown>): fc.Arbitrary<unknown> {
   return fc.oneof({ weight: 4, arbitrary: fc.constant(usual) }, { weight: 1, arbitrary: other })
 }
 
-/** Any message of this type. Most break some rule. */
+/** Generates arbitrary messages of this type. Most of them are invalid. */
 export function anyMessage(type: protobuf.Type): fc.Arbitrary<object> {
   const fields = type.fieldsArray.map((field) => {
     const value = anyValue(field)

@@ -1,4 +1,4 @@
-/** A child process with what it wrote, and the promise that none outlives the tests. */
+/** A child process with captured output. No child outlives the test process. */
 import { spawn, type ChildProcess } from 'node:child_process'
 import { eventually } from './eventually.ts'
 
@@ -11,19 +11,19 @@ export interface ChildOptions {
   readonly cwd?: string
   readonly environment?: Readonly<Record<string, string>>
   /**
-   * In a process group of its own, as a shell starts commands: signals go to its children as well.
+   * Starts it in its own process group, as a shell does, so that signals also reach its children.
    */
   readonly ownGroup?: boolean
-  /** The Node.js that runs the program; that of the tests unless said. */
+  /** The Node.js executable that runs the program. Default: the one that runs the tests. */
   readonly node?: string
-  /** A command that becomes the program, with its arguments. */
+  /** A wrapper command, with its arguments, that execs the program. */
   readonly through?: readonly string[]
 }
 
 const OUTPUT_KEPT = 1 << 26
 const living = new Set<Child>()
 
-// Whatever happens to the tests, their processes go with them. SIGKILL also ends a stopped process.
+// Kill all children however the tests end. SIGKILL also terminates a paused process.
 process.on('exit', () => living.forEach((child) => child.signal('SIGKILL')))
 
 export class Child {
@@ -57,7 +57,7 @@ export class Child {
     })
     this.exited = new Promise((resolve, reject) => {
       child.on('error', reject)
-      // After `close` everything that it wrote has been read.
+      // `close`, unlike `exit`, fires after all output has been read.
       child.on('close', (code, signal) => {
         living.delete(this)
         this.ended = { code, signal }
@@ -79,30 +79,30 @@ export class Child {
     else this.process.kill(signal)
   }
 
-  /** What someone types. */
+  /** Writes to its standard input. */
   type(text: string): void {
     this.process.stdin!.write(text)
   }
 
-  /** Ends its standard input, after this text if there is any. */
+  /** Writes `text` to its standard input, and closes it. */
   endInput(text = ''): void {
     this.process.stdin!.end(text)
   }
 
-  /** Waits until it has written this; fails with what it wrote instead if it ends before. */
+  /** Waits until its output contains `text`. Fails with the actual output if it exits first. */
   async says(text: string, timeoutMs = 60_000): Promise<void> {
     const said = (): boolean => (this.stdout + this.stderr).includes(text)
-    await eventually(`it says "${text}"`, () => said() || !this.running, timeoutMs)
-    if (!said()) throw new Error(`it ended without "${text}": ${this.stdout}${this.stderr}`)
+    await eventually(`the process prints "${text}"`, () => said() || !this.running, timeoutMs)
+    if (!said()) throw new Error(`exited without printing "${text}": ${this.stdout}${this.stderr}`)
   }
 
-  /** Waits for the end; fails, and kills it, when that does not come. */
+  /** Waits for it to exit. After the timeout, kills it and fails. */
   async exit(timeoutMs = 60_000): Promise<Exit> {
     let timer: NodeJS.Timeout | undefined
     const late = new Promise<never>((_resolve, reject) => {
       timer = setTimeout(() => {
         this.signal('SIGKILL')
-        reject(new Error(`process ${this.pid} did not end within ${timeoutMs} ms: ${this.stderr}`))
+        reject(new Error(`process ${this.pid} did not exit within ${timeoutMs} ms: ${this.stderr}`))
       }, timeoutMs)
     })
     try {
@@ -113,7 +113,7 @@ export class Child {
   }
 }
 
-/** Whether a process of this id is there. */
+/** Whether a process with this id exists. */
 export function isAlive(pid: number): boolean {
   try {
     process.kill(pid, 0)
@@ -123,7 +123,7 @@ export function isAlive(pid: number): boolean {
   }
 }
 
-/** Kills them, whatever they do, and resolves when they are gone. */
+/** Sends SIGKILL to the children, and resolves when all have exited. */
 export async function killAll(children: readonly Child[]): Promise<void> {
   for (const child of children) child.signal('SIGKILL')
   await Promise.all(children.map(({ exited }) => exited))

@@ -1,22 +1,22 @@
-/** Clusters of real processes, as tests share them. */
+/** Mocha hooks that share clusters of real processes between test files. */
 import { Cluster, type ClusterOptions } from './real-cluster.ts'
 
 export { Cluster } from './real-cluster.ts'
 
-/** Clusters that are running, by their options: what the tests of several files share. */
+/** The running clusters, keyed by their options. */
 const shared = new Map<string, Promise<Cluster>>()
 
-// At the root: after the tests of all files.
+// A root hook, which runs after the tests of all files.
 after(async () => {
-  // One that did not start has failed its tests, and has removed what there was of it.
+  // A cluster that failed to start has already failed its tests and cleaned up after itself.
   const started = await Promise.allSettled(shared.values())
   for (const it of started) if (it.status === 'fulfilled') await it.value.destroy()
 })
 
 /**
- * A cluster for the tests of the `describe` that calls this; those who ask for the same get the
- * same one, so keys should be their own. Before each test all nodes run, whatever the one before
- * left behind; when one fails the nodes' logs are shown.
+ * Provides a cluster for the enclosing `describe`. Suites with the same options share one cluster,
+ * so each should use its own keys. All nodes are restarted or resumed before each test, and their
+ * logs are printed when a test fails.
  */
 export function useCluster(options: ClusterOptions = {}): { readonly current: Cluster } {
   const name = JSON.stringify(options)

@@ -1,11 +1,10 @@
-/** Waiting for conditions, never for time. */
+/** Polling, so that tests wait for conditions instead of fixed delays. */
 
 const POLL_MS = 25
 
 /**
- * Asks again and again until the answer is neither `undefined` nor `false`, and returns it. A
- * question that throws counts as not answered yet. After `timeoutMs` it fails and says what it
- * waited for, and how the last try ended.
+ * Calls `poll` until its result is neither `undefined` nor `false`, and returns that result. An
+ * exception counts as "not yet". After `timeoutMs`, fails with `what` and the last exception.
  */
 export async function eventually<Answer>(
   what: string,
@@ -23,7 +22,7 @@ export async function eventually<Answer>(
       last = `; last: ${error instanceof Error ? error.message : String(error)}`
     }
     if (performance.now() > giveUpAt) {
-      throw new Error(`waited ${timeoutMs / 1000} s in vain until ${what}${last}`)
+      throw new Error(`timed out after ${timeoutMs / 1000} s waiting until ${what}${last}`)
     }
     await new Promise((wake) => setTimeout(wake, POLL_MS))
   }

@@ -210,7 +210,7 @@ export function firstUse(findNode: () => string): void {
     })
   })
 
-  it('refuses to start twice', async () => {
+  it('does not start twice', async () => {
     const twice = await run(['dev', '--base-port', String(basePort)])
     assert.equal(twice.code, 1)
     assert.match(twice.stderr, /already running|in use/)

@@ -1,7 +1,7 @@
 /**
- * Hosts for tests of the deployment: each is a network, process and mount namespace with an sshd of
- * its own. `/etc`, `/opt`, `/srv`, `/run` and `/var/tmp` are its own as well; the rest is this
- * machine's. Services run by a stand-in for systemd (host-bin/systemctl).
+ * Simulated hosts for deployment tests. Each has its own network, PID and mount namespaces and its
+ * own sshd. `/etc`, `/opt`, `/srv`, `/run` and `/var/tmp` are private; everything else is shared
+ * with this machine. A stand-in for systemd (host-bin/systemctl) runs the services.
  */
 import { execFileSync, spawn, type ChildProcessByStdio } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -15,9 +15,9 @@ import { Namespaces, namespacesAllowed } from './namespaces.ts'
 const SSHD = '/usr/sbin/sshd'
 const PROGRAMS = fileURLToPath(new URL('host-bin', import.meta.url))
 const OWN_FOLDERS = ['/etc', '/srv', '/var/tmp']
-/** What is started by it ends with the process that started it, even if that is killed. */
+/** A command prefix that kills the command when its parent exits, even by SIGKILL. */
 const WITH_PARENT = 'setpriv --pdeathsig KILL'
-/** What a host does when it is switched on: it starts the services that are enabled, and sshd. */
+/** The boot script of a host: it starts the enabled services, then sshd. */
 const START = `set -e
 mount -t tmpfs tmpfs /run
 mkdir /run/sshd
@@ -26,24 +26,24 @@ for unit in /etc/systemd/system/multi-user.target.wants/ringkv@*; do
 done
 exec ${SSHD} -D`
 
-/** Whether such hosts can be made here: namespaces, and Debian's openssh-server. */
+/** Whether this machine can run such hosts, which needs namespaces and Debian's openssh-server. */
 export function hostsAllowed(): boolean {
   return existsSync(SSHD) && namespacesAllowed()
 }
 
 export class Hosts {
-  /** For everything that belongs to a test of these hosts; removed with them. */
+  /** A directory for all files of the test, removed together with the hosts. */
   readonly folder = mkdtempSync(join(tmpdir(), 'ringkv-hosts-'))
   readonly sshConfig = join(this.folder, 'ssh_config')
   private readonly networks: Namespaces
-  /** Where programs are found on a host. */
+  /** The PATH on the hosts. */
   private readonly path: string
   private readonly running = new Set<number>()
   private readonly machines = new Map<number, ChildProcessByStdio<Writable, null, null>>()
 
   /**
-   * With ids from 1 on. `destroy` also what did not start.
-   * @param node the Node.js that is installed there
+   * Creates hosts with ids from 1 to `count`. Call `destroy` even if they fail to start.
+   * @param node the Node.js executable that is installed on the hosts
    */
   constructor(count: number, node = process.execPath) {
     this.path = [PROGRAMS, dirname(node), '/usr/local/bin', '/usr/bin', '/bin'].join(':')
@@ -60,10 +60,10 @@ export class Hosts {
     return this.networks.addressOf(id)
   }
 
-  /** Resolves when all that are switched on take connections. */
+  /** Resolves when every running host accepts SSH connections. */
   async ready(): Promise<void> {
     for (const id of this.running) {
-      await eventually(`host ${id} takes ssh`, () => this.run(id, 'true') === '')
+      await eventually(`host ${id} accepts SSH connections`, () => this.run(id, 'true') === '')
     }
   }
 
@@ -73,18 +73,18 @@ export class Hosts {
     return execFileSync('ssh', args, { encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] })
   }
 
-  /** A file of a host, as this machine sees it. */
+  /** The path on this machine of a file on a host. */
   pathOn(id: number, path: string): string {
     return join(this.folder, `${id}`, path)
   }
 
-  /** With everything that runs there, as if the power went. What is on its disks stays. */
+  /** Kills every process of a host, like a power failure. Its disks are preserved. */
   kill(id: number): void {
     if (!this.running.delete(id)) return
     process.kill(Number(readFileSync(this.pathOn(id, 'pid'), 'utf8')), 'SIGKILL')
   }
 
-  /** Switches a host on that is off. */
+  /** Boots a host that is powered off. */
   boot(id: number): void {
     this.running.add(id)
     this.machines.get(id)!.stdin.write('\n')
@@ -118,7 +118,7 @@ export class Hosts {
   private make(id: number): void {
     for (const path of OWN_FOLDERS) mkdirSync(this.pathOn(id, path), { recursive: true })
     execFileSync('cp', ['-a', '/etc/.', this.pathOn(id, '/etc')])
-    // What this machine's root has a shell do at its start takes time, and may wait for others.
+    // Give root a plain shell: this machine's shell startup files may be slow or block.
     const users = this.pathOn(id, '/etc/passwd')
     const root = 'root:x:0:0:root:/:/bin/sh'
     writeFileSync(users, readFileSync(users, 'utf8').replace(/^root:.*$/m, root))
@@ -133,18 +133,18 @@ export class Hosts {
     ]
     const config = this.pathOn(id, '/etc/ssh/sshd_config')
     writeFileSync(config, `${server.join('\n')}\n`)
-    // Disks are there as long as this outer process. Each line that it reads switches the host on.
+    // The mounts last as long as this outer process, which boots the host for each line it reads.
     const disks = [
       'set -e',
       ...OWN_FOLDERS.map((path) => `mount --bind '${this.pathOn(id, path)}' ${path}`),
-      // What this machine's user has set up for shells may be slow, or wait for a lock.
+      // Hide this machine's shell configuration, which may be slow or wait for a lock.
       'mount -t tmpfs tmpfs /root',
-      // What is installed are thousands of small files, which a disk is slow to remove afterwards.
+      // An installation has thousands of small files, which are slow to delete from a disk.
       'mount -t tmpfs tmpfs /opt',
       'while read -r _; do',
       `  ${WITH_PARENT} unshare --mount --pid --fork --kill-child --mount-proc sh -c "$0" </dev/null &`,
       `  echo $! >'${this.pathOn(id, 'pid')}'`,
-      // It was killed: that is how a host is switched off.
+      // Ignore the exit status: a host is powered off by killing it.
       '  wait || true',
       'done',
     ]

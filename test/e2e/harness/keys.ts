@@ -1,11 +1,11 @@
-/** Which shard a key of the default keyspace lives in. */
+/** Finds keys of the default keyspace that belong to a given shard. */
 import { keyOfBytes, keyspaceId } from '../../../src/base/ids.ts'
 import { tokenOf } from '../../../src/base/token.ts'
 import type { Cluster } from './real-cluster.ts'
 
 const DEFAULT_KEYSPACE = keyspaceId(1)
 
-/** `count` keys beginning with `prefix` that the shard holds. */
+/** Returns `count` keys that start with `prefix` and belong to the shard. */
 export async function keysIn(
   cluster: Cluster,
   shard: number,

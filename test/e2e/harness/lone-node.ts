@@ -33,7 +33,7 @@ export class LoneNode {
   }
 
   /**
-   * `setUp` is shell code that runs in the node's directory, in the process that becomes the node.
+   * `setUp` is shell code that runs in the node's directory, in the shell that then execs `kvd`.
    */
   start(setUp: string, flags: readonly string[] = []): Child {
     const own = [
@@ -44,7 +44,7 @@ export class LoneNode {
     return this.spawn([...own, ...flags], ['sh', '-c', `${setUp}\nexec "$@"`, 'sh'])
   }
 
-  /** Another insecure `kvd`, which ends with this one. */
+  /** Starts another insecure `kvd`, which `destroy` also kills. */
   spawn(flags: readonly string[], through: readonly string[] = []): Child {
     const child = new Child(kvdProgram(), ['--insecure', ...flags], {
       cwd: this.directory,

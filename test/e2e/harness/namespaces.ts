@@ -1,22 +1,22 @@
 /**
- * A network of its own for each node: a namespace with one wire to a bridge, on which this process
- * has an address, too. A wire that is taken down loses what is sent over it in silence, as a real
- * one: no connection is reset. Addresses are of the loopback range, as nodes serve plaintext on no
- * others; each network is told to carry its part of it.
+ * Gives each node its own network namespace, connected by a veth pair to a bridge on which this
+ * process also has an address. A link that is taken down drops packets silently, like a real
+ * partition: no connection is reset. Addresses are in the loopback range, because nodes serve
+ * plaintext only there; `route_localnet` makes them routable.
  *
- * The system keeps networks when the process that made them is killed. Names say whose they are, so
- * the next process that makes some removes them.
+ * The kernel keeps namespaces after their creator is killed. Their names contain its process id, so
+ * the next process that creates namespaces removes the orphans.
  */
 import { execFileSync } from 'node:child_process'
 import { existsSync, writeFileSync } from 'node:fs'
 
-/** Subnets are 127.FIRST_SUBNET.0 and those after it. */
+/** Subnets are allocated upward from 127.FIRST_SUBNET.0. */
 const FIRST_SUBNET = 100
 const SUBNETS = 100
 
 let networks = 0
 
-/** Whether this process may make such networks: Linux, root, and `ip`. */
+/** Whether this process can create network namespaces, which needs Linux, root and `ip`. */
 export function namespacesAllowed(): boolean {
   if (process.platform !== 'linux' || process.getuid?.() !== 0) return false
   const name = `rkt${process.pid}`
@@ -32,7 +32,7 @@ export function namespacesAllowed(): boolean {
 }
 
 export class Namespaces {
-  /** What the names of everything here begin with. The system allows 15 characters. */
+  /** The prefix of all device and namespace names. Linux limits device names to 15 characters. */
   private readonly name = `rk${process.pid}${String.fromCharCode(97 + (networks++ % 26))}`
   private readonly subnet: string
 
@@ -56,14 +56,12 @@ export class Namespaces {
     return `${this.subnet}.${id}`
   }
 
-  /**
-   * What a command begins with that is to run in there. It becomes the command: signals go to that.
-   */
+  /** A command prefix that execs a program in the node's namespace, so that signals reach it. */
   enter(id: number): readonly string[] {
     return ['ip', 'netns', 'exec', this.space(id)]
   }
 
-  /** Nothing reaches the node, and nothing comes from it, until it is mended. */
+  /** Drops all traffic to and from the node until `reconnect`. */
   isolate(id: number): void {
     ip('link', 'set', this.space(id), 'down')
   }
@@ -77,7 +75,9 @@ export class Namespaces {
     removeAll((name) => name === this.name)
   }
 
-  /** The first that no other network has: the system takes a route once. */
+  /**
+   * Claims the first free subnet. The kernel rejects a duplicate route, which makes this atomic.
+   */
   private takeSubnet(): string {
     for (let number = FIRST_SUBNET; ; number++) {
       const subnet = `127.${number}.0`
@@ -104,18 +104,18 @@ export class Namespaces {
     ip('-n', space, 'route', 'add', `${this.subnet}.0/24`, 'dev', 'eth0', 'table', 'local')
   }
 
-  /** Of the namespace, and of the bridge's end of its wire. */
+  /** The name of the node's namespace, and of the bridge's end of its veth pair. */
   private space(id: number): string {
     return `${this.name}-${id}`
   }
 }
 
-/** Removes the networks of processes that have ended. */
+/** Removes the networks of processes that have exited. */
 function removeOrphans(): void {
   removeAll((name) => !existsSync(`/proc/${/\d+/.exec(name)![0]}`))
 }
 
-/** Removes bridges, wires and namespaces of the networks whose names pass. */
+/** Removes the bridges, links and namespaces of the networks whose names match. */
 function removeAll(passes: (network: string) => boolean): void {
   for (const object of ['netns', 'link']) {
     const names = read(object, 'list').match(/\brk\d+[a-z](-\d+)?/g) ?? []
@@ -136,6 +136,6 @@ function quietly(...args: readonly string[]): void {
   try {
     ip(...args)
   } catch {
-    // It was not there.
+    // It did not exist.
   }
 }

@@ -1,4 +1,4 @@
-/** The last RingKV that speaks an older cluster version, as programs that can be run. */
+/** Builds the programs of the last RingKV commit that supports only an older cluster version. */
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -15,7 +15,7 @@ export interface OlderBuild {
   remove(): void
 }
 
-/** Undefined where git has no history. */
+/** Returns undefined if the checkout has no git history. */
 export function olderBuild(): OlderBuild | undefined {
   const directory = mkdtempSync(join(tmpdir(), 'ringkv-older-'))
   const remove = (): void => rmSync(directory, { recursive: true, force: true })

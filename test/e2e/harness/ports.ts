@@ -1,8 +1,7 @@
 /**
- * Free ports of loopback. They are taken from below the range from which the system gives ports to
- * outgoing connections, so that a node which is down for a while finds its port free when it comes
- * back. Runs side by side cannot meet: each claims blocks of ports, by listening on a block's first
- * port for as long as it lives.
+ * Allocates free loopback ports. They are below the ephemeral range, so that a node that was down
+ * finds its port still free when it restarts. Concurrent test runs cannot collide: each claims a
+ * block of ports by listening on the block's first port until it exits.
  */
 import { createServer, type Server } from 'node:net'
 
@@ -10,26 +9,26 @@ const HOST = '127.0.0.1'
 const FIRST = 15_000
 const LAST = 30_000
 const BLOCK = 1000
-/** A local cluster listens on some ports after its base port, and on some a hundred higher. */
+/** Ports to reserve for `kvctl dev`, which uses some after its base port and some 100 higher. */
 const LOCAL_CLUSTER = 120
 
 const claims: Server[] = []
 let next = 0
 let end = 0
 
-/** `count` free ports, none of which was handed out before. */
+/** Returns `count` free ports that have not been returned before. */
 export async function freePorts(count: number): Promise<number[]> {
   const ports: number[] = []
   while (ports.length < count) ports.push(await freeRange(1))
   return ports
 }
 
-/** A port after which there is room for a cluster of `kvctl dev`. */
+/** Returns a base port that is followed by enough free ports for `kvctl dev`. */
 export function freeBasePort(): Promise<number> {
   return freeRange(LOCAL_CLUSTER)
 }
 
-/** The first of so many free ports in a row. */
+/** Returns the first of `length` consecutive free ports. */
 async function freeRange(length: number): Promise<number> {
   for (;;) {
     if (next + length > end) await claimBlock()
@@ -60,7 +59,7 @@ async function isFree(port: number): Promise<boolean> {
   return true
 }
 
-/** Undefined if the port is taken. */
+/** Resolves with undefined if the port is in use. */
 function listen(port: number): Promise<Server | undefined> {
   return new Promise((resolve) => {
     const server = createServer()

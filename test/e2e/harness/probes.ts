@@ -1,18 +1,18 @@
 /**
- * How long clients wait: a put every so often over all shards through one gateway. A put that is
- * not answered waits, so the longest wait is the whole gap as clients see it.
+ * Measures unavailability as clients see it, with periodic puts to all shards through one gateway.
+ * A put waits until it can be served, so the longest wait is the length of the outage.
  */
 import { randomBytes } from 'node:crypto'
 import { KV_SERVICE } from '../../../src/net/grpc/services.ts'
 import { RawClient } from './raw-client.ts'
 
-/** One way to put a value. Rejects where it is not known to be written. */
+/** Writes a key. Rejects unless the write is known to have been applied. */
 export type Put = (key: string) => Promise<unknown>
 
 const TIMEOUT_MS = 10_000
 const MICROS = 1_000
 
-/** Unary puts at one node, without a client that knows others. */
+/** Sends unary puts to one node, without the SDK's failover to other nodes. */
 export class GatewayPuts {
   private readonly raw: RawClient
   private readonly client = randomBytes(16)
@@ -52,7 +52,9 @@ export class Probes {
     this.timer = setInterval(() => this.ask(), everyMs)
   }
 
-  /** The longest wait since it was last taken, of those that wait now, too; and what failed. */
+  /**
+   * Returns the longest wait, including puts still in flight, and the failures since the last call.
+   */
   take(): { readonly longestMs: number; readonly failures: readonly string[] } {
     const now = performance.now()
     const { failures } = this
@@ -62,7 +64,7 @@ export class Probes {
     return { longestMs, failures }
   }
 
-  /** Asks nothing more. */
+  /** Stops sending puts. */
   stop(): void {
     clearInterval(this.timer)
   }

@@ -1,13 +1,13 @@
 /**
- * The programs under test, as a user runs them: compiled, from `dist/`. `npm ci` builds that; after
- * a change of the sources it is built again, once, by the test that needs it first.
+ * Locates the compiled programs in `dist/`, so that tests run what users run. `npm ci` builds them;
+ * if the sources are newer, the first test that needs a program rebuilds them.
  */
 import { execFileSync } from 'node:child_process'
 import { readdirSync, statSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
-/** Benchmarks run compiled, from a folder of their own: see scripts/run-compiled.mjs. */
+/** Benchmarks run compiled from their own directory; see scripts/run-compiled.mjs. */
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url)).replace(/\.compiled\/$/, '')
 
 const KVD = join(ROOT, 'dist', 'cli', 'kvd.js')
@@ -41,7 +41,7 @@ export function deployProgram(): string {
   return DEPLOY
 }
 
-/** Packs what `dist/` has, with the packages that it needs, as it is installed on hosts. */
+/** Packs `dist/` and its production dependencies in the layout that is installed on hosts. */
 export function packProgram(file: string): void {
   build()
   const list = ['ls', '--omit=dev', '--all', '--parseable']
@@ -73,7 +73,7 @@ function isStale(): boolean {
   )
 }
 
-/** Milliseconds; 0 for what is not there. */
+/** The modification time in milliseconds, or 0 if the file does not exist. */
 function modified(path: string): number {
   return statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0
 }

@@ -1,6 +1,6 @@
 /**
- * Talks to one node by gRPC directly, without the SDK: no checks before sending, no retries, no
- * routes. What a node makes of a request is what comes back.
+ * A direct gRPC client for one node. Unlike the SDK, it does no validation, retries or routing, so
+ * tests see exactly how the node handles a request.
  */
 import {
   Client,
@@ -27,7 +27,7 @@ export class RawClient {
   }
 
   /**
-   * One unary call. Throws `RingKvError` where the node says what is wrong, else the gRPC error.
+   * Makes a unary call. Throws `RingKvError` if the node sent a typed error, else the gRPC error.
    */
   call<Request, Response>(
     method: Method<Request, Response>,
@@ -38,7 +38,7 @@ export class RawClient {
     return this.unary(method.path, serialize, method.responseDeserialize, request, timeoutMs)
   }
 
-  /** One unary call whose request is these bytes, whatever they mean. */
+  /** Makes a unary call with arbitrary bytes as the request. */
   callBytes(path: string, request: Buffer, timeoutMs = 10_000): Promise<Buffer> {
     const asIs = (bytes: Buffer) => bytes
     return this.unary(path, asIs, asIs, request, timeoutMs)
@@ -70,7 +70,7 @@ export class RawClient {
     return new RawSession(this.stream(KV_SERVICE.Session.path))
   }
 
-  /** A stream of bytes in both directions. */
+  /** Opens a bidirectional stream of raw bytes. */
   stream(path: string): ClientDuplexStream<Buffer, Buffer> {
     const asIs = (bytes: Buffer) => bytes
     return this.client.makeBidiStreamRequest(path, asIs, asIs)
@@ -114,9 +114,9 @@ function codedError(error: ServiceError): RingKvError | undefined {
 
 type Answer = wire.Response.$Properties
 
-/** A session stream, frame by frame. */
+/** A session stream on which the test controls each frame. */
 export class RawSession {
-  /** How the stream ended. */
+  /** Resolves with the final status of the stream. */
   readonly ended: Promise<StatusObject>
   private readonly call: ClientDuplexStream<Buffer, Buffer>
   private readonly answers = new Map<number, Answer>()
@@ -140,14 +140,14 @@ export class RawSession {
     this.call.write(frame)
   }
 
-  /** Sends one request in a frame of its own; resolves with its answer. */
+  /** Sends one request in its own frame, and resolves with the response. */
   ask(request: Omit<wire.Request.$Properties, 'id'>): Promise<Answer> {
     const id = this.nextId++
     this.sendBytes(encodeMessage(wire.ClientFrame, { requests: [{ ...request, id }] }))
     return this.answer(id)
   }
 
-  /** The answer to the request of this id. */
+  /** Resolves with the response to the request with this id. */
   answer(id: number): Promise<Answer> {
     this.nextId = Math.max(this.nextId, id + 1)
     const answer = this.answers.get(id)
@@ -168,7 +168,7 @@ export class RawSession {
   }
 }
 
-/** The code of an answer's error; `undefined` if it has none. */
+/** The error code of a response, or `undefined` if it succeeded. */
 export function errorOf(answer: Answer): ErrorCode | undefined {
   const { error } = answer
   return error === null || error === undefined ? undefined : errorCodeOfWire(error.code ?? 0)

@@ -1,7 +1,6 @@
 /**
- * A cluster of real `kvd` processes on this machine: free ports, a temporary directory, and the
- * things that can happen to a process. Everything waits for conditions; everything is stopped and
- * removed by `destroy`.
+ * A cluster of real `kvd` processes on this machine, with free ports, a temporary directory and
+ * fault injection: kill, pause and partition. `destroy` stops all processes and removes all files.
  */
 import { randomBytes } from 'node:crypto'
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
@@ -19,15 +18,15 @@ import { kvctlProgram, kvdProgram } from './program.ts'
 export interface ClusterOptions {
   readonly nodes?: number
   readonly shards?: number
-  /** More flags for every node. */
+  /** Additional flags for every node. */
   readonly flags?: readonly string[]
   /** Whether the nodes serve their metrics, at `metricsPorts`. */
   readonly metrics?: boolean
-  /** The `kvd` that all nodes run; unless said, the present one. */
+  /** The `kvd` that all nodes run. Default: the current build. */
   readonly program?: string
-  /** Each node in a network of its own, from which it can be cut off. See `namespacesAllowed`. */
+  /** Runs each node in its own network namespace, for partitions. See `namespacesAllowed`. */
   readonly namespaces?: boolean
-  /** Certificates of the nodes, all the same, and of their client; unless said, it is insecure. */
+  /** One certificate shared by all nodes, and one for the client. Default: an insecure cluster. */
   readonly tls?: { readonly node: CredentialFiles; readonly client: CredentialFiles }
 }
 
@@ -41,7 +40,7 @@ export class ClusterNode {
   readonly logFile: string
   readonly admin: AdminClient
   process: Child | undefined
-  /** The `kvd` of its next start; undefined = the present one. */
+  /** The `kvd` to run at the next start, or undefined for the current build. */
   program: string | undefined
   private readonly flags: readonly string[]
   private readonly network: Namespaces | undefined
@@ -68,26 +67,23 @@ export class ClusterNode {
   }
 
   start(): void {
-    if (this.running) throw new Error(`node ${this.id} is running already`)
+    if (this.running) throw new Error(`node ${this.id} is already running`)
     this.process = this.spawn(['--log-file', this.logFile])
   }
 
-  /**
-   * A process with this node's flags, and these in addition, that the node does not count as its
-   * own.
-   */
+  /** Spawns an untracked process with this node's flags plus `extra`. */
   spawn(extra: readonly string[] = []): Child {
     const through = this.network?.enter(this.id) ?? []
     return new Child(this.program ?? kvdProgram(), [...this.flags, ...extra], { through })
   }
 
-  /** Ends it in the middle of whatever it does. */
+  /** Sends SIGKILL and waits for the exit. */
   async kill(): Promise<void> {
     this.process!.signal('SIGKILL')
     await this.process!.exited
   }
 
-  /** Asks it to stop, and waits for it. */
+  /** Requests a graceful shutdown and waits for the exit. */
   async stop(): Promise<Exit> {
     this.process!.signal('SIGTERM')
     return this.process!.exit()
@@ -101,7 +97,7 @@ export class ClusterNode {
     this.process!.signal('SIGCONT')
   }
 
-  /** Cuts it off from all others, until `mend`. In a network of its own only. */
+  /** Partitions the node from all others until `reconnect`. Requires the `namespaces` option. */
   isolate(): void {
     this.network!.isolate(this.id)
   }
@@ -119,12 +115,12 @@ export class Cluster {
   readonly clusterId = `e2e-${randomBytes(4).toString('hex')}`
   readonly directory = mkdtempSync(join(tmpdir(), 'ringkv-e2e-'))
   readonly nodes: ClusterNode[]
-  /** Of the founders, in their order, if they serve metrics. */
+  /** The metrics ports of the initial members, in order; empty without the `metrics` option. */
   readonly metricsPorts: readonly number[]
   private readonly clients: RingKvClient[] = []
   private readonly network: Namespaces | undefined
   private readonly tls: CredentialFiles | undefined
-  /** How many there are; a test that splits one says so. */
+  /** The expected number of shards. A test that splits a shard must update it. */
   shards: number
 
   private constructor(
@@ -156,7 +152,7 @@ export class Cluster {
     })
   }
 
-  /** Founds a cluster and waits until it serves. */
+  /** Bootstraps a cluster and waits until it serves. */
   static async start(options: ClusterOptions = {}): Promise<Cluster> {
     const count = options.nodes ?? 3
     const ports = await freePorts(options.metrics === true ? 2 * count : count)
@@ -173,10 +169,10 @@ export class Cluster {
     }
   }
 
-  /** One more node joins. It is up when this resolves, and gets its replicas by and by. */
+  /** Adds a node. It is up when this resolves, and receives replicas later. */
   async join(): Promise<ClusterNode> {
     const [port] = await freePorts(1)
-    // Placement gives out ids in order.
+    // The placement group assigns ids sequentially.
     const id = this.nodes.length + 1
     const flags = ['--join', this.endpoints.join(','), '--insecure']
     const node = new ClusterNode(id, `127.0.0.1:${port}`, this.directory, flags)
@@ -197,7 +193,7 @@ export class Cluster {
     return this.nodes[id - 1]!
   }
 
-  /** A client of all nodes, or of those given; closed with the cluster. */
+  /** Connects a client, by default to all nodes. `destroy` closes it. */
   async connect(
     options: ConnectOptions = {},
     endpoints: readonly string[] = this.endpoints,
@@ -207,7 +203,7 @@ export class Cluster {
     return client
   }
 
-  /** Runs kvctl against this cluster to its end. */
+  /** Runs kvctl against this cluster and waits for it to exit. */
   async kvctl(args: readonly string[], input = ''): Promise<{ exit: Exit } & Outputs> {
     const child = new Child(kvctlProgram(), args, {
       cwd: this.directory,
@@ -218,19 +214,16 @@ export class Cluster {
     return { exit, stdout: child.stdout, stderr: child.stderr }
   }
 
-  /**
-   * Until every node runs and, as each of them sees it, every shard has a leader and every node is
-   * up.
-   */
+  /** Waits until every node runs and reports that all shards have a leader and all nodes are up. */
   async whole(timeoutMs = 60_000): Promise<void> {
     const seen = new Map<number, string>()
     try {
       await eventually(
-        'every node sees all shards led and all nodes up',
+        'every node reports that all shards have a leader and all nodes are up',
         async () => {
           for (const node of this.nodes) {
             if (!node.running)
-              throw new Error(`node ${node.id} ended: ${node.process?.stderr ?? ''}`)
+              throw new Error(`node ${node.id} exited: ${node.process?.stderr ?? ''}`)
             const status = await node.admin.status()
             seen.set(node.id, JSON.stringify(status))
             if (status.shards !== this.shards || status.shardsWithLeader !== status.shards) return
@@ -245,7 +238,7 @@ export class Cluster {
     }
   }
 
-  /** Starts and resumes whatever does not run. */
+  /** Reconnects, resumes or restarts every node, and waits until the cluster is healthy. */
   async revive(): Promise<void> {
     for (const node of this.nodes) {
       node.mend()
@@ -255,9 +248,9 @@ export class Cluster {
     await this.whole()
   }
 
-  /** The node that leads the shard, as the running nodes see it. */
+  /** Waits until all running nodes agree on a running leader of the shard, and returns it. */
   async leaderOf(shard: number): Promise<ClusterNode> {
-    return eventually(`shard ${shard} has a leader that runs`, async () => {
+    return eventually(`shard ${shard} has a running leader`, async () => {
       const asked = this.nodes.filter(({ running }) => running)
       const answers = await Promise.all(asked.map(({ admin }) => admin.listShards()))
       const leaders = answers.map((shards) => shards.find((it) => it.shard === shard)?.leader ?? 0)
@@ -267,7 +260,7 @@ export class Cluster {
     })
   }
 
-  /** Shards by id. */
+  /** Returns the ids of all shards. */
   async shardIds(): Promise<number[]> {
     const running = this.nodes.find((node) => node.running)!
     return (await running.admin.listShards()).map(({ shard }) => shard ?? 0)

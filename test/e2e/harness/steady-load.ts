@@ -1,4 +1,6 @@
-/** A constant stream of puts and gets through the SDK, which remembers what it was told. */
+/**
+ * A constant stream of puts and gets through the SDK. It checks every read and records failures.
+ */
 import assert from 'node:assert/strict'
 import type { RingKvClient } from '../../../src/client/index.ts'
 
@@ -20,10 +22,10 @@ export class SteadyLoad {
     this.timer = setInterval(() => this.begin(), EVERY_MS)
   }
 
-  /** No request has failed up to now, and some have been answered. */
+  /** Asserts that no request has failed so far, and that at least one has succeeded. */
   assertWell(): void {
     assert.deepEqual(this.failures, [])
-    assert(this.answers > 0, 'nothing was answered')
+    assert(this.answers > 0, 'no request has succeeded')
   }
 
   async stop(): Promise<void> {
@@ -34,7 +36,7 @@ export class SteadyLoad {
 
   private begin(): void {
     const key = this.turn++ % KEYS
-    // One request a key at a time: so what a get must find is certain.
+    // At most one request per key is in flight, so the expected value of a get is known.
     if (this.busy.has(key)) return
     this.busy.add(key)
     const request = this.request(key)

@@ -1,4 +1,4 @@
-/** Damages the Raft log of a node that is down, in the ways in which disks and crashes do. */
+/** Damages the Raft log of a stopped node in the ways that disks and crashes do. */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ByteWriter } from '../../../src/base/bytes.ts'
@@ -16,7 +16,7 @@ import {
 interface Frame {
   readonly path: string
   readonly offset: number
-  /** Offset of its last byte that the checksum covers, exclusive. */
+  /** The exclusive end offset of the bytes that the checksum covers. */
   readonly end: number
   readonly sequence: number
   readonly seed: number
@@ -43,7 +43,7 @@ function framesOf(data: string): Frame[] {
   return frames
 }
 
-/** Leaves a half-written frame behind the last one, as a crash in the middle of a write does. */
+/** Writes half a frame after the last one, as a crash during a write would. */
 export function tearNextFrame(data: string): void {
   const last = framesOf(data).at(-1)!
   const writer = new ByteWriter()
@@ -54,7 +54,7 @@ export function tearNextFrame(data: string): void {
   overwrite(last.path, last.offset + pagesOf(last.end - last.offset), half)
 }
 
-/** Flips one bit in a frame in the middle of the log. Returns where, and how to undo it. */
+/** Flips one bit in a frame in the middle of the log. Returns the location and an undo function. */
 export function flipBitInTheMiddle(data: string): {
   path: string
   offset: number

@@ -1,7 +1,7 @@
 /**
- * Accounts on different shards with transfers between them, of both kinds, while others add
- * everything up in every way in which one moment can be read: the sum is always the same, and no
- * account is ever overdrawn.
+ * The bank workload: interactive and one-shot transfers between accounts on different shards.
+ * Concurrent auditors sum the balances with each kind of snapshot read. The total must stay
+ * constant, and no account may be overdrawn.
  */
 import assert from 'node:assert/strict'
 import type { RingKvClient } from '../../../src/client/index.ts'
@@ -24,7 +24,7 @@ export class Bank extends Workload {
     this.random = new SeededRandom(seed)
   }
 
-  /** `auditors`: whether others add up all the time. */
+  /** @param auditors whether concurrent readers continuously check the total */
   static async open(
     kv: RingKvClient,
     prefix: string,
@@ -97,7 +97,7 @@ export class Bank extends Workload {
       balances.length === this.accounts.length &&
         balances.every((balance) => balance !== undefined && balance >= 0n) &&
         balances.reduce<bigint>((sum, balance) => sum + balance!, 0n) === this.total,
-      `the balances ${balances.join(', ')} are not ${this.total} in all`,
+      `the balances ${balances.join(', ')} do not add up to ${this.total}`,
     )
   }
 

@@ -1,6 +1,5 @@
 /**
- * Increments by one: every counter must end as the number of increments that happened, neither more
- * nor less.
+ * Increments counters by one. Each must end at exactly the number of increments that were applied.
  */
 import assert from 'node:assert/strict'
 import type { RingKvClient } from '../../../src/client/index.ts'
@@ -9,7 +8,7 @@ import { Workload } from './workload.ts'
 export class Counters extends Workload {
   private readonly keys: readonly string[]
   private readonly sums: number[]
-  /** Sums that were answered, by counter: no two increments may be told the same. */
+  /** The values that increments returned, per counter. No two may be equal. */
   private readonly answered: Set<bigint>[]
 
   constructor(kv: RingKvClient, prefix: string, counters: number, writersEach: number) {
@@ -30,7 +29,7 @@ export class Counters extends Workload {
     const fate = await this.outcomes.fateOf(this.kv, async () => {
       const { value } = await this.kv.increment(this.keys[counter]!)
       if (value === undefined) return
-      assert(!this.answered[counter]!.has(value), `two increments were answered ${value}`)
+      assert(!this.answered[counter]!.has(value), `two increments returned ${value}`)
       this.answered[counter]!.add(value)
     })
     if (fate === 'happened') this.sums[counter]!++

@@ -1,6 +1,6 @@
 /**
- * What may happen to a request while nodes die, and nothing else may. Every error of a workload
- * goes through here, so that an unexpected one fails the test that it happened in.
+ * Classifies the outcomes of requests while nodes fail. Every error of a workload passes through
+ * here, so that an unexpected one fails the test.
  */
 import {
   isOutcomeUnknown,
@@ -11,7 +11,7 @@ import {
 } from '../../../src/client/index.ts'
 import { eventually } from '../harness/eventually.ts'
 
-/** Errors by which a write is known not to have happened. */
+/** Error codes that guarantee that a write was not applied. */
 const NOTHING_HAPPENED: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'DEADLINE',
   'NO_QUORUM',
@@ -23,21 +23,21 @@ const RESOLVE_TIMEOUT_MS = 40_000
 
 export type Fate = 'happened' | 'did not happen'
 
-/** Counts what became of a workload's operations. */
+/** Counts the outcomes of a workload's operations. */
 export class Outcomes {
-  /** How often each thing happened; `OK` for an answer. */
+  /** The number of occurrences of each outcome; `OK` is a successful write. */
   readonly counts = new Map<string, number>()
   readonly unexpected: string[] = []
-  /** Longest time that one operation took, milliseconds. */
+  /** The duration of the slowest operation, in milliseconds. */
   slowestMs = 0
-  /** One message for each kind of error. */
+  /** One example message for each error code. */
   private readonly examples = new Map<string, string>()
 
   count(what: string): void {
     this.counts.set(what, (this.counts.get(what) ?? 0) + 1)
   }
 
-  /** Runs one write and finds out whether it happened, whatever it takes. */
+  /** Runs a write and reports whether it was applied, resolving an unknown outcome if necessary. */
   async fateOf(kv: RingKvClient, write: () => Promise<unknown>): Promise<Fate> {
     const startedAt = performance.now()
     try {
@@ -53,7 +53,7 @@ export class Outcomes {
     }
   }
 
-  /** Runs a read; `undefined` if it could not be answered. */
+  /** Runs a read. Returns `undefined` if it failed. */
   async read<Result>(read: () => Promise<Result>): Promise<Result | undefined> {
     const startedAt = performance.now()
     try {
@@ -68,7 +68,7 @@ export class Outcomes {
     }
   }
 
-  /** Throws if anything happened that must not. */
+  /** Throws if any unexpected error occurred. */
   check(): void {
     if (this.unexpected.length > 0) throw new Error(this.unexpected.slice(0, 5).join('\n'))
   }
@@ -85,7 +85,7 @@ export class Outcomes {
 
   private async resolve(kv: RingKvClient, operation: UnresolvedOperation): Promise<Fate> {
     const { outcome } = await eventually(
-      'the outcome of an operation is found out',
+      'the outcome of an operation is resolved',
       () => kv.resolve(operation),
       RESOLVE_TIMEOUT_MS,
     )

@@ -1,4 +1,4 @@
-/** Reads and writes of a few keys by all writers: their history must be linearizable. */
+/** Concurrent reads and writes of a few keys, whose history must be linearizable. */
 import assert from 'node:assert/strict'
 import type { RingKvClient } from '../../../src/client/index.ts'
 import {

@@ -1,7 +1,4 @@
-/**
- * Every put has a key of its own: each that was acknowledged must be there, and none that was
- * refused.
- */
+/** Writes each key once. Every acknowledged put must be present, and no rejected put may be. */
 import assert from 'node:assert/strict'
 import type { RingKvClient } from '../../../src/client/index.ts'
 import { Workload } from './workload.ts'
@@ -38,7 +35,7 @@ export class UniquePuts extends Workload {
     const lost = [...this.happened].filter(([key, value]) => found.get(key) !== value)
     assert.deepEqual(lost, [], 'acknowledged puts are lost')
     const ghosts = [...this.refused].filter((key) => found.has(key))
-    assert.deepEqual(ghosts, [], 'refused puts are there')
+    assert.deepEqual(ghosts, [], 'rejected puts were applied')
     assert.equal(found.size, this.happened.size)
     const keys = [...this.happened.keys()]
     const entries = await kv.getMany(keys)

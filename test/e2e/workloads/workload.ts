@@ -1,11 +1,10 @@
 /**
- * Writers that run beside the faults until they are told to stop, and then prove that nothing went
- * missing.
+ * The base class of workloads: writers run during fault injection, then `check` verifies the data.
  */
 import type { RingKvClient } from '../../../src/client/index.ts'
 import { Outcomes } from './outcomes.ts'
 
-/** Lets other work happen between two operations of one writer; the machine may have few cores. */
+/** The pause between two operations of a writer, which leaves CPU time for the nodes. */
 const PACE_MS = 20
 
 export abstract class Workload {
@@ -18,10 +17,7 @@ export abstract class Workload {
     this.kv = kv
   }
 
-  /**
-   * Runs `step` over and over, until `stop`. An error of a step ends the writer and comes out of
-   * `stop`.
-   */
+  /** Repeats `step` until `stop`. An error ends this writer, and `stop` rethrows it. */
   protected spawn(step: () => Promise<void>): void {
     const writer = (async () => {
       while (this.running) {
@@ -33,12 +29,12 @@ export abstract class Workload {
     this.writers.push(writer)
   }
 
-  /** Ends all writers, each after the operation that it is in. */
+  /** Stops all writers after their current operation. */
   async stop(): Promise<void> {
     this.running = false
     await Promise.all(this.writers)
   }
 
-  /** Throws unless the store holds exactly what it answered. */
+  /** Throws unless the stored data matches the responses that the workload received. */
   abstract check(kv: RingKvClient): Promise<void>
 }

@@ -26,7 +26,7 @@ export const CLOCKS: MutantGroup = {
     },
     {
       name: 'future-read-advances-clock',
-      rule: 'a read never advances the clock by more than the maximum clock offset',
+      rule: 'a read never advances the clock by more than clockMaxAheadMs',
       where: 'src/server/replica/read.ts',
       find: 'mergeNear(this.at, clockMaxAheadMicros)',
       put: 'mergeNear(this.at, Infinity)',
