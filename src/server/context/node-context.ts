@@ -17,7 +17,9 @@ export interface NodeContext {
   readonly environment: NodeEnvironment
   /** This node's cached copy of the cluster map. */
   readonly cluster: ClusterState
-  /** The storage engine, with large values resolved on read. `environment.engine` is the raw one. */
+  /**
+   * The storage engine, with large values resolved on read. `environment.engine` is the raw one.
+   */
   readonly engine: Engine
   readonly transport: Transport
   readonly ticker: Ticker

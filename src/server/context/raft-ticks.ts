@@ -1,4 +1,6 @@
-/** Converts the configured Raft timeouts to ticks, the unit of the Raft cores and peer heartbeats. */
+/**
+ * Converts the configured Raft timeouts to ticks, the unit of the Raft cores and peer heartbeats.
+ */
 import type { Config } from '../../config/config.ts'
 import type { RaftConfig } from '../../raft/index.ts'
 

@@ -27,14 +27,14 @@ export class Ticker {
   private awaited = 0
   private timer: Timer | undefined
   private isStopped = false
-  private tick: (count: number) => void = () => undefined
+  private tick: (ticks: number) => void = () => undefined
 
   constructor(options: TickerOptions) {
     this.options = options
   }
 
   /** @param tick called with the number of ticks that have passed */
-  start(tick: (count: number) => void): void {
+  start(tick: (ticks: number) => void): void {
     this.isStopped = false
     this.tick = tick
     this.countedMs = this.options.clock.monotonicMs()

@@ -143,8 +143,8 @@ export class ClusterMembership {
   }
 
   /**
-   * The placement leader reports which nodes lead which shards. This matters on a node that has just
-   * started; later, the shard leaders' own announcements arrive first.
+   * The placement leader reports which nodes lead which shards. This matters on a node that has
+   * just started; later, the shard leaders' own announcements arrive first.
    */
   private applyLeaderHints(hints: readonly LeaderHint[]): void {
     const { router } = this.dependencies

@@ -139,10 +139,10 @@ export class PlacementMember {
     return { reply: encodeWork(work), notLeader: false, leader: self }
   }
 
-  heartbeat(heartbeat: NodeHeartbeat): HeartbeatAnswer {
+  heartbeat(report: NodeHeartbeat): HeartbeatAnswer {
     const { store, cluster, peers, lastLeader } = this.options
     const { placement } = store
-    const verdict = this.controller?.heartbeat(heartbeat) ?? {
+    const verdict = this.controller?.heartbeat(report) ?? {
       ...NO_VERDICT,
       leader: lastLeader() ?? nodeId(0),
     }
@@ -151,7 +151,7 @@ export class PlacementMember {
     return {
       ...verdict,
       certain: store.isRestored && (placement?.isCurrent ?? isInformed),
-      identity: cluster.view.node(heartbeat.node)?.identity ?? '',
+      identity: cluster.view.node(report.node)?.identity ?? '',
       wallMicros: peers.time.wallMicros(),
       mapVersion: placement?.machine.version ?? 0,
     }

@@ -3,8 +3,8 @@
  *
  * After a node failure thousands of groups may time out together. Their messages then queue up,
  * which would time out more elections. Two measures prevent this storm: only a limited number of
- * groups campaign at a time (election-throttle.ts), and Raft timeouts stretch with the number of groups
- * that are awake. Leases do not stretch, because they are measured with the clock.
+ * groups campaign at a time (election-throttle.ts), and Raft timeouts stretch with the number of
+ * groups that are awake. Leases do not stretch, because they are measured with the clock.
  */
 import { PLACEMENT_SHARD, type NodeId } from '../../base/ids.ts'
 import { MANY_REPLICAS } from './absences.ts'

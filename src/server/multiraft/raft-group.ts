@@ -14,12 +14,12 @@ export interface Replica {
   readonly node: RawNode
   readonly state: ReplicatedState
   /** The node that hosts a member of the group; undefined if it is not known. */
-  nodeOf(replica: ReplicaId): NodeId | undefined
+  nodeOf(member: ReplicaId): NodeId | undefined
   /**
    * Records the node from which a replica's message arrived. The sender may be a new or a removed
    * member that is not in the descriptor, and responses must still reach it.
    */
-  heardFrom(replica: ReplicaId, node: NodeId): void
+  heardFrom(member: ReplicaId, from: NodeId): void
   /** Proposes the commands batched in this turn. Called at the end of the turn. */
   closeBatch(): void
   /** Called when the role, the term or the known leader has changed. */

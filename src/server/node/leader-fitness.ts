@@ -38,7 +38,9 @@ export class LeaderFitness {
     return peers.isLive(node) && !peers.time.isWrong(node) && isHealthy
   }
 
-  /** Updates this node's health flags, and evicts its leaders if needed. Call a few times a second. */
+  /**
+   * Updates this node's health flags, and evicts its leaders if needed. Call a few times a second.
+   */
   look(): void {
     const { self, cluster, environment } = this.context
     const { heartbeats, time, clock } = this.peers

@@ -45,10 +45,10 @@ export interface AgreedClockOptions {
 }
 
 /**
- * The source of this node's cluster time: a guess, a peer that has seen a majority (`told`), or a
- * majority (`agreed`). Peers adopt only an `agreed` time.
+ * The source of this node's cluster time: a guess, a peer that has seen a majority (`adopted`), or
+ * a majority (`agreed`). Peers adopt only an `agreed` time.
  */
-type Standing = 'unknown' | 'guessed' | 'told' | 'agreed'
+type Standing = 'unknown' | 'guessed' | 'adopted' | 'agreed'
 
 /**
  * A wall clock, as its value in microseconds when the local monotonic clock is 0, with an error
@@ -277,8 +277,8 @@ export class AgreedClock implements Clock {
   /** Chooses a time for a node that has never seen a majority. */
   private guess(samples: readonly Reading[], told: readonly Reading[]): void {
     const patienceMs = Math.max(PATIENCE_MS, samples.length > 1 ? 0 : this.options.aloneAfterMs())
-    if (told.length > 0) this.follow(middleOf(told).base, 'told')
-    else if (this.standing === 'told') return
+    if (told.length > 0) this.follow(middleOf(told).base, 'adopted')
+    else if (this.standing === 'adopted') return
     else if (this.monotonicMs() - this.startedMs >= patienceMs) {
       // The guess does not move forward when the node with the earliest clock goes down.
       const least = Math.min(...samples.map(({ base }) => base))

@@ -1,9 +1,9 @@
 /**
- * Sets V8's garbage collector up for a node (docs/decisions/0044). Its defaults suit a browser: a
- * process that was quiet for some seconds gets a heap with hardly any room, and forgets its
- * optimised code. Load that came then met a full collection several times a second.
+ * Tunes V8's garbage collector for a server. With the defaults, which suit a browser, a process
+ * that is idle for a few seconds shrinks its heap and discards its optimized code. The next burst
+ * of load then causes several full collections per second.
  *
- * V8 reads these flags each time that it needs them, so they may be set while it runs.
+ * V8 reads these flags on each use, so they can be set at run time.
  */
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { measureMemory } from 'node:vm'
@@ -11,20 +11,23 @@ import type { Scheduler } from '../../base/clock.ts'
 import { QuietHeap } from './quiet-heap.ts'
 
 const FLAGS = [
-  // Parallel threads cost more than they save on few cores (docs/decisions/0024).
+  // On few cores, parallel scavenging costs more than it saves.
   '--no-parallel-scavenge',
-  // The young generation has its full size again after one collection.
+  // Regrows the young generation to its full size in one collection.
   '--semi-space-growth-factor=16',
-  // Shapes of objects stay known while no request has one: optimised code would go with them.
+  // Retains hidden classes that have no live object: dropping them would deoptimize the code.
   '--retain-maps-for-n-gc=1000000',
-  // The collections that shrink a quiet heap drop the shapes all the same. They cannot be switched
-  // off in a running process, only be put off: by 24 days at most (docs/decisions/0049).
+  // V8's memory reducer drops hidden classes regardless. It cannot be disabled at run time, only
+  // delayed, by at most 24 days.
   '--gc-memory-reducer-start-delay-ms=2147483647',
 ]
 
-/** Old garbage may take about this share of the node's memory before it is collected. */
+/**
+ * Approximate fraction of the node's memory that old-generation garbage may take before a
+ * collection.
+ */
 const GARBAGE_SHARE = 0.2
-/** Bounds of how much the heap grows between two full collections. */
+/** Limits of the heap growth between two full collections, in percent. */
 const PERCENT_MIN = 30
 const PERCENT_MAX = 200
 const LOOK_MS = 5_000
@@ -34,7 +37,9 @@ export function setUpCollector(): void {
   for (const flag of FLAGS) setFlagsFromString(flag)
 }
 
-/** Looks after the heap for as long as the process runs. */
+/**
+ * Periodically adjusts the heap growth factor and shrinks an idle heap, until the process exits.
+ */
 export function tendHeap(scheduler: Scheduler, memoryBytes: number): void {
   const quiet = new QuietHeap({ bytes: heapBytes, collect: collectInSteps })
   let last = performance.eventLoopUtilization()
@@ -52,9 +57,9 @@ function heapBytes(): number {
 }
 
 /**
- * To measure memory, V8 begins a collection within 20 s, and marks in steps. No other call asks for
- * that: `gc()` stops a large node for 200 ms. Node.js warns that this one is experimental, in a
- * line that is no JSON and would break readers of the log.
+ * Triggers an incremental full collection: `measureMemory` makes V8 start one within 20 s. No other
+ * API does, and `gc()` pauses a large node for 200 ms. The experimental-feature warning is
+ * suppressed, because it is not JSON and would break log parsers.
  */
 export async function collectInSteps(): Promise<void> {
   const emitWarning = Reflect.get(process, 'emitWarning')
@@ -64,15 +69,16 @@ export async function collectInSteps(): Promise<void> {
   await measured
 }
 
-/** V8 takes the room as a share of the heap, and the heap changes. */
+/** V8 takes the growth as a percentage of the heap, so it must be updated as the heap changes. */
 function leaveRoomForGarbage(memoryBytes: number): void {
   const percent = growthPercent(getHeapStatistics().used_heap_size, memoryBytes)
   setFlagsFromString(`--heap-growing-percent=${percent}`)
 }
 
 /**
- * It is no less while memory is tight. V8 counts new buffers against the same room, so large values
- * would then cause several full collections a second.
+ * The allowed heap growth in percent. It is not reduced under memory pressure: V8 counts new
+ * buffers against the same allowance, so large values would cause several full collections per
+ * second.
  */
 export function growthPercent(usedBytes: number, memoryBytes: number): number {
   const percent = Math.round((100 * GARBAGE_SHARE * memoryBytes) / usedBytes)

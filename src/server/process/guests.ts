@@ -42,7 +42,7 @@ export function guestsOf(
   const limiter = new ConnectionLimiter({
     limits: plan,
     scheduler: systemScheduler,
-    // Without TLS, a peer can be told from a client only by the calls that it makes.
+    // Without TLS, only the calls that it makes distinguish a peer from a client.
     mayBePeer: (name) => !secure || guard.isNode(name),
     rejected: () => shortage.connectionRejected('client', plan.clientConnections),
     acceptFailed: (error) => shortage.callFailed(errorCodeOf(error) || error.message),

@@ -1,29 +1,30 @@
 /**
- * Makes a quiet node give back the memory that its last load needed (docs/decisions/0050). V8
- * collects only when a program allocates, and its own cure for that is put off (collector.ts).
+ * Returns the memory of an idle node's heap to the operating system after a burst of load. V8
+ * collects only when the program allocates, and collector.ts delays the memory reducer that would
+ * otherwise do this.
  *
- * One collection frees the garbage, and later ones the pages that it left half empty. So they are
- * repeated while they pay. Then there are none until the heap has grown again.
+ * The first collection frees the garbage, and later ones compact the half-empty pages. Collections
+ * are repeated while they free enough memory, and then stop until the heap has grown again.
  */
 
 export interface Heap {
-  /** What it has taken from the system, with its buffers. */
+  /** Bytes taken from the operating system, including buffers. */
   bytes(): number
   /** Resolves after a full collection. */
   collect(): Promise<void>
 }
 
 const MIB = 2 ** 20
-/** An event loop that works for less than this share of the time is quiet. */
+/** Event loop utilization below which the node counts as idle. */
 const BUSY_SHARE = 0.1
-/** More than the young generation, which comes and goes. */
+/** Heap growth that triggers shrinking. It exceeds the young generation, whose size fluctuates. */
 const GROWTH_BYTES = 48 * MIB
 const GAIN_BYTES = 8 * MIB
 const COLLECTIONS_MIN = 2
 
 export class QuietHeap {
   private readonly heap: Heap
-  /** The least size since the last collection. */
+  /** The smallest heap size since the last collection. */
   private leastBytes: number
   private isQuiet = false
   private isShrinking = false
@@ -33,7 +34,7 @@ export class QuietHeap {
     this.leastBytes = heap.bytes()
   }
 
-  /** @param busyShare for which share of the time since the last look the event loop has worked */
+  /** @param busyShare the event loop utilization since the last call */
   async look(busyShare: number): Promise<void> {
     const bytes = this.heap.bytes()
     this.leastBytes = Math.min(this.leastBytes, bytes)
@@ -51,7 +52,7 @@ export class QuietHeap {
       await this.heap.collect()
       pays = collections < COLLECTIONS_MIN || before - this.heap.bytes() >= GAIN_BYTES
     }
-    // Else load has come in between, and the next pause goes on.
+    // If load interrupted the shrinking, the next idle period continues it.
     if (this.isQuiet) this.leastBytes = this.heap.bytes()
   }
 }

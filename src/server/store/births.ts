@@ -290,11 +290,11 @@ export class Births {
   // ---- the replacement of a lost shard
 
   /**
-   * Creates the replacement shard from the state of `lost`, which has applied its whole log, and
-   * destroys `lost`.
+   * Creates the replacement shard from the state of `survivor`, which has applied its whole log,
+   * and destroys `survivor`.
    */
-  async inherit(lost: KvReplica, heir: Descriptor, at: Timestamp): Promise<void> {
-    const { shard, replica, node, appliedIndex } = lost
+  async inherit(survivor: KvReplica, heir: Descriptor, at: Timestamp): Promise<void> {
+    const { shard, replica, node, appliedIndex } = survivor
     const { driver, engine, raftLog, log } = this.options
     assert(
       node.isRetired,

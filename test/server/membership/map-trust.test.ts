@@ -54,7 +54,7 @@ describe('map freshness', () => {
   for (const [what, awayMs] of [
     ['a long absence', DOWN_AFTER_MS],
     ['an absence of unknown length', undefined],
-    ['one that a wrong clock measured', -1],
+    ['an absence measured with a clock that was set back', -1],
   ] as const) {
     it(`is lost after ${what}, until the map is current`, () => {
       const trust = begun(awayMs)

@@ -305,7 +305,7 @@ describe('an idle shard', () => {
   })
 
   for (const [what, disturb] of [
-    ['the replica has business of its own', (group) => (group.mayRest = false)],
+    ['the replica has pending work', (group) => (group.mayRest = false)],
     ['a log write is in flight', (group) => (group.isDrained = false)],
   ] as [string, (group: ReturnType<ReturnType<SleepyCluster['node']>['group']>) => void][]) {
     it(`does not hibernate while ${what}`, () => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { growthPercent } from '../../../src/server/process/collector.ts'
 
-describe('the room for garbage', () => {
+describe('the allowed heap growth', () => {
   it("is a fifth of the node's memory", () => {
     assert.equal(growthPercent(100, 500), 100)
     assert.equal(growthPercent(200, 500), 50)
@@ -14,9 +14,9 @@ describe('the room for garbage', () => {
   })
 })
 
-describe('a collection in steps', () => {
+describe('an incremental collection', () => {
   it('frees garbage, and writes nothing into the log', function () {
-    // V8 begins it after 10 to 20 s.
+    // V8 starts the collection after 10 to 20 s.
     this.timeout(60_000)
     const collector = new URL('../../../src/server/process/collector.ts', import.meta.url)
     const program = `
@@ -27,7 +27,7 @@ describe('a collection in steps', () => {
       await collectInSteps()
       console.log(garbage.deref())
       clearInterval(alive)`
-    // Else a collection of V8's own comes first.
+    // Otherwise V8's memory reducer collects first.
     const flags = ['--no-memory-reducer', '--import=tsx', '--input-type=module', '--eval', program]
     const { stdout, stderr } = spawnSync(process.execPath, flags, {
       encoding: 'utf8',

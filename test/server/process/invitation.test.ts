@@ -116,7 +116,7 @@ describe('a machine with a join token', () => {
   it('gives up when rejected, except by a node that may not know the invitation yet', async () => {
     await assert.rejects(
       accept(() => refusal('CONFLICT')),
-      /it said CONFLICT: kvctl node invite/,
+      /it said CONFLICT: create a new token with kvctl node invite/,
     )
     assert.equal(claims.length, 1)
     await assert.rejects(
@@ -152,11 +152,11 @@ describe('a machine with a join token', () => {
     const elsewhere = configOf({ advertise: 'db1.example:7400' })
     await assert.rejects(
       accept(() => sealed, elsewhere),
-      /is for 127\.0\.0\.1, and others reach this node at db1\.example/,
+      /is for 127\.0\.0\.1, but this node advertises db1\.example/,
     )
     await assert.rejects(
       accept(() => sealed, configOf({ joinToken: 'rkvjoin_x' })),
-      /typing mistake/,
+      /the join token is mistyped or incomplete/,
     )
     assert.deepEqual(readdirSync(data), [])
   })

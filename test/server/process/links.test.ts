@@ -43,7 +43,7 @@ describe('the certificate of a node', () => {
     const config = { tlsCa: ca, tlsCert: certificate, tlsKey: key } as Config
     assert.throws(() => openLinks(config, () => undefined), {
       ...{ name: 'FatalError', kind: 'bad-configuration' },
-      message: `the certificate is missing: there is no ${certificate}`,
+      message: `the certificate is missing: ${certificate} does not exist`,
     })
   })
 })

@@ -3,9 +3,9 @@ import { QuietHeap } from '../../../src/server/process/quiet-heap.ts'
 
 const [QUIET, BUSY] = [0.02, 0.5]
 
-describe('the heap of a quiet node', () => {
+describe('the heap of an idle node', () => {
   let mib: number
-  /** What the next collections give back, in MiB. */
+  /** The memory that each of the next collections frees, in MiB. */
   let gains: number[]
   let collections: number
   let heap: QuietHeap
@@ -24,7 +24,7 @@ describe('the heap of a quiet node', () => {
     })
   })
 
-  it('is left alone under load, and while it has hardly grown', async () => {
+  it('is not collected under load, or while it has hardly grown', async () => {
     mib = 90
     await heap.look(QUIET)
     mib = 300
@@ -32,7 +32,7 @@ describe('the heap of a quiet node', () => {
     assert.equal(collections, 0)
   })
 
-  it('is collected while that pays, and then not until it has grown again', async () => {
+  it('is collected while that frees enough, and then not until it has grown again', async () => {
     mib = 300
     gains = [2, 60, 20, 3]
     await heap.look(QUIET)
@@ -49,7 +49,7 @@ describe('the heap of a quiet node', () => {
     assert.equal(collections, 2)
   })
 
-  it('is collected no further when load comes, but in the next pause', async () => {
+  it('stops shrinking when load arrives, and continues in the next idle period', async () => {
     mib = 300
     gains = [50, 50]
     await Promise.all([heap.look(QUIET), heap.look(BUSY)])

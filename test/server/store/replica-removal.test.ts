@@ -28,7 +28,7 @@ describe('a replica that was removed from its shard', () => {
     ['it is a member', { replicas: [place(1), place(2), place(3)] }],
     ['it has applied a later membership than the map has', { epoch: { config: 2, range: 2 } }],
     ['it has applied a split that the map does not have', { epoch: { config: 5, range: 1 } }],
-    ['the map is of another history', { incarnation: 'two' }],
+    ['the map shows another incarnation of the shard', { incarnation: 'two' }],
   ]
   for (const [why, changes] of notYet) {
     it(`is retained while ${why}`, () => assert.ok(!mayGo(HERE, { ...ON_MAP, ...changes })))
