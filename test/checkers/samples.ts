@@ -11,7 +11,7 @@ export function holds<Input>(property: fc.IProperty<Input>, numRuns = 500): void
   fc.assert(property, { seed: 20_261_123, numRuns })
 }
 
-// ---- explicit transactions----------------------------------------------------------------------
+// ---- explicit transactions ----------------------------------------------------------------------
 
 export function append(key: string, element: Element): ListStep {
   return { f: 'append', key, element }
@@ -40,7 +40,7 @@ interface TransactionOptions {
   readonly status?: ListTransaction['status']
 }
 
-// ---- random transactions ------------------------------------------------------------------------
+// ---- random transactions -----------------------------------------------------------------------
 
 interface StepPlan {
   readonly isAppend: boolean

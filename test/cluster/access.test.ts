@@ -1,6 +1,4 @@
-/**
- * Who is shut out of a secure cluster, and how soon (docs/design/15-security.md "Who is who").
- */
+/** RBAC in a secure cluster: which callers are denied, and how soon a change takes effect. */
 import assert from 'node:assert/strict'
 import type { RingKvError } from '../../src/base/errors.ts'
 import { RELEASE } from '../../src/base/release.ts'
@@ -23,13 +21,13 @@ import { RigCluster } from './rig/rig-cluster.ts'
 
 const SETTINGS = { tlsCa: 'ca.crt', tlsCert: 'node.crt', tlsKey: 'node.key' }
 const PASSWORD = 'correct horse'
-/** "A user that is dropped or changed is shut out within 5 s." */
+/** A dropped or changed user must lose access within this time. */
 const SHUT_OUT_MS = 5_000
 
 const GRANT = { name: 'read', keyspace: 'default', prefix: Buffer.from('a:') }
 const WRITE = { ...GRANT, name: 'write' }
 
-/** A secure cluster in which `ada` reads and writes keys that begin with `a:`. */
+/** A secure cluster in which `ada` may read and write keys with the prefix `a:`. */
 async function secureCluster(): Promise<RigCluster> {
   const cluster = await RigCluster.started({ nodes: 3, settings: SETTINGS })
   await cluster.time.until(
@@ -45,7 +43,7 @@ async function secureCluster(): Promise<RigCluster> {
   return cluster
 }
 
-/** A session with the certificate of this user, which lasts. */
+/** A long-lived session authenticated by this user's certificate. */
 function sessionOf(cluster: RigCluster, id: number, user: string, token = ''): RigClient {
   const client = cluster.client(id)
   const { node } = cluster.node(id)
@@ -70,7 +68,7 @@ const codeOf = async (asked: Promise<unknown>): Promise<string> => {
 }
 
 describe('a secure cluster', () => {
-  it('has one user with all rights at first, and knows nobody else', async () => {
+  it('starts with one user who has all permissions, and rejects any other', async () => {
     const cluster = await RigCluster.started({ nodes: 3, settings: SETTINGS })
     const put = (user: string) => codeOf(cluster.settled(sessionOf(cluster, 2, user).put('k', 'v')))
     assert.equal(await put('admin'), 'ok')
@@ -78,7 +76,7 @@ describe('a secure cluster', () => {
     assert.equal(await put(''), 'UNAUTHENTICATED')
   })
 
-  it('lets its first user in, and raise the version, where that is too old for users', async () => {
+  it('lets the first user connect and raise a cluster version that predates users', async () => {
     const cluster = new RigCluster({ nodes: 3, settings: SETTINGS })
     cluster.node(2).release = FIRST
     for (const id of [1, 2, 3]) await cluster.start(id)
@@ -102,7 +100,7 @@ describe('a secure cluster', () => {
     cluster.assertHealthy()
   })
 
-  it('refuses what no role grants, and tells who listens', async () => {
+  it('denies requests that no role grants, and notifies listeners', async () => {
     const cluster = await secureCluster()
     const told: Refusal[] = []
     cluster.node(2).node.requests.access.refusals.listen((refusal) => told.push(refusal))
@@ -128,18 +126,18 @@ describe('a secure cluster', () => {
         cluster.node(1).node,
         new wire.ChangeUserRequest({ name: 'ada', revoke: ['some'] }),
       ),
-    'whose role loses a right': (cluster: RigCluster) =>
+    'whose role loses a permission': (cluster: RigCluster) =>
       changeRole(
         cluster.node(1).node,
         new wire.ChangeRoleRequest({ name: 'some', revoke: [GRANT] }),
       ),
   }
   for (const [who, change] of Object.entries(changes)) {
-    it(`shuts out at every node ${who}, running sessions and watches too`, async () => {
+    it(`denies on every node a user ${who}, including open sessions and watches`, async () => {
       const cluster = await secureCluster()
       const sessions = [1, 2, 3].map((id) => sessionOf(cluster, id, 'ada'))
       const admin = sessionOf(cluster, 2, 'admin')
-      // As a stream of gRPC watches: it is no session.
+      // A gRPC streaming watch, which has no session.
       const stream = cluster.client(3)
       stream.identity = sessions[2]!.identity
       const prefix = Buffer.from('a:')
@@ -161,7 +159,7 @@ describe('a secure cluster', () => {
     })
   }
 
-  it('takes a token until it expires, or the password changes', async () => {
+  it('accepts a token until it expires or the password changes', async () => {
     const cluster = await secureCluster()
     const token = await tokenOf(cluster, 'ada')
     const get = () => codeOf(cluster.settled(sessionOf(cluster, 3, '', token).get('a:1')))
@@ -182,7 +180,7 @@ describe('a secure cluster', () => {
     assert.equal(await codeOf(tokenOf(cluster, 'nobody')), 'UNAUTHENTICATED')
   })
 
-  it('warns of rights on a keyspace that is not there, and gives them', async () => {
+  it('grants permissions on a missing keyspace with a warning', async () => {
     const cluster = await secureCluster()
     const { node } = cluster.node(1)
     const grant = async (keyspace: string) => {
@@ -196,7 +194,7 @@ describe('a secure cluster', () => {
     for (const known of ['default', '*']) assert.deepEqual((await grant(known)).warnings, [])
   })
 
-  it('lets users change their own password by the old one, which must still hold', async () => {
+  it('lets users change their own password only with the current one', async () => {
     const cluster = await secureCluster()
     const { node } = cluster.node(2)
     const was = node.requests.access.rules!.users.find(({ name }) => name === 'ada')!.password!
@@ -211,7 +209,7 @@ describe('a secure cluster', () => {
     assert.equal(await codeOf(tokenOf(cluster, 'ada')), 'UNAUTHENTICATED')
     assert.equal(await codeOf(tokenOf(cluster, 'ada', 'another one')), 'ok')
 
-    // Placement goes by what holds now: the node that looked at the old one may be behind.
+    // Placement checks the current password, because the node that verified it may be stale.
     const password = { salt: 'ab'.repeat(16), hash: 'cd'.repeat(32) }
     const propose = async (name: string, proven: object) => {
       const wanted = { kind: 'set-password', name, password, ...proven } as const
@@ -228,7 +226,7 @@ describe('a secure cluster', () => {
     assert.equal(await propose('ada', { was: now }), 'ok', 'the same command again')
   })
 
-  it('ends what runs from answer to answer when a token expires, without a session', async () => {
+  it('ends a sessionless stream when its token expires', async () => {
     const cluster = await secureCluster()
     const stream = cluster.client(2)
     const { identity } = sessionOf(cluster, 2, '', await tokenOf(cluster, 'ada'))
@@ -240,7 +238,7 @@ describe('a secure cluster', () => {
     assert.equal(await page(), 'UNAUTHENTICATED')
   })
 
-  it('takes tokens at nodes that have not heard yet of a new key', async () => {
+  it('accepts tokens on nodes that have not yet received a new signing key', async () => {
     const cluster = await secureCluster()
     const { node } = cluster.node(1)
     const { identify } = cluster.node(3).node.requests.access
@@ -248,7 +246,7 @@ describe('a secure cluster', () => {
     const [newest] = node.cluster.view.access!.tokenKeys
     const key = { id: 'ab'.repeat(8), secret: 'cd'.repeat(32), madeAt: node.clock.peek() }
     const change = { kind: 'new-key', after: newest!.id, key } as const
-    // Node 3 still has the rules from before, as if the news were on their way.
+    // Node 3 still has the old rules, as if the update were in flight.
     const before = { ...cluster.node(3).node.cluster.view.access! }
     await cluster.settled(node.membership.placement.propose({ kind: 'change-access', change }))
     await cluster.time.until(
@@ -264,7 +262,7 @@ describe('a secure cluster', () => {
     assert.equal(identify({ ...certificate, token: later }).user, 'ada')
   })
 
-  it('lets its users in again after all nodes were down', async () => {
+  it('admits its users after a restart of all nodes', async () => {
     const cluster = await secureCluster()
     for (const { id } of cluster.all) cluster.crash(id)
     for (const { id } of cluster.all) await cluster.start(id)

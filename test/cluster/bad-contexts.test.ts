@@ -1,7 +1,6 @@
 /**
- * Contexts, dots and ids that no honest client brings, through a gateway: each is answered with an
- * error that says what is wrong, and nothing is changed (docs/design/04-versions-and-conflicts.md
- * "A context").
+ * Malformed or forged contexts, dots and ids, sent through a gateway: each gets a specific error
+ * and changes nothing.
  */
 import assert from 'node:assert/strict'
 import type { ErrorCode } from '../../src/base/errors.ts'
@@ -22,7 +21,7 @@ const KEYSPACE = keyspaceId(1)
 let cluster: RigCluster
 let sdk: RigSdk
 let client: Client
-/** Of the key's present version. */
+/** The context of the key's current version. */
 let context: Uint8Array
 let version: number
 
@@ -48,7 +47,7 @@ async function invalid(options: PutOptions, code: ErrorCode, message: RegExp): P
   assert.match(error.message, message)
 }
 
-/** A context that says what nobody ever gave out, with a checksum that fits. */
+/** A context that the cluster never issued, with a valid checksum. */
 function forged(change: (context: Context) => Context): Uint8Array {
   return encodeContext(KEYSPACE, keyOfText(KEY), change(peekContext(context)!))
 }
@@ -66,7 +65,7 @@ describe('bad contexts, dots and ids', () => {
 
   afterEach(assertUnchanged)
 
-  it('a context that was cut, lengthened or damaged anywhere is malformed', async () => {
+  it('a truncated, extended or corrupted context is malformed', async () => {
     const random = new SeededRandom(8)
     await refused({ context: context.subarray(0, -1) }, 'MALFORMED')
     await refused({ context: Uint8Array.of(...context, 0) }, 'MALFORMED')
@@ -91,12 +90,12 @@ describe('bad contexts, dots and ids', () => {
     await refused({ context: elsewhere, onConflict: 'lww' }, 'MALFORMED')
   })
 
-  it('a context of another cluster, or from before a restore, is told apart', async () => {
+  it('a context from another cluster, or from before a restore, gets a distinct error', async () => {
     const foreign = forged((seen) => ({ ...seen, incarnation: 'another' }))
     await refused({ context: foreign, onConflict: 'lww' }, 'OTHER_INCARNATION')
   })
 
-  it('a context with events that never were is never merged, however far in the future', async () => {
+  it('a context with nonexistent events is never merged, however far in the future', async () => {
     for (const counter of [version + 1, version * 2, Number.MAX_SAFE_INTEGER]) {
       const clock = { actors: ['ghost'], counters: [counter], dropped: 0 }
       await refused({ context: forged((seen) => ({ ...seen, clock })) }, 'AHEAD')
@@ -105,25 +104,33 @@ describe('bad contexts, dots and ids', () => {
     }
     const clock = { actors: [], counters: [], dropped: Number.MAX_SAFE_INTEGER }
     await refused({ context: forged((seen) => ({ ...seen, clock })), onConflict: 'lww' }, 'AHEAD')
-    // Whoever goes on from the version that is there is not disturbed by any of this.
+    // A write based on the current version is unaffected.
     const { outcome } = await settled(client.put('untouched', 'x', { onConflict: 'abort' }))
     assert.equal(outcome, 'APPLIED')
   })
 
-  it('an empty context is a mistake, not an overwrite', async () => {
+  it('an empty context is an error, not an overwrite', async () => {
     await invalid({ context: new Uint8Array(0) }, 'INVALID_ARGUMENT', /context is empty/)
   })
 
-  it('own dots must rise, be above their context, and not be too many', async () => {
-    await invalid({ context, ownDots: [version + 2, version + 1] }, 'INVALID_ARGUMENT', /rise/)
-    await invalid({ context, ownDots: [version + 1, version + 1] }, 'INVALID_ARGUMENT', /rise/)
+  it('client dots must increase, exceed their context, and stay within the limit', async () => {
+    await invalid(
+      { context, ownDots: [version + 2, version + 1] },
+      'INVALID_ARGUMENT',
+      /increasing/,
+    )
+    await invalid(
+      { context, ownDots: [version + 1, version + 1] },
+      'INVALID_ARGUMENT',
+      /increasing/,
+    )
     await invalid({ context, ownDots: [version] }, 'INVALID_ARGUMENT', /above every counter/)
     await invalid({ context, ownDots: [0] }, 'INVALID_ARGUMENT', /positive/)
     const many = Array.from({ length: 2000 }, (_, i) => version + 1 + i)
     await invalid({ context, ownDots: many }, 'INVALID_ARGUMENT', /2000 own dots, more than/)
   })
 
-  it('own dots need an actor, and are not dated ahead', async () => {
+  it('client dots need an actor, and must not be dated in the future', async () => {
     const nobody = await sdk.connect('')
     const ownDots = [version + 1]
     const error = await sdk.errorOf(nobody.put(KEY, 'forged', { context, ownDots }))
@@ -132,7 +139,7 @@ describe('bad contexts, dots and ids', () => {
     await invalid({ context, ownDots: [ahead] }, 'CLOCK_AHEAD', /ahead of the store's clock/)
   })
 
-  it('times in the future or before time are refused', async () => {
+  it('future and negative timestamps are rejected', async () => {
     const later = cluster.node(1).time.wallMicros() + 3_600_000_000
     const error = await sdk.errorOf(client.get(KEY, { at: later }))
     assert.equal(error.code, 'CLOCK_AHEAD')
@@ -147,7 +154,7 @@ describe('bad contexts, dots and ids', () => {
     }
   })
 
-  it('an unknown policy is refused', async () => {
+  it('an unknown policy is rejected', async () => {
     const rig = cluster.client(1)
     const put = { header: rig.header(), key: Buffer.from(KEY), value: { string: 'forged' } }
 
@@ -157,7 +164,7 @@ describe('bad contexts, dots and ids', () => {
     })
   })
 
-  it('an operation id that comes again with another content is answered as the first time', async () => {
+  it('an operation id reused with different content gets the original response', async () => {
     const rig = cluster.client(1)
     const header = rig.header()
     const first = await settled(rig.put('once', 'first', header))
@@ -170,7 +177,7 @@ describe('bad contexts, dots and ids', () => {
     assert.equal(await settled(rig.get('once')), 'first')
   })
 
-  it('a context of a keyspace that was dropped is of no use, not even in one of the same name', async () => {
+  it('a context from a dropped keyspace is rejected, even if the name is reused', async () => {
     const { node } = cluster.node(1)
     const make = () => createKeyspace(node, new wire.CreateKeyspaceRequest({ name: 'notes' }))
     await settled(make())

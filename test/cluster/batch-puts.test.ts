@@ -3,11 +3,11 @@ import assert from 'node:assert/strict'
 import { keysOfShards, RigCluster } from './rig/rig-cluster.ts'
 
 describe('a batch with several puts of one key', () => {
-  it('leaves the last of them, under both names of its keyspace, while leaders change', async () => {
+  it('stores the last one, under both names of its keyspace, while leaders change', async () => {
     const cluster = await RigCluster.started({ nodes: 3, seed: 11 })
     const [shard, key] = [...keysOfShards(cluster)][0]!
     const client = cluster.client(cluster.leader(shard).node.id === 1 ? 2 : 1)
-    // The first requests of a batch meet a leader that is gone.
+    // The first requests of a batch go to a crashed leader.
     cluster.crash(cluster.leader(shard).node.id)
     const values = Array.from({ length: 20 }, (_, i) => `v${i}`)
     const puts = values.map((string, i) => ({
@@ -27,7 +27,7 @@ describe('a batch with several puts of one key', () => {
     cluster.assertHealthy()
   })
 
-  it('sends none behind one of which it is not known whether it happened', async () => {
+  it('sends no put after one with an unknown outcome', async () => {
     const cluster = await RigCluster.started({ nodes: 3, seed: 12 })
     const [shard, key] = [...keysOfShards(cluster)][0]!
     const { node } = cluster.leader(shard)

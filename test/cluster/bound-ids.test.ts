@@ -1,4 +1,7 @@
-/** Operation ids are bound to users (docs/design/15-security.md "Operation ids"). */
+/**
+ * Operation ids are bound to users, so one user cannot replay, block or resolve another's
+ * operations.
+ */
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import { RELEASE, releaseOf } from '../../src/base/release.ts'
@@ -178,7 +181,7 @@ describe('an operation id in a new secure cluster', () => {
   })
 })
 
-describe('a cluster that is founded while the placement log has unapplied entries', () => {
+describe('a cluster that bootstraps while the placement log has unapplied entries', () => {
   afterEach(() => sinon.restore())
 
   it('binds ids from its first request', async () => {
@@ -191,7 +194,7 @@ describe('a cluster that is founded while the placement log has unapplied entrie
         .node(1)
         .node.cluster.view.nodes()
         .filter((n) => n.identity)
-    await cluster.time.until(() => registered().length === 3, 'all founders')
+    await cluster.time.until(() => registered().length === 3, 'all initial members')
     backlog.restore()
     await cluster.ready()
     const { idBinding } = cluster.node(1).node.cluster.view.clusterVersion

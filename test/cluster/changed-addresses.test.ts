@@ -1,11 +1,11 @@
-/** Nodes that come back at other addresses: some, all, or in each other's place. */
+/** Nodes that restart at different addresses: some, all, or swapped with each other. */
 import assert from 'node:assert/strict'
 import { membersOf, RigCluster } from './rig/rig-cluster.ts'
 
 const FOUNDED_AT = 7400
 const MOVED_TO = 8400
 
-/** Each running node knows the registered address of each node that runs. */
+/** Asserts that every running node knows the registered address of every other. */
 async function assertRegistered(
   cluster: RigCluster,
   members: ReadonlyMap<number, string>,
@@ -42,27 +42,27 @@ for (const count of [3, 5]) {
       cluster.assertHealthy()
     }
 
-    it('all nodes may come back at new addresses', async () => {
+    it('all nodes can restart at new addresses', async () => {
       for (const id of ids) cluster.crash(id)
       const after = membersOf(ids, MOVED_TO)
       for (const id of ids) await cluster.restartAt(id, after)
       await isWhole(after)
     })
 
-    it('all nodes may come back where their neighbours were', async () => {
+    it('all nodes can restart at the former addresses of their neighbors', async () => {
       for (const id of ids) cluster.crash(id)
       const after = membersOf(ids, FOUNDED_AT + 1)
       for (const id of ids) await cluster.restartAt(id, after)
       await isWhole(after)
     })
 
-    it('one node may come back elsewhere, and the others are not told', async () => {
+    it('one node can restart at a new address without reconfiguring the others', async () => {
       cluster.crash(2)
       await cluster.settled(cluster.client(1).put('meanwhile', 'w'))
       const after = new Map(before).set(2, '127.0.0.1:9999')
       await cluster.restartAt(2, after)
       await isWhole(after)
-      // Others come back with settings that name the former address.
+      // The others restart with settings that name the old address.
       for (const id of [1, 3]) {
         cluster.crash(id)
         await cluster.start(id)
@@ -70,22 +70,22 @@ for (const count of [3, 5]) {
       await isWhole(after)
     })
 
-    it('two nodes may change places while the others run', async () => {
+    it('two nodes can swap addresses while the others run', async () => {
       for (const id of [1, 2]) cluster.crash(id)
       const after = new Map(before).set(1, before.get(2)!).set(2, before.get(1)!)
       for (const id of [1, 2]) await cluster.restartAt(id, after)
       await isWhole(after)
     })
 
-    it('a node is refused at the address of another one, by name', async () => {
+    it('a node at the address of another is rejected with an error that names it', async () => {
       cluster.crash(3)
-      // Its settings take the two for each other.
+      // Its settings have the two addresses swapped.
       const taken = new Map(before).set(3, before.get(2)!).set(2, before.get(3)!)
       await cluster.restartAt(3, taken)
       const { node } = cluster.node(3)
       await cluster.time.until(
         () => node.membership.registration.refusal !== undefined,
-        'a refusal',
+        'a rejection',
         10_000,
       )
       assert.match(

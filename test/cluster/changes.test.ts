@@ -1,4 +1,4 @@
-/** Changes as a shard's leader finds them in history, page by page, while more are written. */
+/** Paged reads of changes from a shard leader's history, during concurrent writes. */
 import assert from 'node:assert/strict'
 import {
   DEFAULT_KEYSPACE,
@@ -26,7 +26,7 @@ describe('changes of a shard', () => {
   beforeEach(async () => {
     cluster = await RigCluster.started({ nodes: 3, settings: { initialShards: 1 } })
     ;[shard] = cluster.shards as [ShardId]
-    // Leaders settle where they are preferred.
+    // Let leadership move to the preferred nodes.
     await cluster.time.pass(5_000)
     leader = cluster.leader(shard).replica
   })
@@ -71,7 +71,7 @@ describe('changes of a shard', () => {
     rows.map(({ key, value }) => `${key}=${value!.value as string}`)
 
   for (const where of ['memory', 'the engine']) {
-    it(`come from ${where} in pieces, each once, those of a key in order`, async () => {
+    it(`are paged from ${where}, each once and in order per key`, async () => {
       const from = await write('start', '0')
       const written: string[] = []
       for (let i = 0; i < 12; i++) {
@@ -100,7 +100,7 @@ describe('changes of a shard', () => {
     })
   }
 
-  it('that are written while the search goes on come once, and in order', async () => {
+  it('written during the search are delivered once and in order', async () => {
     const from = await write('start', '0')
     const keys = ['a', 'b', 'c', 'd', 'e', 'f']
     for (const key of keys) await write(key, 'old')
@@ -123,7 +123,7 @@ describe('changes of a shard', () => {
     }
   })
 
-  it('are looked for again when an answer was lost', async () => {
+  it('are searched again after a lost response', async () => {
     const from = await write('start', '0')
     await write('a', '1')
     const first = await changes(from, 0, 1_000)
@@ -133,7 +133,7 @@ describe('changes of a shard', () => {
     assert.deepEqual(shown(await changes(again.readAt, again.sent, 1_000)), ['a=2'])
   })
 
-  it('are resolved by what is applied alone', async () => {
+  it('are resolved only up to the applied state', async () => {
     await write('a', '1')
     const begun = await changes(0, 0, 1_000)
     assert.equal(begun.readAt, leader.machine.lastStamp)
@@ -145,7 +145,7 @@ describe('changes of a shard', () => {
     assert.equal(readAt, at, 'nothing was written meanwhile')
   })
 
-  it('are refused by a follower, and for another range', async () => {
+  it('are rejected by a follower, and for another range', async () => {
     const follower = cluster.running.find(({ node }) => node.store.replica(shard) !== leader)!
     const was = leader
     leader = follower.node.store.replica(shard)!
@@ -156,7 +156,7 @@ describe('changes of a shard', () => {
     assert(stale.kind === 'refused' && stale.code === 'STALE_EPOCH')
   })
 
-  it('are not remembered for more watches of a gateway than it has room for', () => {
+  it('are buffered for no more watches of a gateway than the limit allows', () => {
     const { gateway } = cluster.running[0]!.node as unknown as {
       gateway: { context: GatewayContext }
     }

@@ -1,13 +1,13 @@
 /**
- * A leader whose wall clock is far from its peers' steps aside until the clock is right
- * (docs/design/05-transactions.md "Timestamps").
+ * A leader whose wall clock is far from its peers' transfers leadership until the clock is
+ * corrected.
  */
 import assert from 'node:assert/strict'
 import type { ShardId } from '../../src/base/ids.ts'
 import { keysOfShards, RigCluster } from './rig/rig-cluster.ts'
 
 const SECOND_MICROS = 1_000_000
-/** By when a wrong clock is noticed, and what it led led by others. */
+/** Time allowed to detect a skewed clock and move the node's leaders. */
 const NOTICED_MS = 20_000
 
 function leadsOf(cluster: RigCluster, id: number): number {
@@ -19,7 +19,7 @@ function placementLeader(cluster: RigCluster): number {
   return cluster.running.find(({ node }) => node.store.placement?.serving === true)?.id ?? 0
 }
 
-/** Every shard has a leader, this node leads so many of them, and somebody leads placement. */
+/** Whether every shard and the placement group have a leader, and node `id` leads `led` shards. */
 function settledWith(cluster: RigCluster, id: number, led: number): boolean {
   const all = cluster.running.reduce((sum, node) => sum + leadsOf(cluster, node.id), 0)
   const isPlaced = placementLeader(cluster) !== 0 && (led > 0 || placementLeader(cluster) !== id)
@@ -36,11 +36,11 @@ async function spreadCluster(seed: number): Promise<RigCluster> {
   return cluster
 }
 
-describe('a node whose wall clock goes wrong', () => {
+describe('a node with a skewed wall clock', () => {
   for (const seconds of [2, -2]) {
     for (const leadsPlacement of [true, false]) {
       const which = leadsPlacement ? 'that leads placement' : 'like any other'
-      it(`by ${seconds} s, ${which}, gives away what it leads, and gets it back when the clock is right`, async () => {
+      it(`by ${seconds} s, ${which}, transfers its leaderships and regains them once corrected`, async () => {
         const cluster = await spreadCluster(seconds + 10)
         const wrong = leadsPlacement
           ? placementLeader(cluster)
@@ -67,9 +67,9 @@ describe('a node whose wall clock goes wrong', () => {
     }
   }
 
-  it('serves on where nobody with a right clock can: the clocks of all who live are wrong', async () => {
+  it('keeps serving if the clocks of all live nodes are skewed', async () => {
     const cluster = await RigCluster.started({ nodes: 5, seed: 7, settings: { initialShards: 16 } })
-    // Of an even number of clocks two are in the middle, and the judge's is taken.
+    // An even number of clocks has two medians; the evaluating node's own is preferred.
     const right = placementLeader(cluster)
     const membersOf = (shard: ShardId): number[] =>
       cluster.leader(shard).replica.descriptor.replicas.map(({ node }) => node)
@@ -86,7 +86,7 @@ describe('a node whose wall clock goes wrong', () => {
     cluster.assertHealthy()
   })
 
-  it('by less than the bound goes on', async () => {
+  it('keeps leading if the skew is within the bound', async () => {
     const cluster = await spreadCluster(5)
     cluster.node(2).time.wallOffsetMicros = 0.4 * SECOND_MICROS
     await cluster.time.pass(30_000)
@@ -94,9 +94,9 @@ describe('a node whose wall clock goes wrong', () => {
     cluster.assertHealthy()
   })
 
-  it('only seemingly, behind a slow link, goes on', async () => {
+  it('keeps leading if the skew is an artifact of a slow link', async () => {
     const cluster = await spreadCluster(6)
-    // One way only, so that half of the round trip is no good guess.
+    // An asymmetric delay, so that half the round trip is a poor estimate.
     cluster.network.latencyMs = ({ from, kind }) => (from === 2 && kind === 'call' ? 1_500 : 1)
     await cluster.time.pass(30_000)
     assert.equal(leadsOf(cluster, 2), 2)

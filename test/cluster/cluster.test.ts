@@ -1,4 +1,4 @@
-/** Whole clusters of real nodes in one process: what must hold whoever dies when. */
+/** The basic guarantees of a cluster under node failures, with real nodes in one process. */
 import assert from 'node:assert/strict'
 import type { wire } from '../../src/net/wire/protobuf.ts'
 import { timestamp, type ShardId } from '../../src/base/ids.ts'
@@ -6,7 +6,7 @@ import type { RigClient } from './rig/rig-client.ts'
 import { keysOfShards, RigCluster } from './rig/rig-cluster.ts'
 
 describe('a cluster of three nodes', () => {
-  it('elects leaders for every shard and answers puts and gets through every gateway', async () => {
+  it('elects leaders for every shard and serves puts and gets through every gateway', async () => {
     const cluster = await RigCluster.started({ nodes: 3 })
     for (const writer of [1, 2, 3]) {
       const key = `from-${writer}`
@@ -32,7 +32,7 @@ describe('a cluster of three nodes', () => {
     assert.deepEqual(await digestsOf(), await digestsOf())
   })
 
-  it('goes on when a leader dies, and the dead node catches up when it comes back', async () => {
+  it('survives a leader crash, and the crashed node catches up after a restart', async () => {
     const cluster = await RigCluster.started({ nodes: 3 })
     const keys = keysOfShards(cluster)
     const client = cluster.client(1)
@@ -54,7 +54,7 @@ describe('a cluster of three nodes', () => {
     cluster.assertHealthy()
   })
 
-  it('has every acknowledged write after all nodes lost power at once, whatever the engines lost', async () => {
+  it('retains every acknowledged write after a total power failure, whatever the engines lost', async () => {
     const cluster = await RigCluster.started({ nodes: 3, seed: 5 })
     const client = cluster.client(2)
     for (let i = 0; i < 40; i++) await cluster.settled(client.put(`key-${i}`, `value-${i}`))
@@ -68,7 +68,7 @@ describe('a cluster of three nodes', () => {
     cluster.assertHealthy()
   })
 
-  it('answers nothing from a leader that is cut off once the others have another', async () => {
+  it('serves nothing from a partitioned leader once a new one is elected', async () => {
     const cluster = await RigCluster.started({ nodes: 3 })
     const [shard, key] = [...keysOfShards(cluster)][0]!
     const old = cluster.leader(shard)
@@ -77,7 +77,7 @@ describe('a cluster of three nodes', () => {
 
     cluster.network.isolate(old.node.id)
     await cluster.settled(cluster.client(other.id).put(key, 'new'))
-    // The cut-off node may fail or wait; what it must not do is answer from the past.
+    // The partitioned node may fail or wait, but must not return stale data.
     const read = cluster.client(old.node.id).get(key)
     await cluster.time.pass(2_000)
     cluster.network.heal()
@@ -86,8 +86,8 @@ describe('a cluster of three nodes', () => {
   })
 })
 
-describe('a write that is sent again', () => {
-  it('happens once, whoever dies and whichever gateway is asked', async () => {
+describe('a resent write', () => {
+  it('is applied once, whichever node crashes and whichever gateway receives it', async () => {
     const cluster = await RigCluster.started({ nodes: 3, seed: 3 })
     const first = cluster.client(1)
     const increment = (client: RigClient, header: ReturnType<RigClient['header']>) =>
@@ -96,7 +96,7 @@ describe('a write that is sent again', () => {
 
     for (let round = 1; round <= 6; round++) {
       const header = first.header()
-      // Answers of leaders and gateways get lost every other time.
+      // Drop every other response from leaders and gateways.
       cluster.network.tap = ({ kind }) =>
         kind === 'forward-answer' && round % 2 === 0 ? 'drop' : 'pass'
       void increment(first, header).catch(() => undefined)
@@ -117,7 +117,7 @@ describe('a write that is sent again', () => {
     cluster.assertHealthy()
   })
 
-  it('that never got anywhere happens when it is sent again, and is what resolving finds', async () => {
+  it('is applied if the first copy never arrived, and Resolve reports it', async () => {
     const cluster = await RigCluster.started({ nodes: 3 })
     const client = cluster.client(1)
     const resolve = async ({ id }: ReturnType<RigClient['header']>) => {
@@ -130,7 +130,7 @@ describe('a write that is sent again', () => {
     await cluster.settled(client.put('k', 'v', written))
     assert.equal(await resolve(written), 1, 'committed')
     const fenced = client.header()
-    assert.equal(await resolve(fenced), 2, 'aborted: nobody knew it, and now nobody can')
+    assert.equal(await resolve(fenced), 2, 'aborted: the id was unknown, and is now fenced')
     await assert.rejects(cluster.settled(client.put('k', 'late', fenced)), { code: 'RETRY' })
     assert.equal(await cluster.settled(client.get('k')), 'v')
     cluster.assertHealthy()
@@ -138,7 +138,7 @@ describe('a write that is sent again', () => {
 })
 
 describe('a node without a placement replica', () => {
-  it('learns the map from one that has it, and from another one when that dies', async () => {
+  it('gets the map from a placement member, and from another when that one crashes', async () => {
     const cluster = await RigCluster.started({ nodes: 4, settings: { replicas: 3 } })
     const client = cluster.client(4)
     await cluster.settled(client.put('k', 'v'))
@@ -157,8 +157,8 @@ describe('a node without a placement replica', () => {
   })
 })
 
-describe('transactions over shards', () => {
-  it('commit, and every gateway sees all of it', async () => {
+describe('cross-shard transactions', () => {
+  it('commit, and are fully visible through every gateway', async () => {
     const cluster = await RigCluster.started({ nodes: 3 })
     const keys = [...keysOfShards(cluster).values()]
     const texts = Object.fromEntries(keys.map((key) => [key, 'together']))
@@ -177,13 +177,12 @@ describe('transactions over shards', () => {
 
   for (const died of [false, true]) {
     const how = died ? ' after its gateway died with the votes' : ''
-    it(`answer a resend through another gateway with the branch that ran${how}`, async () => {
+    it(`return the executed branch for a resend through another gateway${how}`, async () => {
       const cluster = await RigCluster.started({ nodes: 5, settings: { initialShards: 3 } })
       const keys = [...keysOfShards(cluster)]
       const gateway = cluster.running.find(({ id }) => leadsNone(cluster, id))!
       const client = cluster.client(gateway.id)
-      // The condition does not hold, so the other branch runs: in all shards, or in only one of
-      // them.
+      // The condition fails, so the other branch runs, in all shards or in only one.
       for (const written of [keys, keys.slice(0, 1)]) {
         const header = client.header()
         const id = { ...header.id!, client: Buffer.from(client.client, 'hex') }
@@ -223,12 +222,11 @@ describe('transactions over shards', () => {
     })
   }
 
-  it('that the gateway left prepared when it died are finished by the sweep: all or nothing', async () => {
+  it('left prepared by a crashed gateway are finished atomically by the recovery sweep', async () => {
     const cluster = await RigCluster.started({ nodes: 5, settings: { initialShards: 3 } })
     const keys = [...keysOfShards(cluster)]
     const gateway = cluster.running.find(({ id }) => leadsNone(cluster, id))!
-    // All votes are lost on the way: every participant is prepared, and nobody but the participants
-    // knows.
+    // All votes are lost: every participant is prepared, and only the participants know it.
     cluster.network.tap = ({ to, kind }) =>
       to === gateway.id && kind === 'forward-answer' ? 'drop' : 'pass'
     const texts = Object.fromEntries(keys.map(([, key]) => [key, 'prepared']))
@@ -254,8 +252,8 @@ describe('transactions over shards', () => {
   })
 
   for (const restarted of [false, true]) {
-    const when = restarted ? ', also after everybody restarted' : ''
-    it(`are forgotten past their expiry though the gateway died before it could say so${when}`, async () => {
+    const when = restarted ? ', also after a restart of all nodes' : ''
+    it(`are forgotten on expiry if the gateway crashed before sending the forget${when}`, async () => {
       const cluster = await RigCluster.started({ nodes: 5, settings: { initialShards: 3 } })
       const keys = [...keysOfShards(cluster)]
       const gateway = cluster.running.find(({ id }) => leadsNone(cluster, id))!
@@ -289,7 +287,7 @@ describe('transactions over shards', () => {
     })
   }
 
-  it('are aborted everywhere when a participant never heard of them', async () => {
+  it('are aborted everywhere if a participant never received the prepare', async () => {
     const cluster = await RigCluster.started({ nodes: 5, settings: { initialShards: 3 } })
     const keys = [...keysOfShards(cluster)]
     const gateway = cluster.running.find(({ id }) => leadsNone(cluster, id))!

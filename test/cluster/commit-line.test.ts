@@ -1,4 +1,4 @@
-/** A client's probe learns how long writes wait, also where a node reads them at once. */
+/** A client's probe measures the commit backlog, even if the node reads requests without delay. */
 import assert from 'node:assert/strict'
 import type { RigClient } from './rig/rig-client.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
@@ -9,14 +9,14 @@ describe('a probe behind commits', () => {
   let leader: RigNode
   let client: RigClient
 
-  /** Returns whether it has been answered. */
+  /** Returns a check for whether the response has arrived. */
   function probe(behindCommits: boolean, timeoutMs = 10_000): () => boolean {
     let isAnswered = false
     void client.ask({ begin: { behindCommits }, timeoutMs }).then(() => (isAnswered = true))
     return () => isAnswered
   }
 
-  /** Most are proposed, the last gather behind them. */
+  /** Most puts are proposed; the last ones queue behind them. */
   async function putWithoutFollowers(count = 1_100): Promise<void> {
     cluster.network.isolate(leader.id)
     for (let i = 0; i < count; i++) {
@@ -35,24 +35,24 @@ describe('a probe behind commits', () => {
 
   afterEach(() => cluster.assertHealthy())
 
-  it('is answered at once where one round can commit all that waits', async () => {
+  it('returns immediately if the backlog fits in one Raft round', async () => {
     await putWithoutFollowers(1_000)
     const isAnswered = probe(true)
     await cluster.time.pass(1)
     assert(isAnswered())
   })
 
-  it('waits for the writes before it, unlike any other request for the time', async () => {
+  it('waits for earlier writes, unlike other time requests', async () => {
     await putWithoutFollowers()
     const [behind, plain] = [probe(true), probe(false)]
     await cluster.time.pass(200)
     assert.deepEqual([behind(), plain()], [false, true])
     cluster.network.heal()
-    await cluster.time.until(behind, 'the answer', 2_000)
+    await cluster.time.until(behind, 'the response', 2_000)
     assert.equal(await cluster.settled(client.get('key 4')), 'v')
   })
 
-  it('is answered at its deadline, and not again later', async () => {
+  it('gets a single response, at its deadline', async () => {
     await putWithoutFollowers()
     const isAnswered = probe(true, 100)
     await cluster.time.pass(101)
@@ -61,9 +61,9 @@ describe('a probe behind commits', () => {
     await cluster.time.pass(2_000)
   })
 
-  it('is answered when the leader gives up, and the line is empty then', async () => {
+  it('returns when the leader steps down, which empties the backlog', async () => {
     await putWithoutFollowers()
-    await cluster.time.until(probe(true), 'the answer', 5_000)
+    await cluster.time.until(probe(true), 'the response', 5_000)
     assert.equal(leader.node.store.commits.length, 0)
   })
 })

@@ -1,7 +1,7 @@
 /**
- * A confirmation carries the greatest of all timestamps read (docs/design/05-transactions.md
- * "Strict read-only transactions"): every shard stamps what comes later above it. So what was read
- * is a cut by timestamp, too, and contradicts no reader of a snapshot.
+ * The confirmation of a strict read-only transaction carries the greatest timestamp read, and every
+ * shard assigns later writes a greater one. The reads therefore also form a consistent cut by
+ * timestamp, and agree with snapshot reads.
  */
 import assert from 'node:assert/strict'
 import type { Read } from '../../src/shard/messages/request.ts'
@@ -10,8 +10,8 @@ import { keysOfShards, RigCluster } from './rig/rig-cluster.ts'
 
 type Confirmation = Extract<Read, { kind: 'confirm' }>
 
-describe('the confirmation of a transaction that only read', () => {
-  it('goes to every shard with the greatest timestamp that was read at any of them', async () => {
+describe('the confirmation of a read-only transaction', () => {
+  it('carries to every shard the greatest timestamp read from any of them', async () => {
     const cluster = await RigCluster.started({ nodes: 3, seed: 9 })
     const keys = [...keysOfShards(cluster).values()]
     const client = cluster.client(1)

@@ -1,7 +1,4 @@
-/**
- * Conflicts through a whole cluster: what a client is told, and what the log of the key's shard
- * tells afterwards.
- */
+/** Conflicts in a cluster: the details that the client receives, and the shard's conflict log. */
 import assert from 'node:assert/strict'
 import { SeededRandom } from '../../src/base/random.ts'
 import type { RingKvError } from '../../src/base/errors.ts'
@@ -27,7 +24,7 @@ const connect = async (actor: string): Promise<Client> =>
 async function conflictsOf(promise: Promise<unknown>): Promise<readonly Conflict[]> {
   const error = await settled(
     promise.then(
-      () => assert.fail('the write was not refused'),
+      () => assert.fail('the write was not rejected'),
       (thrown: unknown) => thrown as RingKvError,
     ),
   )
@@ -49,7 +46,7 @@ async function stale(
 }
 
 describe('a conflict', () => {
-  it('is told in full: both sides, their clocks, why, and the context to go on from', async () => {
+  it('is reported with both sides, their clocks, the reason and the context for a retry', async () => {
     await start(3)
     const [ada, bob] = [await connect('ada'), await connect('bob')]
     const context = await stale(ada, 'doc', ['milk', 'eggs'], ['milk', 'six eggs'])
@@ -72,7 +69,7 @@ describe('a conflict', () => {
     assert.equal(written.outcome, 'APPLIED')
   })
 
-  it('is in the log of the key, also after its leader and then every node went down', async () => {
+  it('stays in the conflict log after a crash of the leader and then of all nodes', async () => {
     await start(3)
     const client = await connect('ada')
     const context = await stale(client, 'n', 10n, 15n)
@@ -100,7 +97,7 @@ describe('a conflict', () => {
     assert.deepEqual((await settled(client.conflicts('another'))).conflicts, [])
   })
 
-  it('is explained again when the answer was lost and the write is sent a second time', async () => {
+  it('is explained again when the write is resent after a lost response', async () => {
     await start(1)
     const client = await connect('ada')
     const context = await stale(client, 'doc', 'a', 'b')
@@ -119,7 +116,7 @@ describe('a conflict', () => {
     assert.equal((await settled(client.conflicts('doc'))).conflicts.length, 1)
   })
 
-  it('of a transaction over several shards is told of every key, and nothing happens', async () => {
+  it('in a cross-shard transaction is reported for every key, and nothing is written', async () => {
     await start(3)
     const client = await connect('ada')
     const keys = [...keysOfShards(cluster).values()]
@@ -143,7 +140,7 @@ describe('a conflict', () => {
     cluster.assertHealthy()
   })
 
-  it('that was cut is fetched whole by its time', async () => {
+  it('that was truncated can be fetched in full by its timestamp', async () => {
     await start(3)
     const client = await connect('ada')
     const long = (letter: string): string => letter.repeat(10_000)

@@ -1,6 +1,6 @@
 /**
- * A node that most others do not answer, or that they do not hear, tells its clients: they have
- * others to ask.
+ * A node that loses contact with a majority, in either direction, notifies its clients so that they
+ * can fail over.
  */
 import assert from 'node:assert/strict'
 import { nodeId } from '../../src/base/ids.ts'
@@ -11,18 +11,18 @@ const NODE = nodeId(1)
 const OTHERS = [nodeId(2), nodeId(3)]
 const SOON_MS = 1_000
 
-describe('a node that is cut off from most others', () => {
+describe('a node that is partitioned from the majority', () => {
   const WAYS = {
     'in both directions': ({ network }: RigCluster) => network.isolate(NODE),
-    'and hears nothing': ({ network }: RigCluster) => {
+    'and cannot receive': ({ network }: RigCluster) => {
       for (const other of OTHERS) network.cut(other, NODE)
     },
-    'and is not heard': ({ network }: RigCluster) => {
+    'and cannot send': ({ network }: RigCluster) => {
       for (const other of OTHERS) network.cut(NODE, other)
     },
   }
   for (const [how, cut] of Object.entries(WAYS)) {
-    it(`${how} says so to its clients within a second, and when it is back`, async () => {
+    it(`${how} notifies its clients within a second, and again when it reconnects`, async () => {
       const cluster = await RigCluster.started({ nodes: 3 })
       const { time } = cluster
       await time.pass(1_000)

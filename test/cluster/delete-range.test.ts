@@ -1,7 +1,4 @@
-/**
- * Deletes of a range against a whole cluster: in pieces, exactly once, and not too much
- * (docs/design/07-interfaces.md, `DeleteRange`).
- */
+/** `DeleteRange` in a cluster: batched, applied exactly once, and limited in size. */
 import assert from 'node:assert/strict'
 import { RingKvError } from '../../src/base/errors.ts'
 import type { Client } from '../../src/client/api/client.ts'
@@ -14,7 +11,7 @@ import { RigSdk } from './rig/rig-sdk.ts'
 const KEYSPACE = 'ordered'
 const keyspace = KEYSPACE
 
-describe('a range', () => {
+describe('a range delete', () => {
   let cluster: RigCluster
   let kv: Client
   let raw: RigClient
@@ -52,7 +49,7 @@ describe('a range', () => {
     return raw.ask({ deleteRange: { header, keyspace, ...bytes } })
   }
 
-  it('goes, and what lies around it stays', async () => {
+  it('removes the range and leaves adjacent keys', async () => {
     await fill('a:', 3)
     await fill('b:', 5)
     const result = await settled(kv.deleteRange({ keyspace, partitionOf: 'b', prefix: 'b:' }))
@@ -62,7 +59,7 @@ describe('a range', () => {
     assert.equal(none.deleted, 0)
   })
 
-  it('that is long goes in pieces', async () => {
+  it('removes a long range in batches', async () => {
     await fill('long:', 2_300)
     await fill('other', 1)
     const result = await settled(
@@ -73,7 +70,7 @@ describe('a range', () => {
     for (const shard of cluster.shards) await cluster.assertEqualReplicas(shard)
   })
 
-  it('that is too long for one call is refused, also when the call is repeated', async () => {
+  it('is rejected if the range is too long for one call, also on a retry', async () => {
     await fill('long:', 1_100)
     const header = raw.header()
     for (const resent of [false, true]) {
@@ -87,7 +84,7 @@ describe('a range', () => {
     assert.equal(await countOf('long:'), 1_100)
   })
 
-  it('goes once, though the call is repeated after somebody wrote into it again', async () => {
+  it('is applied once, even if retried after new writes to the range', async () => {
     await fill('b:', 4)
     const header = raw.header()
     const first = await settled(askRaw(header, 'b:'))

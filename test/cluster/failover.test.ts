@@ -1,13 +1,12 @@
 /**
- * How long clients wait when a node that leads falls silent: from the moment that they ask until
- * they are answered, through every gateway that the others reach, over all shards. In simulated
- * time, so that it can be promised.
+ * Client-visible failover time when a leader's node becomes unreachable: from request to response,
+ * over all shards and every reachable gateway. Simulated time makes the bound exact.
  */
 import assert from 'node:assert/strict'
 import { keysOfShards, RigCluster } from './rig/rig-cluster.ts'
 import type { RigNode } from './rig/rig-node.ts'
 
-/** What the product promises of the whole gap. */
+/** The guaranteed maximum unavailability. */
 const GAP_MS = 1_500
 const ASK_EVERY_MS = 100
 const WATCHED_MS = 2_000
@@ -18,26 +17,26 @@ const FAULTS: Readonly<Record<string, Fault>> = {
   'is stopped': (_cluster, { time }) => time.pause(),
   dies: (cluster, { id }) => cluster.crash(id),
   'is cut off': ({ network }, { id }) => network.isolate(id),
-  'hears nothing': ({ network, all }, { id }) => {
+  'cannot receive': ({ network, all }, { id }) => {
     for (const other of all) if (other.id !== id) network.cut(other.id, id)
   },
-  'is not heard': ({ network, all }, { id }) => {
+  'cannot send': ({ network, all }, { id }) => {
     for (const other of all) if (other.id !== id) network.cut(id, other.id)
   },
 }
 
 const neighbour = ({ all }: RigCluster, { id }: RigNode): RigNode => all[id % all.length]!
 
-/** The leader leads on: one other node cannot ask it, or hears no answer. */
+/** The leader stays in place, but one other node's requests or responses are lost. */
 const CUT_LINKS: Readonly<Record<string, Fault>> = {
   'and one other node do not reach each other': (cluster, victim) => {
     cluster.network.cut(victim.id, neighbour(cluster, victim).id)
     cluster.network.cut(neighbour(cluster, victim).id, victim.id)
   },
-  'does not hear one other node': (cluster, victim) => {
+  'cannot receive from one other node': (cluster, victim) => {
     cluster.network.cut(neighbour(cluster, victim).id, victim.id)
   },
-  'is not heard by one other node': (cluster, victim) => {
+  'cannot send to one other node': (cluster, victim) => {
     cluster.network.cut(victim.id, neighbour(cluster, victim).id)
   },
 }
@@ -87,7 +86,7 @@ describe('a failover as clients see it', () => {
           askAll()
           await time.pass(ASK_EVERY_MS)
         }
-        await time.until(() => open === 0, 'all answers', 12_000)
+        await time.until(() => open === 0, 'all responses', 12_000)
         const longest = waits.reduce((one, other) => (other.ms > one.ms ? other : one))
         const late = waits.filter(({ ms }) => ms > GAP_MS)
         assert(

@@ -1,4 +1,6 @@
-/** Reads that any replica answers: what followers may say, and when they must not. */
+/**
+ * Follower reads: when a follower may serve a read from its closed timestamp, and when it must not.
+ */
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import {
@@ -19,10 +21,10 @@ import { keysOfShards, RigCluster } from './rig/rig-cluster.ts'
 import type { RigNode } from './rig/rig-node.ts'
 
 const { CONSISTENCY_SNAPSHOT, CONSISTENCY_STALE } = wire.Consistency
-/** Beats are 100 ms apart. */
+/** Three peer heartbeats, which are 100 ms apart. */
 const BEATS_MS = 300
 
-describe('reads by followers', () => {
+describe('follower reads', () => {
   let cluster: RigCluster
   let shard: ShardId
   let key: string
@@ -61,7 +63,7 @@ describe('reads by followers', () => {
   const stale = (client: RigClient, fields: wire.GetRequest.$Properties = {}) =>
     ask(client, { consistency: CONSISTENCY_STALE, ...fields })
 
-  it('answer what is stale enough, without a word to the leader', async () => {
+  it('serve sufficiently stale reads without contacting the leader', async () => {
     const at = await cluster.settled(cluster.client(leader.node.id).put(key, 'one'))
     await cluster.time.pass(BEATS_MS)
     const { value, readAt } = await stale(cluster.client(follower.id))
@@ -71,7 +73,7 @@ describe('reads by followers', () => {
     assert.equal(follower.node.measures.closedLagMs(), 0)
   })
 
-  it('go on while nobody leads', async () => {
+  it('continue while the shard has no leader', async () => {
     await cluster.settled(cluster.client(follower.id).put(key, 'one'))
     await cluster.time.pass(BEATS_MS)
     cluster.network.isolate(follower.id)
@@ -80,27 +82,27 @@ describe('reads by followers', () => {
     cluster.network.heal()
   })
 
-  it('are at most as old as the client accepts: the leader is asked where the follower is behind', async () => {
+  it('fall back to the leader if the follower exceeds the accepted staleness', async () => {
     await cluster.settled(cluster.client(follower.id).put(key, 'one'))
     await cluster.time.pass(3_000)
     const before = cluster.running[0]!.time.wallMicros()
     const { value, readAt } = await stale(cluster.client(follower.id), { maxStalenessMs: 1_000 })
     assert.equal(value, 'one')
     assert.ok(readAt >= before - SECOND)
-    assert.equal(forwards, 1, 'the shard was asleep')
+    assert.equal(forwards, 1, 'the shard was hibernating')
     await cluster.time.pass(BEATS_MS)
     await stale(cluster.client(follower.id), { maxStalenessMs: 1_000 })
-    assert.equal(forwards, 1, 'that read has moved what followers may answer')
+    assert.equal(forwards, 1, 'that read advanced the closed timestamp')
   })
 
-  it('see what the client names as its floor', async () => {
+  it('respect the minimum timestamp of the client', async () => {
     await cluster.settled(cluster.client(follower.id).put(key, 'one'))
     await cluster.time.pass(BEATS_MS)
     const at = await cluster.settled(cluster.client(leader.node.id).put(key, 'two'))
     assert.equal((await stale(cluster.client(follower.id), { floor: at })).value, 'two')
   })
 
-  it('as of a time are the same everywhere', async () => {
+  it('at a timestamp return the same on every replica', async () => {
     const at = await cluster.settled(cluster.client(follower.id).put(key, 'one'))
     await cluster.settled(cluster.client(follower.id).put(key, 'two'))
     await cluster.time.pass(BEATS_MS)
@@ -113,7 +115,7 @@ describe('reads by followers', () => {
     assert.equal(now.value, 'two')
   })
 
-  it('are refused above what is closed, whoever asks, and without leave of the reader', async () => {
+  it('are rejected above the closed timestamp, and unless the reader allows them', async () => {
     await cluster.settled(cluster.client(follower.id).put(key, 'one'))
     await cluster.time.pass(BEATS_MS)
     const replica = replicaOf(follower)
@@ -140,7 +142,7 @@ describe('reads by followers', () => {
     assert.equal(await outcomeOf(0, true), 'NOT_LEADER')
   })
 
-  it('scan one cut over all shards', async () => {
+  it('scan one consistent cut over all shards', async () => {
     const keys = [...keysOfShards(cluster, 'scan').values()]
     for (const each of keys) await cluster.settled(cluster.client(follower.id).put(each, each))
     await cluster.time.pass(BEATS_MS)
@@ -152,7 +154,7 @@ describe('reads by followers', () => {
     assert.equal(scan!.rows?.length, keys.length)
   })
 
-  it('refuse a stale read at a time', async () => {
+  it('reject a stale read with an explicit timestamp', async () => {
     await assert.rejects(stale(cluster.client(1), { at: 5 }), { code: 'INVALID_ARGUMENT' })
   })
 
@@ -195,7 +197,7 @@ describe('reads by followers', () => {
       return Object.assign(read, { done })
     }
 
-    it('wait for its outcome, if it was prepared at or below their time', async () => {
+    it('wait for its outcome if it was prepared at or below their timestamp', async () => {
       const before = readAt(preparedAt - 1)
       const at = readAt(preparedAt)
       await cluster.time.pass(200)
@@ -218,7 +220,7 @@ describe('reads by followers', () => {
     })
   })
 
-  it('never see a time closed that a later leader stamps at', async () => {
+  it('never see a closed timestamp at which a later leader writes', async () => {
     for (let round = 0; round < 6; round++) {
       const { node } = cluster.leader(shard)
       const other = cluster.running.find((each) => each !== node)!
@@ -234,19 +236,19 @@ describe('reads by followers', () => {
     }
   })
 
-  it('are never stamped below, though the time of the leader falls back', async () => {
+  it('never have writes below their timestamp, even if the clock of the leader steps back', async () => {
     await cluster.settled(cluster.client(follower.id).put(key, 'one'))
     await cluster.time.pass(50)
     const { time, clock } = leader.node.node.peers
     const closed = leader.replica.closesUpTo()
-    // Before it hears anything of other nodes, which have heard what is closed.
+    // Write before it receives a clock from other nodes, which know the closed timestamp.
     const fallen = sinon.stub(time, 'wallMicros').returns(closed - SECOND)
     const stamp = clock.now()
     fallen.restore()
     assert.ok(stamp > closed, `${stamp} was closed at ${closed}`)
   })
 
-  it('are closed no further than the ceiling that is applied', async () => {
+  it('are never closed beyond the applied read-timestamp bound', async () => {
     await cluster.settled(cluster.client(follower.id).put(key, 'one'))
     await cluster.time.pass(500)
     const { replica } = cluster.leader(shard)

@@ -1,6 +1,4 @@
-/**
- * How a cluster begins, and that a founder which lost its disk does not pass for its former self.
- */
+/** Cluster bootstrap, and rejection of an initial member that lost its disk. */
 import assert from 'node:assert/strict'
 import { FatalError } from '../../src/base/errors.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
@@ -19,7 +17,7 @@ function assertForeign(cluster: RigCluster, id: number): void {
 }
 
 describe('a cluster', () => {
-  it('begins when the last of its founders is up, in whatever order they come', async () => {
+  it('bootstraps when the last initial member is up, in any start order', async () => {
     const cluster = new RigCluster({ nodes: 3 })
     for (const id of [3, 1]) {
       await cluster.start(id)
@@ -32,7 +30,7 @@ describe('a cluster', () => {
     cluster.assertHealthy()
   })
 
-  it('tells nodes that were there before it how it is laid out', async () => {
+  it('sends its layout to nodes that started before the bootstrap', async () => {
     const cluster = new RigCluster({ nodes: 4, settings: { replicas: 3 } })
     await cluster.start(4)
     await cluster.time.pass(1_000)
@@ -50,7 +48,7 @@ describe('a cluster', () => {
   })
 
   for (const nodes of [4, 5, 7]) {
-    it(`of ${nodes} nodes begins whenever each of them comes`, async () => {
+    it(`of ${nodes} nodes bootstraps whenever each of them starts`, async () => {
       for (let seed = 1; seed <= 5; seed++) {
         const cluster = new RigCluster({ nodes, seed })
         const random = cluster.random.fork()
@@ -66,7 +64,7 @@ describe('a cluster', () => {
     })
   }
 
-  it('begins though founders lose power at any time while they found it', async () => {
+  it('bootstraps even if initial members lose power at any point', async () => {
     for (let pauseMs = 0; pauseMs < 400; pauseMs += 37) {
       const cluster = new RigCluster({ nodes: 3, seed: 1 + pauseMs })
       for (const id of [1, 2, 3]) await cluster.start(id)
@@ -80,8 +78,8 @@ describe('a cluster', () => {
   })
 })
 
-describe('a founder that lost its disk', () => {
-  it('is refused where it was the only one, too', async () => {
+describe('an initial member that lost its disk', () => {
+  it('is rejected even if it was the only one', async () => {
     const cluster = await RigCluster.started({ nodes: 2 })
     const third = cluster.newcomer('127.0.0.1:7403', ['127.0.0.1:7402'])
     await cluster.time.settled(third.start(), 'a start')
@@ -91,11 +89,11 @@ describe('a founder that lost its disk', () => {
     cluster.node(1).wipe()
     const starting = cluster.node(1).start()
     void starting.catch(() => undefined)
-    await cluster.time.until(() => cluster.node(1).failures.length > 0, 'a refusal', 10_000)
+    await cluster.time.until(() => cluster.node(1).failures.length > 0, 'a rejection', 10_000)
     assertForeign(cluster, 1)
   })
 
-  it('is refused before it has a placement replica that could vote', async () => {
+  it('is rejected before it has a placement replica that could vote', async () => {
     const cluster = await RigCluster.started({ nodes: 3 })
     cluster.crash(3)
     cluster.node(3).wipe()
@@ -107,14 +105,14 @@ describe('a founder that lost its disk', () => {
         if (isUp) assert.equal(placementOf(cluster, 3), undefined)
         return failures.length > 0
       },
-      'a refusal',
+      'a rejection',
       5_000,
     )
     assertForeign(cluster, 3)
     await cluster.settled(cluster.client(1).put('k', 'without it'))
   })
 
-  it('waits for all others when everybody restarts, however it is first', async () => {
+  it('waits for all others after a full restart, even if it starts first', async () => {
     const cluster = await RigCluster.started({ nodes: 3 })
     await cluster.settled(cluster.client(1).put('k', 'v'))
     for (const id of [1, 2, 3]) cluster.crash(id)
@@ -122,12 +120,12 @@ describe('a founder that lost its disk', () => {
     await cluster.start(3)
     await cluster.time.pass(5_000)
     assert.equal(placementOf(cluster, 3), undefined)
-    // Alone it cannot say what is committed of its log.
+    // On its own it cannot determine how much of its log is committed.
     await cluster.start(1)
     await cluster.time.pass(5_000)
     if (cluster.node(3).isUp) assert.equal(placementOf(cluster, 3), undefined)
     await cluster.start(2)
-    await cluster.time.until(() => cluster.node(3).failures.length > 0, 'a refusal', 30_000)
+    await cluster.time.until(() => cluster.node(3).failures.length > 0, 'a rejection', 30_000)
     assertForeign(cluster, 3)
     await cluster.ready()
     assert.equal(await cluster.settled(cluster.client(1).get('k')), 'v')

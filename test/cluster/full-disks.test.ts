@@ -1,6 +1,6 @@
 /**
- * Nodes whose data disks have less free than the reserve: what moves, what goes on, and what is
- * refused at once.
+ * Nodes with less free disk space than the reserve: leader eviction, and which requests are served
+ * or rejected.
  */
 import assert from 'node:assert/strict'
 import { RingKvError } from '../../src/base/errors.ts'
@@ -8,7 +8,7 @@ import { keysOfShards, RigCluster } from './rig/rig-cluster.ts'
 
 const RESERVE = 2 ** 20
 const PROMPTLY_MS = 1_000
-/** By when a full node leads nothing any more. */
+/** Time allowed for a full node to transfer all its leaderships. */
 const MOVED_MS = 3_000
 
 async function started(seed: number): Promise<RigCluster> {
@@ -41,7 +41,7 @@ async function refusalOf(cluster: RigCluster, request: Promise<unknown>): Promis
 }
 
 describe('one node whose disk is nearly full', () => {
-  it('gives away what it leads, placement too, and its clients lose nothing', async () => {
+  it('transfers its leaderships, including placement, without failing client requests', async () => {
     const cluster = await started(1)
     const placementLeader = cluster.running.find(({ node }) => node.store.placement?.serving)!.id
     const keys = [...keysOfShards(cluster).values()]
@@ -61,17 +61,17 @@ describe('one node whose disk is nearly full', () => {
     cluster.node(placementLeader).leaveFree(RESERVE * 2)
     await cluster.time.until(
       () => ledBy(cluster, placementLeader) > 0,
-      'something to lead after there is room again',
+      'a leadership after space is freed',
       30_000,
     )
     cluster.assertHealthy()
   })
 
-  it('takes shards along that sleep', async () => {
+  it('also transfers hibernating shards', async () => {
     const cluster = await started(2)
     await cluster.time.until(
       () => cluster.running.every(({ node }) => node.driver.awakeCount <= 1),
-      'all shards asleep',
+      'all shards to hibernate',
       30_000,
     )
     fill(cluster, 2)
@@ -79,7 +79,7 @@ describe('one node whose disk is nearly full', () => {
     cluster.assertHealthy()
   })
 
-  it('is elected by nobody while another node can lead', async () => {
+  it('is not elected while another node can lead', async () => {
     const cluster = await started(3)
     fill(cluster, 1)
     await cluster.time.until(() => ledBy(cluster, 1) === 0, 'everything led by others', MOVED_MS)
@@ -95,7 +95,7 @@ describe('disks that are nearly full on most nodes', () => {
     [1, 2, 3],
     [1, 2],
   ]) {
-    it(`refuse at once what grows, and go on with reads and deletes (${full.join()})`, async () => {
+    it(`reject growing writes immediately, and serve reads and deletes (${full.join()})`, async () => {
       const cluster = await started(4)
       const keys = [...keysOfShards(cluster).values()]
       for (const key of keys) await cluster.settled(cluster.client(1).put(key, 'before'))
@@ -117,12 +117,12 @@ describe('disks that are nearly full on most nodes', () => {
       assert.equal(await refusalOf(cluster, deleted), 'none')
       for (const id of full) cluster.node(id).leaveFree(RESERVE * 2)
       await cluster.time.pass(MOVED_MS)
-      await cluster.settled(cluster.client(1).put(keys[1]!, 'there is room again'))
+      await cluster.settled(cluster.client(1).put(keys[1]!, 'free space'))
       cluster.assertHealthy()
     })
   }
 
-  it('do not refuse as "nothing happened" what had happened before and is sent again', async () => {
+  it('do not report a resend of an applied write as not applied', async () => {
     const cluster = await started(6)
     const [one = '', two = ''] = keysOfShards(cluster).values()
     const client = cluster.client(1)
@@ -145,7 +145,7 @@ describe('disks that are nearly full on most nodes', () => {
     cluster.assertHealthy()
   })
 
-  it('elect leaders all the same where no other node lives', async () => {
+  it('still elect leaders if no other node is live', async () => {
     const cluster = await started(5)
     const keys = [...keysOfShards(cluster).values()]
     for (const key of keys) await cluster.settled(cluster.client(1).put(key, 'before'))

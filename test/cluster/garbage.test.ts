@@ -1,6 +1,6 @@
 /**
- * Garbage collection in whole clusters: what nobody can read any more leaves engine and memory of
- * every replica, and nothing else does.
+ * MVCC garbage collection in a cluster: exactly the unreadable versions are removed from the engine
+ * and memory of every replica.
  */
 import assert from 'node:assert/strict'
 import { DEFAULT_KEYSPACE, keyOfText, type ShardId } from '../../src/base/ids.ts'
@@ -13,17 +13,14 @@ import type { RigClient } from './rig/rig-client.ts'
 import type { RigNode } from './rig/rig-node.ts'
 import { beginSplit, splitShard } from './rig/split-shard.ts'
 
-/** History is kept for so long here. */
+/** History retention in these tests. */
 const RETENTION_MS = 20_000
 /**
- * How much longer a node keeps history that has not heard of the newest holds, and the step of a
+ * Extra retention on a node that may have missed new protected timestamps, plus one step of the GC
  * point.
  */
 const UNSURE_MS = 8_000
-/**
- * By when everything that was written is out of retention, collected and removed, and its outcomes
- * have expired.
- */
+/** Time until all writes are past retention, collected and removed, and their outcomes expired. */
 const FORGOTTEN_MS = 120_000
 
 async function brieflyKeeping(seed: number, settings: Settings = {}): Promise<RigCluster> {
@@ -55,7 +52,7 @@ async function remove(client: RigClient, key: string): Promise<void> {
   await client.ask({ delete: { header: client.header(), key: Buffer.from(key) } })
 }
 
-/** Rows of each table that grows with writes. */
+/** Row count of each table that grows with writes. */
 async function rowsOf({ directory }: RigNode): Promise<Record<string, number>> {
   const counts: Record<string, number> = {}
   for (const table of ['heads', 'history', 'prepared', 'outcomes', 'marks', 'garbage'] as const) {
@@ -102,7 +99,7 @@ async function churn(cluster: RigCluster, rounds: number, live: number): Promise
 }
 
 describe('garbage collection', () => {
-  it('leaves the live set after a long run, and lets the shards sleep again', async () => {
+  it('leaves only the live set after a long run, and lets the shards hibernate again', async () => {
     const cluster = await brieflyKeeping(1)
     await churn(cluster, 60, 10)
     await cluster.time.pass(FORGOTTEN_MS)
@@ -112,7 +109,7 @@ describe('garbage collection', () => {
     assert.equal(await cluster.settled(client.get('live-5')), '59')
   })
 
-  it('goes on where a node restarted, or lost its power while rows were removed', async () => {
+  it('resumes after a restart, or a power failure during row removal', async () => {
     const cluster = await brieflyKeeping(2)
     await churn(cluster, 15, 10)
     await cluster.time.pass(RETENTION_MS)
@@ -127,7 +124,7 @@ describe('garbage collection', () => {
     await assertLiveSet(cluster, 10)
   })
 
-  it('reaches what a snapshot brought', async () => {
+  it('covers data that arrived in a snapshot', async () => {
     const settings = {
       logFileSize: 2 ** 16,
       logMax: 2 ** 17,
@@ -152,7 +149,7 @@ describe('garbage collection', () => {
     await assertLiveSet(cluster, 10)
   })
 
-  it('goes on in both halves of a shard that is split while there is some, again and again', async () => {
+  it('continues in both halves of a shard that is repeatedly split with garbage pending', async () => {
     const cluster = await brieflyKeeping(20, { initialShards: 1 })
     await churn(cluster, 5, 10)
     const [shard] = cluster.shards as [ShardId]
@@ -164,7 +161,7 @@ describe('garbage collection', () => {
     await assertLiveSet(cluster, 10)
   })
 
-  it('goes on in a shard whose child was replaced by a snapshot before it had copied its lists', async () => {
+  it('continues if a snapshot replaced the right-hand shard before it copied its lists', async () => {
     const settings = {
       logFileSize: 2 ** 16,
       logMax: 2 ** 17,
@@ -180,7 +177,7 @@ describe('garbage collection', () => {
     for (let key = 0; key < 20; key++) await cluster.settled(client.put(nameOf(key % 10), 'old'))
     const child = await beginSplit(cluster, shard)
     await cluster.time.until(() => follower.node.store.replica(child) !== undefined, 'the child')
-    // It has the split in its log, and nothing of it in its engine.
+    // The split is in its log, but not yet in its engine.
     cluster.crash(follower.id)
     await cluster.ready()
     const tokenOfName = (name: string) =>
@@ -202,7 +199,7 @@ describe('garbage collection', () => {
     await assertLiveSet(cluster, 10)
   })
 
-  it('wakes nobody who has no garbage', async () => {
+  it('does not wake shards without garbage', async () => {
     const cluster = await brieflyKeeping(4)
     const client = cluster.client(1)
     for (let key = 0; key < 40; key++) await cluster.settled(client.put(`once-${key}`, 'x'))
@@ -230,7 +227,7 @@ describe('garbage collection', () => {
     assert(points.size > 10 && points.size < 40, `${points.size} points`)
   })
 
-  it('keeps what retention still covers readable, and says what is too old', async () => {
+  it('keeps retained history readable, and rejects older reads', async () => {
     const cluster = await brieflyKeeping(6, { initialShards: 1 })
     const client = cluster.client(1)
     const times: number[] = []
@@ -245,7 +242,7 @@ describe('garbage collection', () => {
       else if (age > RETENTION_MS + UNSURE_MS) {
         const told = {
           code: 'SNAPSHOT_TOO_OLD',
-          message: /oldest time that can still be read is \d+, \d+ s after/,
+          message: /oldest readable timestamp is \d+, \d+ s later/,
         }
         await assert.rejects(read, told)
       }
@@ -256,7 +253,7 @@ describe('garbage collection', () => {
     assert(history!.rows!.length >= 20 && history!.rows!.length < 70)
   })
 
-  describe('respects holds', () => {
+  describe('respects protected timestamps', () => {
     const placement = async (cluster: RigCluster, command: PlacementCommand) => {
       const reply = await cluster.settled(
         cluster.running[0]!.node.membership.placement.propose(command),
@@ -305,12 +302,12 @@ describe('garbage collection', () => {
       for (const { node } of cluster.running) assert.deepEqual(node.cluster.view.holds, [])
     })
 
-    it('that a leader may not have heard of', async () => {
+    it('that a leader may not have received', async () => {
       const cluster = await brieflyKeeping(9, { initialShards: 1 })
       const [shard] = cluster.shards as [ShardId]
       const placementLeader = cluster.running[0]!.node.membership.placement.leader!
       const { replica, node: leader } = cluster.leader(shard)
-      // Its heartbeats to placement are lost: it knows nothing of what is held since.
+      // Its status reports are lost, so it learns of no newer protected timestamps.
       cluster.network.tap = ({ from, kind }) =>
         from === leader.id && kind === 'call' && leader.id !== placementLeader ? 'drop' : 'pass'
       if (leader.id === placementLeader) {
@@ -331,7 +328,7 @@ describe('garbage collection', () => {
       }
       assert(unaware.node.store.replica(shard)!.serving)
       const point = unaware.node.store.replica(shard)!.machine.gcPoint(DEFAULT_KEYSPACE)
-      assert(point < since, 'it collected what somebody may hold')
+      assert(point < since, 'it collected history that may be protected')
     })
   })
 })

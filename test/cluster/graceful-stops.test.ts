@@ -1,12 +1,12 @@
 /**
- * A node that is stopped in good order hands over first: its clients, and those of other gateways,
- * notice nothing.
+ * Graceful shutdown: a node transfers its leaderships first, so clients of all gateways are
+ * unaffected.
  */
 import assert from 'node:assert/strict'
 import { nodeId } from '../../src/base/ids.ts'
 import { keysOfShards, RigCluster } from './rig/rig-cluster.ts'
 
-/** No write takes longer than this, in simulated time. */
+/** Maximum write latency, in simulated time. */
 const LONGEST_MS = 100
 const PROBE_MS = 10
 
@@ -19,7 +19,7 @@ function ledBy(cluster: RigCluster, id: number): number {
   return [...cluster.node(id).node.driver.replicas()].filter(({ node }) => node.isLeader).length
 }
 
-/** Puts to all shards through these gateways, one each at a time, and how long the longest took. */
+/** Writes to all shards, one put at a time per gateway, and records the longest latency. */
 class Probes {
   longestMs = 0
   answered = 0
@@ -52,9 +52,9 @@ class Probes {
   }
 }
 
-describe('a graceful stop', () => {
+describe('a graceful shutdown', () => {
   for (const id of [1, 2, 3]) {
-    it(`of node ${id} costs no write more than ${LONGEST_MS} ms, nor do leaders that come home`, async () => {
+    it(`of node ${id} delays no write over ${LONGEST_MS} ms, nor does moving leaders back`, async () => {
       const cluster = await started(id)
       await cluster.time.until(
         () => cluster.running.every((node) => ledBy(cluster, node.id) >= 1),
@@ -75,11 +75,11 @@ describe('a graceful stop', () => {
     })
   }
 
-  it('moves placement and what sleeps, too, and says at once that it is not ready', async () => {
+  it('also moves placement and hibernating shards, and reports not ready immediately', async () => {
     const cluster = await started(4)
     await cluster.time.until(
       () => cluster.running.every(({ node }) => node.driver.awakeCount <= 1),
-      'all shards asleep',
+      'all shards to hibernate',
       30_000,
     )
     const { id, node } = cluster.running.find((it) => it.node.store.placement?.serving)!
@@ -93,13 +93,13 @@ describe('a graceful stop', () => {
     cluster.assertHealthy()
   })
 
-  it('of a follower whose transfer is under way leaves the leader at work', async () => {
+  it('of the target of a leader transfer in progress leaves the leader serving', async () => {
     const cluster = await started(5)
     const shard = cluster.shards[0]!
     const { node, replica } = cluster.leader(shard)
     const heir = replica.node.confState.voters.find((it) => replica.nodeOf(it) !== node.id)!
     const place = cluster.node(replica.nodeOf(heir)!)
-    // The order to campaign never arrives; then the heir says that it stops.
+    // The message to campaign never arrives; then the transferee announces its shutdown.
     cluster.network.tap = ({ envelopes }) =>
       envelopes.some(({ message }) => message.type === 'MsgTimeoutNow') ? 'drop' : 'pass'
     replica.node.transferLeader(heir)
@@ -113,14 +113,14 @@ describe('a graceful stop', () => {
     cluster.assertHealthy()
   })
 
-  it('of all nodes at once waits for nobody', async () => {
+  it('of all nodes at once does not wait', async () => {
     const cluster = await started(6)
     const sinceMs = cluster.time.nowMs
     await cluster.settled(Promise.all(cluster.all.map((node) => node.shutDown())))
     assert(cluster.time.nowMs - sinceMs < 1_000, `it took ${cluster.time.nowMs - sinceMs} ms`)
   })
 
-  it('without any other node alive ends, requests or not', async () => {
+  it('completes without any other live node, with or without requests', async () => {
     const cluster = await started(7)
     cluster.crash(1)
     cluster.crash(2)
@@ -137,7 +137,7 @@ describe('a graceful stop', () => {
     assert.equal(cluster.node(3).node.peers.isLive(nodeId(1)), false)
   })
 
-  it('asked for twice waits no longer', async () => {
+  it('takes no longer when requested twice', async () => {
     const cluster = await started(8)
     const { node } = cluster.node(1)
     const leaving = node.leave(60_000, () => 1)

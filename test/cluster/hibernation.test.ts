@@ -1,6 +1,6 @@
 /**
- * Shards that sleep, in whole clusters: that they do, and that no bad day finds them asleep for
- * ever, or answering from the past.
+ * Shard hibernation in a cluster: idle shards hibernate, and no failure leaves them hibernating
+ * indefinitely or serving stale data.
  */
 import assert from 'node:assert/strict'
 import type { ShardId } from '../../src/base/ids.ts'
@@ -8,15 +8,15 @@ import { keysOfShards, RigCluster } from './rig/rig-cluster.ts'
 import type { Packet } from './rig/rig-network.ts'
 import type { RigNode } from './rig/rig-node.ts'
 
-/** Longer than a shard needs to fall asleep. */
+/** Longer than an idle shard needs to hibernate. */
 const BEDTIME_MS = 3_000
-/** Goal of the design for a leader that dies, awake or asleep (docs/design/09-performance.md). */
+/** Failover target for a leader crash, whether or not the shard is hibernating. */
 const FAILOVER_MS = 1_500
 
-/** More, for a night's run, by the environment. */
+/** Set the environment variable to run more seeds. */
 const SEEDS = Number(process.env['RINGKV_SLEEP_SEEDS'] ?? 3)
 
-/** The placement group never sleeps. */
+/** The placement group never hibernates. */
 const awakeShards = ({ node }: RigNode): number => node.driver.awakeCount - 1
 
 const allAsleep = (cluster: RigCluster): boolean =>
@@ -27,7 +27,7 @@ async function sleepingCluster(seed = 1, settings = {}) {
   const keys = keysOfShards(cluster)
   const client = cluster.client(1)
   for (const key of keys.values()) await cluster.settled(client.put(key, 'before'))
-  // Until every shard is led where it should be: handing leadership over wakes it.
+  // Wait until leaders are balanced, because a leader transfer wakes the shard.
   await cluster.time.pass(15_000)
   await asleep(cluster)
   return { cluster, keys: [...keys] }
@@ -37,7 +37,7 @@ async function asleep(cluster: RigCluster): Promise<void> {
   await cluster.time.until(() => allAsleep(cluster), 'sleep', 10_000)
 }
 
-/** Shards that speak in this packet, but for placement. */
+/** Shards with messages in this packet, except the placement group. */
 function spoken({ envelopes, beats = [] }: Packet): ShardId[] {
   const columns = beats.flatMap(({ heartbeats, answers }) => [heartbeats, answers])
   return [
@@ -50,8 +50,8 @@ function others(cluster: RigCluster, node: RigNode): RigNode[] {
   return cluster.running.filter(({ id }) => id !== node.id)
 }
 
-describe('a cluster with nothing to do', () => {
-  it('falls asleep: no shard says anything, and none is ticked', async () => {
+describe('an idle cluster', () => {
+  it('hibernates: no shard sends messages or is ticked', async () => {
     const { cluster } = await sleepingCluster()
     const seen: ShardId[] = []
     let beats = 0
@@ -63,12 +63,12 @@ describe('a cluster with nothing to do', () => {
     await cluster.time.pass(10_000)
     assert.deepEqual(seen, [])
     assert.ok(allAsleep(cluster))
-    // Each of three nodes tells two others at every third interval that it lives. Placement's
-    // heartbeats and the answers to them are in the same beats.
-    assert.ok(beats >= 190 && beats < 220, `${beats} beats`)
+    // Each of three nodes sends a peer heartbeat to two others every third interval. The placement
+    // group's Raft heartbeats and responses travel in the same messages.
+    assert.ok(beats >= 190 && beats < 220, `${beats} heartbeats`)
   })
 
-  it('keeps its placement leader, and hears at once of a change there', async () => {
+  it('keeps its placement leader, and receives placement changes immediately', async () => {
     const { cluster } = await sleepingCluster()
     const leader = cluster.running.find(({ node }) => node.store.placement?.serving)!
     const { term } = leader.node.store.placement!.node
@@ -80,13 +80,13 @@ describe('a cluster with nothing to do', () => {
     for (const { node } of cluster.running) assert.equal(node.cluster.limits.keyBytes, 2_000)
   })
 
-  it('does not sleep while it is told not to', async () => {
+  it('does not hibernate while hibernation is disabled', async () => {
     const cluster = await RigCluster.started({ nodes: 3, settings: { raftHibernateAfter: 0 } })
     await cluster.time.pass(20_000)
     for (const node of cluster.running) assert.equal(awakeShards(node), cluster.shards.length)
   })
 
-  it('answers reads and writes through every gateway, and sleeps again', async () => {
+  it('serves reads and writes through every gateway, and hibernates again', async () => {
     const { cluster, keys } = await sleepingCluster()
     for (const { id } of cluster.running) {
       for (const [, key] of keys) {
@@ -98,17 +98,17 @@ describe('a cluster with nothing to do', () => {
       await asleep(cluster)
     }
     for (const [shard] of keys) await cluster.assertEqualReplicas(shard)
-    assert.ok(allAsleep(cluster), 'nobody was woken by being looked at')
+    assert.ok(allAsleep(cluster), 'inspection woke no shard')
     cluster.assertHealthy()
   })
 
-  it('wakes only the shard that is asked for', async () => {
+  it('wakes only the requested shard', async () => {
     const { cluster, keys } = await sleepingCluster()
     await cluster.settled(cluster.client(1).put(keys[0]![1], 'after'))
     assert.deepEqual(cluster.running.map(awakeShards), [1, 1, 1])
   })
 
-  it('takes nobody for dead, whenever something wakes and sleeps again', async () => {
+  it('suspects no node, whenever shards wake and hibernate', async () => {
     const { cluster, keys } = await sleepingCluster()
     const { random, network, time } = cluster
     network.latencyMs = () => random.integer(0, 30)
@@ -117,7 +117,7 @@ describe('a cluster with nothing to do', () => {
       await cluster.settled(cluster.client(random.integer(1, 3)).put(key, `${step}`))
       const endMs = time.nowMs + random.integer(0, 9_000)
       while (time.nowMs < endMs) {
-        // As long as a large collection of garbage takes.
+        // As long as a major garbage collection pause.
         const late = random.integer(1, 3)
         cluster.node(late).time.pause()
         await time.pass(random.integer(0, 100))
@@ -130,7 +130,7 @@ describe('a cluster with nothing to do', () => {
     }
   })
 
-  it('is kept awake by reads alone, which a lease answers', async () => {
+  it('stays awake under lease reads alone', async () => {
     const { cluster, keys } = await sleepingCluster()
     const [shard, key] = keys[0]!
     const { node, replica } = cluster.leader(shard)
@@ -145,10 +145,10 @@ describe('a cluster with nothing to do', () => {
     assert.equal(awakeShards(node), 1)
   })
 
-  it('does not sleep while a transaction holds locks', async () => {
+  it('does not hibernate while a transaction holds locks', async () => {
     const { cluster, keys } = await sleepingCluster(2)
     const gateway = cluster.client(1)
-    // Commits are lost: the participants stay prepared until the sweep asks.
+    // Commits are lost, so the participants stay prepared until the recovery sweep.
     let lose = true
     cluster.network.tap = ({ kind }) =>
       lose && (kind === 'forward' || kind === 'forward-answer') ? 'hold' : 'pass'
@@ -170,8 +170,8 @@ describe('a cluster with nothing to do', () => {
   })
 })
 
-describe('a leader that slept', () => {
-  it('has no lease until a quorum has answered a round', async () => {
+describe('a leader that hibernated', () => {
+  it('has no lease until a quorum has acknowledged a heartbeat round', async () => {
     const { cluster, keys } = await sleepingCluster()
     const [shard, key] = keys[0]!
     const { node, replica } = cluster.leader(shard)
@@ -185,24 +185,24 @@ describe('a leader that slept', () => {
     assert.equal(await cluster.settled(read), 'before')
   })
 
-  it('and was cut off, and succeeded, never answers from the past', async () => {
+  it('and was partitioned and replaced never serves stale data', async () => {
     const { cluster, keys } = await sleepingCluster()
     const [shard, key] = keys[0]!
     const old = cluster.leader(shard)
     cluster.network.isolate(old.node.id)
     const [other] = others(cluster, old.node)
     await cluster.settled(cluster.client(other!.id).put(key, 'new'))
-    assert.ok(old.replica.node.isLeader, 'it slept through its fall')
+    assert.ok(old.replica.node.isLeader, 'it was hibernating when it was replaced')
     const read = cluster.client(old.node.id).get(key)
     await cluster.time.pass(2_000)
-    assert.ok(!old.replica.node.isLeader, 'a request made it look for its quorum')
+    assert.ok(!old.replica.node.isLeader, 'a request made it check its quorum')
     cluster.network.heal()
     assert.equal(await cluster.settled(read), 'new')
     await asleep(cluster)
     cluster.assertHealthy()
   })
 
-  it('and whose process was stopped for a while finds its successor, and takes nobody for dead', async () => {
+  it('and whose process was paused finds its successor, and suspects no node', async () => {
     const { cluster, keys } = await sleepingCluster()
     const [shard, key] = keys[0]!
     const old = cluster.leader(shard)
@@ -226,9 +226,9 @@ describe('a leader that slept', () => {
   })
 })
 
-describe('while shards sleep', () => {
+describe('while shards hibernate', () => {
   for (const how of ['with a broken stream', 'without a word'] as const) {
-    it(`a node that dies ${how} is missed, and its shards write again in time`, async () => {
+    it(`a node that dies ${how} is detected, and its shards accept writes again in time`, async () => {
       const { cluster, keys } = await sleepingCluster()
       const [shard, key] = keys[0]!
       const { node } = cluster.leader(shard)
@@ -240,7 +240,7 @@ describe('while shards sleep', () => {
     })
   }
 
-  it('a node that dies is missed even where nobody asks for anything', async () => {
+  it('a node failure is detected even without requests', async () => {
     const { cluster, keys } = await sleepingCluster()
     const { node } = cluster.leader(keys[0]![0])
     const led = keys.filter(([shard]) => cluster.leader(shard).node === node)
@@ -253,14 +253,14 @@ describe('while shards sleep', () => {
       'new leaders',
       2 * FAILOVER_MS,
     )
-    // What it only followed sleeps on.
+    // Shards in which it was a follower keep hibernating.
     for (const [shard] of keys.filter((entry) => !led.includes(entry))) {
       const leader = cluster.leader(shard)
       assert.ok(leader.replica.node.term > 0)
     }
   })
 
-  it('a node that only followed dies and nobody wakes; when it is back its replicas hear of their leaders', async () => {
+  it('a follower crash wakes no shard, and its replicas learn their leaders after a restart', async () => {
     const { cluster, keys } = await sleepingCluster()
     const victim = cluster.running.find(({ id }) =>
       keys.some(([shard]) => cluster.leader(shard).node.id !== id),
@@ -280,7 +280,7 @@ describe('while shards sleep', () => {
     }
   })
 
-  it('a node that is back before it was missed is known to have died by its boot id', async () => {
+  it('a restart faster than the failure detector is detected by the boot id', async () => {
     const { cluster, keys } = await sleepingCluster()
     const [shard, key] = keys[0]!
     const { node } = cluster.leader(shard)
@@ -289,7 +289,7 @@ describe('while shards sleep', () => {
     await cluster.time.pass(150)
     assert.ok(
       others(cluster, node).some((other) => awakeShards(other) > 0),
-      'the first beat of the new process wakes its followers',
+      'the first heartbeat of the new process wakes its followers',
     )
     await cluster.settled(cluster.client(node.id).put(key, 'after'), FAILOVER_MS)
     await asleep(cluster)
@@ -297,7 +297,7 @@ describe('while shards sleep', () => {
     cluster.assertHealthy()
   })
 
-  it('a partition keeps the smaller side from answering, and heals', async () => {
+  it('a partition stops the minority from serving, and heals', async () => {
     const { cluster, keys } = await sleepingCluster()
     const [, key] = keys[0]!
     const cut = cluster.node(3)
@@ -311,7 +311,7 @@ describe('while shards sleep', () => {
     cluster.assertHealthy()
   })
 
-  it('a link that works in one direction only disturbs nobody else, and no leader falls', async () => {
+  it('a one-way link affects no other node and deposes no leader', async () => {
     const { cluster, keys } = await sleepingCluster()
     const [shard, key] = keys[0]!
     const { node: leader, replica } = cluster.leader(shard)
@@ -327,7 +327,7 @@ describe('while shards sleep', () => {
     await cluster.assertEqualReplicas(shard)
   })
 
-  it('everybody loses power, and everybody comes back', async () => {
+  it('all nodes recover from a total power failure', async () => {
     const { cluster, keys } = await sleepingCluster(4)
     for (const id of [1, 2, 3]) cluster.crash(id)
     for (const id of [2, 3, 1]) await cluster.start(id)
@@ -338,8 +338,8 @@ describe('while shards sleep', () => {
   })
 })
 
-describe('a lost word about sleep', () => {
-  it('of the leader: nobody sleeps until all have heard it', async () => {
+describe('a lost hibernation message', () => {
+  it('from the leader: no replica hibernates until all have received it', async () => {
     const cluster = await RigCluster.started({ nodes: 3 })
     let lost = 0
     cluster.network.tap = ({ to, beats = [] }) => {
@@ -358,10 +358,10 @@ describe('a lost word about sleep', () => {
     await asleep(cluster)
   })
 
-  it('of a follower: the leader stays awake and asks again', async () => {
+  it('from a follower: the leader stays awake and retries', async () => {
     const { cluster, keys } = await sleepingCluster()
     const terms = cluster.shards.map((shard) => cluster.leader(shard).replica.node.term)
-    // Not so many that the leader would miss its quorum.
+    // Few enough that the leader keeps its quorum.
     const lost = new Map<number, number>()
     cluster.network.tap = ({ from, beats = [] }) => {
       const count = lost.get(from) ?? 0
@@ -379,9 +379,9 @@ describe('a lost word about sleep', () => {
   })
 })
 
-describe('clusters that sleep and wake at random', () => {
+describe('clusters that hibernate and wake at random', () => {
   for (let seed = 1; seed <= SEEDS; seed++) {
-    it(`lose nothing, and end asleep and equal (seed ${seed})`, async () => {
+    it(`lose no writes, and end hibernating with equal replicas (seed ${seed})`, async () => {
       const { cluster, keys } = await sleepingCluster(seed)
       const { random } = cluster
       const written = new Map<string, string>()
@@ -420,7 +420,7 @@ describe('clusters that sleep and wake at random', () => {
   }
 })
 
-/** What the promise brought; undefined if it failed or did not come in time. */
+/** The promise's value; undefined if it rejected or timed out. */
 async function finished<Value>(
   cluster: RigCluster,
   promise: Promise<Value>,

@@ -1,4 +1,4 @@
-/** The versions of a key, as a gateway finds them. */
+/** Reading the version history of a key through a gateway. */
 import assert from 'node:assert/strict'
 import { RigCluster } from './rig/rig-cluster.ts'
 import type { RigClient } from './rig/rig-client.ts'
@@ -42,7 +42,7 @@ describe('the history of a key', () => {
     assert.deepEqual([none.values, none.complete], [[], true])
   })
 
-  it('is bounded in versions', async () => {
+  it('is limited in its number of versions', async () => {
     const cluster = await RigCluster.started({ nodes: 1, seed: 2 })
     const client = cluster.client(1)
     for (let i = 0; i < 130; i++) await cluster.settled(client.put('key', `${i}`))
@@ -53,7 +53,7 @@ describe('the history of a key', () => {
     assert.deepEqual([next.values[0], next.values.length, next.complete], ['29', 30, true])
   })
 
-  it('refuses times that are ahead', async () => {
+  it('rejects future timestamps', async () => {
     const cluster = await RigCluster.started({ nodes: 1, seed: 3 })
     const client = cluster.client(1)
     const at = cluster.node(1).time.wallMicros() + 60_000_000

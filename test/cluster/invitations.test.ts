@@ -1,4 +1,4 @@
-/** Invitations and revoked certificates while nodes die and news are late. */
+/** Invitations and certificate revocation under node crashes and delayed updates. */
 import assert from 'node:assert/strict'
 import type { RingKvError } from '../../src/base/errors.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
@@ -29,7 +29,7 @@ const invitation = (lifeMs = HOUR_MS) =>
     lifeMs,
   })
 
-/** What this directory gets at this node: the packet, or the code of the refusal. */
+/** Redeems the invitation for a directory at a node. Returns the packet or the error code. */
 async function take(cluster: RigCluster, id: number, directory: string): Promise<string> {
   const request = new wire.TakeInvitationRequest({ secretHash: SECRET_HASH, directory })
   try {
@@ -41,7 +41,7 @@ async function take(cluster: RigCluster, id: number, directory: string): Promise
 }
 
 describe('an invitation', () => {
-  it('is taken once, though the leader of placement dies before it has answered', async () => {
+  it('is redeemed once, even if the placement leader crashes before responding', async () => {
     const cluster = await secureCluster()
     await cluster.settled(new Invitations(cluster.node(1).node).invite(invitation()))
     await cluster.time.pass(1_000)
@@ -55,13 +55,13 @@ describe('an invitation', () => {
     await cluster.settled(lost)
     assert.equal(await take(cluster, third!, 'aaaaaaaa'), 'sealed')
     assert.equal(await take(cluster, other!, 'bbbbbbbb'), 'CONFLICT')
-    assert.equal(await take(cluster, other!, 'aaaaaaaa'), 'sealed', 'the answer may get lost')
+    assert.equal(await take(cluster, other!, 'aaaaaaaa'), 'sealed', 'the response may get lost')
     await cluster.start(leader)
     await cluster.time.pass(5_000)
     assert.equal(await take(cluster, leader, 'bbbbbbbb'), 'CONFLICT')
   })
 
-  it('goes to one of two machines that come at the same time', async () => {
+  it('goes to only one of two concurrent machines', async () => {
     const cluster = await secureCluster()
     await cluster.settled(new Invitations(cluster.node(1).node).invite(invitation()))
     await cluster.time.pass(1_000)
@@ -69,7 +69,7 @@ describe('an invitation', () => {
     assert.deepEqual((await Promise.all(both)).sort(), ['CONFLICT', 'sealed'])
   })
 
-  it('costs placement nothing where the token is not known', async () => {
+  it('adds nothing to the placement log if the token is unknown', async () => {
     const cluster = await secureCluster()
     const index = () => cluster.node(1).node.store.placement!.machine.appliedIndex
     await cluster.time.pass(1_000)
@@ -90,7 +90,7 @@ describe('an invitation', () => {
 })
 
 describe('a revoked certificate', () => {
-  it('of a node makes all tokens void, since its thief could read their keys', async () => {
+  it('of a node invalidates all tokens, since its holder could read the signing keys', async () => {
     const cluster = await secureCluster()
     const { node } = cluster.node(1)
     const password = 'correct horse'
@@ -115,15 +115,15 @@ describe('a revoked certificate', () => {
     assert.equal(stands(token), true)
     await revoke('AB02', false)
     assert.equal(stands(token), false)
-    assert.equal(node.requests.access.stands(identity), false, 'what is open with it ends as well')
-    // A node that shows the certificate could still hear the next key.
+    assert.equal(node.requests.access.stands(identity), false, 'its open connections end too')
+    // A node that presents the certificate could still receive the next key.
     assert.deepEqual(cluster.node(3).node.cluster.view.access!.tokenKeys, [])
     await assert.rejects(logIn(), { code: 'OVERLOADED' })
     await cluster.time.pass(10_000)
     assert.equal(stands(await logIn()), true)
   })
 
-  it('opens nothing at any node within 5 s, and what is open with it ends', async () => {
+  it('is rejected by every node within 5 s, and its open connections end', async () => {
     const cluster = await secureCluster()
     const shown = { certificate: 'admin', untilMs: Infinity, token: '' }
     const sessions = [1, 2, 3].flatMap((id) =>

@@ -1,4 +1,4 @@
-/** Nodes that join a running cluster, and what they need afterwards: their data directory. */
+/** Nodes that join a running cluster, and afterwards need only their data directory. */
 import assert from 'node:assert/strict'
 import { FatalError, type FatalKind } from '../../src/base/errors.ts'
 import { nodeId } from '../../src/base/ids.ts'
@@ -28,7 +28,7 @@ async function joined(cluster: RigCluster): Promise<RigNode> {
   return node
 }
 
-/** The next life has only its directory, and where it listens. */
+/** Leaves the next boot only its data directory and listen address. */
 function forgetFlags(node: RigNode, listen = node.address): void {
   node.config = resolveConfig(
     settingsOfFlags({ data: '/data', listen, insecure: true, diskReserve: 0, memory: '512MiB' }),
@@ -41,7 +41,7 @@ async function refused(cluster: RigCluster, node: RigNode, kind: FatalKind): Pro
 }
 
 async function ended(cluster: RigCluster, node: RigNode, kind: FatalKind): Promise<void> {
-  await cluster.time.until(() => node.failures.length > 0, 'a refusal', 30_000)
+  await cluster.time.until(() => node.failures.length > 0, 'a rejection', 30_000)
   const [failure] = node.failures.splice(0)
   assert(failure instanceof FatalError, String(failure))
   assert.equal(failure.kind, kind, failure.message)
@@ -57,7 +57,7 @@ describe('a node that joins', () => {
 
   afterEach(() => cluster.assertHealthy())
 
-  it('gets an id of its own and serves, though it has no replica', async () => {
+  it('gets its own id and serves requests without any replica', async () => {
     const node = await joined(cluster)
     assert.equal(node.id, 4)
     assert.deepEqual(node.directory.membership, {
@@ -72,7 +72,7 @@ describe('a node that joins', () => {
     assert.equal(next.id, 5)
   })
 
-  it('waits until somebody answers', async () => {
+  it('waits until a member responds', async () => {
     for (const id of [1, 2, 3]) cluster.crash(id)
     const node = cluster.newcomer(FOUR, [ONE, TWO])
     const starting = node.start()
@@ -83,9 +83,9 @@ describe('a node that joins', () => {
     await serves(cluster, node)
   })
 
-  it('gets the same id when it asks again', async () => {
+  it('gets the same id when it retries', async () => {
     const node = cluster.newcomer(FOUR, [ONE])
-    // The power fails each time that the answer is under way.
+    // The power fails each time while the response is in flight.
     for (let life = 0; life < 3; life++) {
       void node.start()
       await cluster.time.pass(life * 5 + 5)
@@ -98,12 +98,12 @@ describe('a node that joins', () => {
     assert.equal(cluster.node(1).node.cluster.view.nodes().length, 4)
   })
 
-  it('says so when its disk fails meanwhile, and joins when it is mended', async () => {
+  it('reports a disk failure during the join, and joins after the repair', async () => {
     for (const file of ['contacts.json', 'node.json']) {
       const node = cluster.newcomer(`127.0.0.1:${7410 + file.length}`, [ONE])
       let opened = 0
       node.diskFault = (operation, path) => {
-        // `node.json` is written once before the node has asked.
+        // `node.json` is written once before the join request.
         const isHit = operation === 'write' && path.includes(file)
         return isHit && ++opened > Number(file === 'node.json') ? 'EIO' : undefined
       }
@@ -115,7 +115,7 @@ describe('a node that joins', () => {
     }
   })
 
-  it('is registered once though the placement leader dies over it', async () => {
+  it('is registered once even if the placement leader crashes meanwhile', async () => {
     for (let pauseMs = 1; pauseMs < 12; pauseMs += 2) {
       const leader = cluster.running.find(({ node }) => node.store.placement?.serving)!
       const asked = cluster.running.find(({ id }) => id !== leader.id && id <= 3)!
@@ -135,7 +135,7 @@ describe('a node that joins', () => {
     }
   })
 
-  it('needs nothing but its directory afterwards, as founders do', async () => {
+  it('needs only its directory afterwards, like initial members', async () => {
     const node = await joined(cluster)
     for (const each of cluster.all) {
       each.crash()
@@ -147,7 +147,7 @@ describe('a node that joins', () => {
     assert.equal(node.id, 4)
   })
 
-  it('finds the others when one address of the new ones is known', async () => {
+  it('finds the others from one known address of a joined node', async () => {
     await joined(cluster)
     for (const each of cluster.all) each.crash()
     for (const each of cluster.all) {
@@ -159,7 +159,7 @@ describe('a node that joins', () => {
     for (const each of cluster.all) await serves(cluster, each)
   })
 
-  it('finds the others when all have changed places, and nobody was told', async () => {
+  it('finds the others after all swapped addresses without reconfiguration', async () => {
     await joined(cluster)
     const addresses = new Map(cluster.all.map(({ id, address }) => [id, address]))
     for (const each of cluster.all) each.crash()
@@ -169,7 +169,7 @@ describe('a node that joins', () => {
     for (const each of cluster.all) await serves(cluster, each)
   })
 
-  it('joins anew when its directory was wiped, and never gets its old id', async () => {
+  it('joins with a new id after its directory was wiped', async () => {
     const node = await joined(cluster)
     node.crash()
     node.wipe()
@@ -179,7 +179,7 @@ describe('a node that joins', () => {
   })
 })
 
-describe('the cluster refuses', () => {
+describe('the cluster rejects', () => {
   let cluster: RigCluster
 
   beforeEach(async () => {
@@ -208,12 +208,12 @@ describe('the cluster refuses', () => {
     await refused(cluster, node, 'node-removed')
   })
 
-  it('a node that wants another cluster', async () => {
+  it('a node that expects another cluster', async () => {
     const node = cluster.newcomer(FOUR, [ONE], { clusterId: 'another' })
     await refused(cluster, node, 'cluster-foreign')
   })
 
-  it('a node at the address of another one, as long as that is there', async () => {
+  it('a node at the address of another while that one is present', async () => {
     const node = cluster.newcomer(TWO, [ONE])
     const starting = node.start()
     await cluster.time.pass(5_000)
@@ -242,8 +242,8 @@ describe('the cluster refuses', () => {
   })
 })
 
-describe('a cluster without a given id', () => {
-  it('gets one of 128 random bits, which all its founders learn', async () => {
+describe('a cluster without a configured id', () => {
+  it('gets a random 128-bit id, which all initial members learn', async () => {
     const cluster = new RigCluster({ nodes: 3, settings: { clusterId: undefined } })
     const starts = [3, 2, 1].map((id) => cluster.node(id).start())
     for (const starting of starts) await cluster.time.settled(starting, 'a start')

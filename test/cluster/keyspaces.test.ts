@@ -1,6 +1,6 @@
 /**
- * Keyspaces as clients and operators meet them: made, found everywhere at once, changed, dropped
- * (docs/design/06-placement.md, docs/design/07-interfaces.md).
+ * The keyspace lifecycle as clients and administrators see it: create, use through any node, alter,
+ * drop.
  */
 import assert from 'node:assert/strict'
 import { RingKvError } from '../../src/base/errors.ts'
@@ -55,14 +55,14 @@ async function refusalOf(promise: Promise<unknown>): Promise<RingKvError> {
     if (error instanceof RingKvError) return error
     throw error
   }
-  return assert.fail('it was not refused')
+  return assert.fail('it was not rejected')
 }
 
-/** Of the value that `put` writes. */
+/** Size of the value that `put` writes. */
 const VALUE_BYTES = 7
 
 describe('a keyspace', () => {
-  it('takes writes at once through any node, though some leader has not heard of it yet', async () => {
+  it('accepts writes immediately through any node, even if a leader does not know it yet', async () => {
     const settings = { initialShards: 8 }
     const cluster = await RigCluster.started({ nodes: 4, seed: 3, settings })
     const led = cluster.shards.filter((shard) => cluster.leader(shard).node.id === 4)
@@ -82,7 +82,7 @@ describe('a keyspace', () => {
     cluster.assertHealthy()
   })
 
-  it('is made once, however often it is asked for with the same rules', async () => {
+  it('is created idempotently if the rules are the same', async () => {
     const cluster = await RigCluster.started({ nodes: 3, seed: 4 })
     const rules = { quotaBytes: 1000, retentionMs: 120_000 }
     const first = await create(cluster, 1, 'users', rules)
@@ -94,7 +94,7 @@ describe('a keyspace', () => {
     assert.match(error.message, /retention in milliseconds is 120000, not 3600000/)
   })
 
-  it('is altered in what is given, and shown so', async () => {
+  it('is altered only in the given fields', async () => {
     const cluster = await RigCluster.started({ nodes: 3, seed: 5 })
     await create(cluster, 1, 'users', { quotaBytes: 1000 })
     await alter(cluster, 2, 'users', { retentionMs: 90_000 })
@@ -108,7 +108,7 @@ describe('a keyspace', () => {
     assert.match(short.message, /60000 ms \(the transaction lifetime\)/)
   })
 
-  it('that was dropped is refused as such, and its name can be used again', async () => {
+  it('that was dropped is reported as dropped, and its name can be reused', async () => {
     const cluster = await RigCluster.started({ nodes: 3, seed: 6 })
     const { id } = await create(cluster, 1, 'users')
     const client = cluster.client(2)
@@ -122,12 +122,12 @@ describe('a keyspace', () => {
     const made = await create(cluster, 3, 'users')
     assert.notEqual(made.id, id)
     const stale = await refusalOf(drop(cluster, 3, 'users', id ?? 0))
-    assert.match(stale.message, /dropped and made anew/)
+    assert.match(stale.message, /dropped and recreated/)
     assert.equal(await cluster.settled(get(cluster.client(3), 'users', 'ada')), undefined)
     cluster.assertHealthy()
   })
 
-  it('is counted by its shards, alike on all replicas, also after power failures', async () => {
+  it('has the same usage counts on all replicas, also after power failures', async () => {
     const settings = { initialShards: 4 }
     const cluster = await RigCluster.started({ nodes: 3, seed: 7, settings })
     await create(cluster, 1, 'users')
@@ -152,7 +152,7 @@ describe('a keyspace', () => {
     cluster.assertHealthy()
   })
 
-  it('that was dropped leaves nothing on any replica, and its contexts mean nothing to its heir', async () => {
+  it('that was dropped leaves no data, and its contexts are invalid if the name is reused', async () => {
     const settings = { initialShards: 4 }
     const cluster = await RigCluster.started({ nodes: 3, seed: 8, settings })
     const { id } = await create(cluster, 1, 'users')
@@ -200,12 +200,15 @@ describe('a keyspace', () => {
     await cluster.settled(kv.batchPut(entries, options))
     await cluster.time.pass(35_000)
     const full = await sdk.errorOf(kv.put('new', 'x', options))
-    assert.match(full.message, /is full: .* expired values stop counting by themselves/)
+    assert.match(
+      full.message,
+      /is full: .* expired values stop counting toward the quota automatically/,
+    )
     await cluster.time.pass(10_000)
     assert.equal((await cluster.settled(kv.put('new', 'x', options))).outcome, 'APPLIED')
   })
 
-  it('takes no more than its quota, and goes on when there is room again', async () => {
+  it('enforces its quota, and accepts writes again when space is freed', async () => {
     const cluster = await RigCluster.started({ nodes: 3, seed: 9, settings: { initialShards: 4 } })
     await create(cluster, 1, 'users', { quotaBytes: 100 })
     const client = cluster.client(1)
@@ -226,7 +229,7 @@ describe('a keyspace', () => {
     const full = await fill()
     assert.equal(full.code, 'QUOTA_EXCEEDED')
     assert.match(full.message, /"users" is full: \d+ of 100 bytes/)
-    // It stays full over a change of the placement leader, who has to count first.
+    // It stays full across a placement leader change, although the new leader must recount.
     const leader = cluster.running.find(({ node }) => node.store.placement?.serving === true)!
     cluster.crash(leader.id)
     await cluster.time.pass(10_000)

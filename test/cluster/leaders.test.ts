@@ -1,14 +1,15 @@
 /**
- * What every node knows of leaders, also of shards and of a placement that it has no replica of.
+ * Leader announcements: every node learns the leaders of all groups, including those it has no
+ * replica of.
  */
 import assert from 'node:assert/strict'
 import { RigCluster } from './rig/rig-cluster.ts'
 import type { RigNode } from './rig/rig-node.ts'
 
-/** From when the new leader serves until every node has heard of it. */
+/** Time allowed from a new leader serving until every node knows it. */
 const HEARD_WITHIN_MS = 200
 
-describe('news of leaders in a cluster', () => {
+describe('leader announcements in a cluster', () => {
   for (const nodes of [4, 5, 7]) {
     describe(`of ${nodes} nodes, with three replicas each`, () => {
       let cluster: RigCluster
@@ -31,13 +32,13 @@ describe('news of leaders in a cluster', () => {
         return isLed && running.every((node) => knows(node))
       }
 
-      it('reaches every node', async () => {
-        await cluster.time.until(isSettled, 'everybody to know every leader', 1_000)
+      it('reach every node', async () => {
+        await cluster.time.until(isSettled, 'all nodes to know every leader', 1_000)
       })
 
       for (const how of ['dies', 'is cut off'] as const) {
-        it(`reaches every node at once when one ${how}`, async () => {
-          await cluster.time.until(isSettled, 'everybody to know every leader', 1_000)
+        it(`reach every node immediately when a node ${how}`, async () => {
+          await cluster.time.until(isSettled, 'all nodes to know every leader', 1_000)
           const shard = cluster.shards[0]!
           const victim = cluster.leader(shard).node
           if (how === 'dies') cluster.crash(victim.id)
@@ -55,8 +56,8 @@ describe('news of leaders in a cluster', () => {
         })
       }
 
-      it('lets all nodes say the same, and a node that is cut off that it cannot tell', async () => {
-        await cluster.time.until(isSettled, 'everybody to know every leader', 1_000)
+      it('make all nodes agree, while a partitioned node reports leaders as unknown', async () => {
+        await cluster.time.until(isSettled, 'all nodes to know every leader', 1_000)
         const descriptors = (at: RigNode) => {
           const { shards } = at.node.cluster.view
           return cluster.shards.map((shard) => shards.byShard(shard)!)
@@ -74,20 +75,20 @@ describe('news of leaders in a cluster', () => {
         for (const { kind } of said(cluster.node(1))) assert.equal(kind, 'led')
       })
 
-      it('is not forgotten where a stream breaks and the leader goes on', async () => {
-        await cluster.time.until(isSettled, 'everybody to know every leader', 1_000)
+      it('are retained when a stream breaks and the leader stays', async () => {
+        await cluster.time.until(isSettled, 'all nodes to know every leader', 1_000)
         for (const { node } of cluster.all) {
           for (const { id } of cluster.all) if (id !== node.self) node.handlers.peerLost(id)
         }
         for (const one of cluster.all) assert(knows(one))
       })
 
-      it('reaches a node that comes back', async () => {
-        await cluster.time.until(isSettled, 'everybody to know every leader', 1_000)
+      it('reach a restarted node', async () => {
+        await cluster.time.until(isSettled, 'all nodes to know every leader', 1_000)
         cluster.crash(nodes)
         await cluster.time.pass(3_000)
         await cluster.start(nodes)
-        await cluster.time.until(isSettled, 'everybody to know every leader', 2_000)
+        await cluster.time.until(isSettled, 'all nodes to know every leader', 2_000)
         assert(knows(cluster.node(nodes)))
       })
     })

@@ -1,17 +1,17 @@
 /**
- * A lease ends before anybody else can lead (docs/design/02-raft.md "Reads"), though the leader is
- * cut off, hears nothing of the election, and its clock is as slow as the drift margin allows.
+ * A leader's lease expires before another replica can lead, even if the leader is partitioned,
+ * misses the election, and has a clock as slow as the drift margin allows.
  */
 import assert from 'node:assert/strict'
 import { RigCluster } from './rig/rig-cluster.ts'
 
 const ELECTION_MS = 1_000
-/** Of the configured margin of 5 % (50 ms of a second), nearly all. */
+/** Uses nearly all of the configured drift margin of 5% (50 ms per second). */
 const SLOW_RATE = 0.96
 
-describe('the lease of a leader that is cut off', () => {
+describe('the lease of a partitioned leader', () => {
   for (const seed of [1, 2, 3, 4, 5, 6]) {
-    it(`is over when another one serves (seed ${seed})`, async () => {
+    it(`has expired by the time another leader serves (seed ${seed})`, async () => {
       const cluster = await RigCluster.started({
         nodes: 3,
         seed,
@@ -24,7 +24,7 @@ describe('the lease of a leader that is cut off', () => {
       old.time.rate = SLOW_RATE
       const reader = cluster.client(old.id)
       for (let passed = 0; passed < ELECTION_MS + 130 * seed; passed += 50) {
-        // What is asked for something does not go to sleep.
+        // Requests keep the shard from hibernating.
         assert.equal(await cluster.settled(reader.get('key')), undefined)
         await time.pass(50)
       }
@@ -38,7 +38,7 @@ describe('the lease of a leader that is cut off', () => {
         )
       while (!elected()) {
         await time.pass(1)
-        assert.ok(time.nowMs < isolatedMs + 60_000, 'nobody was ever elected')
+        assert.ok(time.nowMs < isolatedMs + 60_000, 'no new leader was elected')
       }
       assert.ok(!replica.node.hasLease(old.time.monotonicMs()))
       cluster.assertHealthy()
@@ -46,8 +46,8 @@ describe('the lease of a leader that is cut off', () => {
   }
 })
 
-describe('the lease of a leader that asks for its successor', () => {
-  it('is not renewed by answers that come late, when another one has written', async () => {
+describe('the lease of a leader that transfers leadership', () => {
+  it('is not renewed by late responses after the successor has written', async () => {
     const cluster = await RigCluster.started({
       nodes: 3,
       settings: { initialShards: 1, raftElection: ELECTION_MS },
@@ -59,7 +59,7 @@ describe('the lease of a leader that asks for its successor', () => {
     const reader = cluster.client(old.id)
     await cluster.settled(reader.put('key', 'old'))
 
-    // It is heard, and hears nothing.
+    // It can send, but not receive.
     network.tap = ({ to }) => (to === old.id ? 'hold' : 'pass')
     const successor = () =>
       cluster.running.find(
@@ -78,7 +78,7 @@ describe('the lease of a leader that asks for its successor', () => {
     const late = new Set(network.heldPackets.slice(0, heldBefore))
     network.release((packet) => late.has(packet))
     await time.pass(2)
-    assert.ok(replica.node.isLeader, 'it has not heard of its successor')
+    assert.ok(replica.node.isLeader, 'it does not know of its successor')
     assert.equal(replica.node.hasLease(old.time.monotonicMs()), false)
     network.tap = () => 'pass'
     network.release()

@@ -1,4 +1,4 @@
-/** A node whose Raft log or engine lost something between two lives. */
+/** A node whose Raft log or engine lost data between two boots. */
 import assert from 'node:assert/strict'
 import { FatalError } from '../../src/base/errors.ts'
 import type { ShardId } from '../../src/base/ids.ts'
@@ -13,7 +13,7 @@ import type { RigNode } from './rig/rig-node.ts'
 const DIRECTORY = '/data/raft'
 const PAGE = 4096
 const NODE = 2
-/** What was applied is in the engine by then (docs/decisions/0018). */
+/** Time until a checkpoint has written the applied state to the engine. */
 const WRITTEN_MS = 4_000
 
 /** Log files by name. */
@@ -24,7 +24,7 @@ function readLog({ media }: RigNode): Files {
   return new Map(names.map((name) => [name, media.contentOf(joinPath(DIRECTORY, name))]))
 }
 
-/** Puts these files in the place of all that are there. */
+/** Replaces all log files with these. */
 function replaceLog({ media }: RigNode, files: Files): void {
   for (const name of media.list(DIRECTORY)) media.unlink(joinPath(DIRECTORY, name))
   for (const [name, content] of files) {
@@ -39,7 +39,7 @@ function zeroed(content: Buffer, from: number, to = content.length): Buffer {
   return Buffer.concat([content.subarray(0, from), Buffer.alloc(to - from), content.subarray(to)])
 }
 
-/** A log with one of its files changed, or without it. */
+/** A copy of a log with one file changed or removed. */
 function withFile(files: Files, name: string, content: Buffer | undefined): Files {
   const changed = new Map(files)
   if (content === undefined) changed.delete(name)
@@ -51,9 +51,9 @@ describe('a node whose log was damaged while it was down', () => {
   let cluster: RigCluster
   let node: RigNode
   let whole: Files
-  /** Applied index by shard, as the engine has it. */
+  /** The engine's applied index by shard. */
   const applied = new Map<ShardId, number>()
-  /** Frames that were durable when the engine was written. */
+  /** Number of frames that were durable at the checkpoint. */
   let frames: number
 
   before(async () => {
@@ -78,7 +78,8 @@ describe('a node whose log was damaged while it was down', () => {
   })
 
   /**
-   * Whether it starts; if so it has everything that the engine was written from. Else it says why.
+   * Tries to start the node. It must either have every entry behind the checkpoint, or report why
+   * it cannot start.
    */
   async function start(damage: string): Promise<'starts' | FatalError> {
     try {
@@ -100,7 +101,7 @@ describe('a node whose log was damaged while it was down', () => {
     }
   }
 
-  /** What every damage of the kind led to. */
+  /** The outcomes of applying this kind of damage at each position. */
   async function trials(kind: (content: Buffer, at: number) => Buffer): Promise<Set<string>> {
     const outcomes = new Set<string>()
     for (const [name, content] of whole) {
@@ -123,44 +124,44 @@ describe('a node whose log was damaged while it was down', () => {
 
   const BOTH = new Set(['starts', 'says why'])
 
-  it('starts, or exits by 68 and says what to do, where it is zeroed from some page on', async () => {
+  it('starts, or exits with 68 and advice, if the log is zeroed from some page on', async () => {
     assert.deepEqual(await trials((content, at) => zeroed(content, at)), BOTH)
   })
 
-  it('starts, or exits by 68 and says what to do, where it is cut off at some page', async () => {
+  it('starts, or exits with 68 and advice, if the log is truncated at some page', async () => {
     assert.deepEqual(await trials((content, at) => content.subarray(0, at)), BOTH)
   })
 
-  it('starts, or exits by 68 and says what to do, where one page is zeroed', async () => {
+  it('starts, or exits with 68 and advice, if one page is zeroed', async () => {
     assert.deepEqual(await trials((content, at) => zeroed(content, at, at + PAGE)), BOTH)
   })
 
-  it('starts, or exits by 68 and says what to do, where a page is only half there', async () => {
+  it('starts, or exits with 68 and advice, if a page is torn', async () => {
     const half = (content: Buffer, at: number) => zeroed(content, at + 20, at + PAGE)
     assert.deepEqual(await trials(half), BOTH)
   })
 
-  it('exits by 68 where a file is missing that had frames, by 65 where all are', async () => {
+  it('exits with 68 if a file with frames is missing, and with 65 if all are', async () => {
     const outcomes: (string | number)[] = []
     for (const name of whole.keys()) {
       replaceLog(node, withFile(whole, name, undefined))
       const outcome = await start(name)
       outcomes.push(outcome === 'starts' ? outcome : outcome.exitCode)
     }
-    // The last one is made ready before it is needed.
+    // The last file is preallocated and has no frames yet.
     assert.deepEqual(new Set(outcomes.slice(0, -1)), new Set([68]))
     replaceLog(node, new Map())
     const outcome = await start('no files')
     assert.ok(outcome !== 'starts' && outcome.exitCode === 65)
   })
 
-  it('starts again when the log is back', async () => {
+  it('starts again when the log is restored', async () => {
     replaceLog(node, whole)
     assert.equal(await start('none'), 'starts')
   })
 })
 
-describe('a node whose engine does not fit its log', () => {
+describe('a node whose engine does not match its log', () => {
   let cluster: RigCluster
   let node: RigNode
 
@@ -175,7 +176,7 @@ describe('a node whose engine does not fit its log', () => {
   async function exit(batch: WriteBatch): Promise<FatalError> {
     await cluster.settled(node.directory.engine.write(batch))
     await cluster.settled(node.directory.engine.flush())
-    // A node that stops in good order would write once more.
+    // A graceful shutdown would write another checkpoint.
     cluster.crash(NODE)
     try {
       await cluster.start(NODE)
@@ -189,23 +190,23 @@ describe('a node whose engine does not fit its log', () => {
     return failure
   }
 
-  it('exits by 65 and names the shard where the state of one is gone', async () => {
+  it('exits with 65 and names the shard whose state is missing', async () => {
     const [shard] = cluster.shards
     const { exitCode, message } = await exit(new WriteBatch().delete(metaKey(shard!)))
     assert.equal(exitCode, 65, message)
-    assert.match(message, new RegExp(`shard ${shard} has a log, and no state`))
+    assert.match(message, new RegExp(`shard ${shard} has a log, but no state`))
   })
 
-  it('exits by 68 where frames are missing that were durable when the engine was written', async () => {
+  it('exits with 68 if frames are missing that were durable at the checkpoint', async () => {
     const durableFrames = node.directory.raftLog.durableFrames + 1
     const batch = new WriteBatch()
     putLogMark(batch, { durableFrames })
     const { exitCode, message } = await exit(batch)
     assert.equal(exitCode, 68, message)
-    assert.match(message, new RegExp(`it ends with frame \\d+, and frame ${durableFrames} was`))
+    assert.match(message, new RegExp(`it ends at frame \\d+, but frame ${durableFrames} had been`))
   })
 
-  it('exits by 68 and names the shard where the log ends before what was applied', async () => {
+  it('exits with 68 and names the shard whose log ends before its applied index', async () => {
     const [shard] = cluster.shards
     const row = (await cluster.settled(node.directory.engine.get(metaKey(shard!))))!
     const meta = decodeMeta(row)

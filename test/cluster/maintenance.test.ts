@@ -1,4 +1,4 @@
-/** Nodes that people work on: what is lost there is not repaired for a while. */
+/** Maintenance windows suspend replica repair for nodes under planned work. */
 import assert from 'node:assert/strict'
 import { RingKvError } from '../../src/base/errors.ts'
 import { nodeId } from '../../src/base/ids.ts'
@@ -7,7 +7,7 @@ import { listMaintenance, setMaintenance } from '../../src/server/admin/maintena
 import { replicaOn } from '../../src/shard/descriptor.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
 
-/** After so long a silent node counts as down. */
+/** Time after which an unresponsive node counts as down. */
 const DOWN_AFTER_MS = 15_000
 
 describe('maintenance', () => {
@@ -15,7 +15,7 @@ describe('maintenance', () => {
 
   let held: number
 
-  /** Node 6 is alone in its rack, and has replicas. With one lost, a shard has one to spare. */
+  /** Node 6 is alone in its rack and has replicas. A shard that loses one still has a quorum. */
   beforeEach(async () => {
     cluster = await RigCluster.started({
       nodes: 5,
@@ -24,8 +24,8 @@ describe('maintenance', () => {
     })
     const labels = { rack: '7' }
     const node = cluster.newcomer('127.0.0.1:7406', ['127.0.0.1:7401'], { labels })
-    await cluster.time.settled(node.start(), 'a newcomer')
-    await cluster.time.until(() => heldBy6() > 0, 'replicas on the newcomer', 120_000)
+    await cluster.time.settled(node.start(), 'the joining node')
+    await cluster.time.until(() => heldBy6() > 0, 'replicas on the joining node', 120_000)
     await cluster.time.pass(30_000)
     held = heldBy6()
   })
@@ -45,7 +45,7 @@ describe('maintenance', () => {
 
   const list = () => cluster.settled(listMaintenance(cluster.node(1).node))
 
-  it('holds repair until it ends by itself, also under the next placement leader', async () => {
+  it('suspends repair until it expires, also under the next placement leader', async () => {
     assert.deepEqual(await set('7', 90_000, true), { nodes: [6] })
     assert.deepEqual(await list(), [])
     await set('7', 90_000)
@@ -59,9 +59,9 @@ describe('maintenance', () => {
     await cluster.time.until(() => heldBy6() === 0, 'repair after its end', 120_000)
   })
 
-  it('ends when it is ended, and to end it twice is no error', async () => {
+  it('can be ended early, and ending it twice is not an error', async () => {
     await set('7', 3_600_000)
-    // More time, not a second window.
+    // This extends the window instead of adding a second one.
     await set('7', 7_200_000)
     assert.deepEqual(
       (await list()).map(({ nodes, labels }) => ({ nodes, labels })),
@@ -76,7 +76,7 @@ describe('maintenance', () => {
     await cluster.time.until(() => heldBy6() === 0, 'repair', 120_000)
   })
 
-  it('is refused where it concerns no node, or every node', async () => {
+  it('is rejected if it matches no node or every node', async () => {
     const refusals = [
       [set('8', 1_000), 'NOT_FOUND'],
       [set('', 1_000), 'INVALID_ARGUMENT'],

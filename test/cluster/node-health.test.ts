@@ -98,10 +98,10 @@ describe('the health of nodes', () => {
   })
 
   for (const [what, address, reason] of [
-    ['nothing listens', '127.0.0.1:7500', /127\.0\.0\.1:7500 \(nobody answers.*--advertise/],
+    ['nothing listens', '127.0.0.1:7500', /127\.0\.0\.1:7500 \(no node listens.*--advertise/],
     ['a member listens under another name', 'localhost:7402', /another node of this cluster/],
   ] as const) {
-    it(`refuses a joining node that advertises an address where ${what}`, async () => {
+    it(`rejects a joining node that advertises an address where ${what}`, async () => {
       await start(3)
       const { transport, peers } = cluster.node(1).node
       sinon
@@ -138,7 +138,7 @@ describe('the health of nodes', () => {
   it('suspects no node for the time that the placement leader was stalled', async () => {
     await start(2)
     const other = cluster.running.find((node) => node !== leader)!
-    // As on one overloaded machine, whose processes go on one after the other.
+    // As on one overloaded machine, whose processes resume one after the other.
     for (const { time } of cluster.running) time.pause()
     await cluster.time.pass(8_000)
     leader.time.resume()

@@ -1,7 +1,4 @@
-/**
- * Edits made without a connection, brought to a whole cluster later
- * (docs/design/04-versions-and-conflicts.md "A context", "Inside a transaction").
- */
+/** Offline sessions: edits made without a connection and committed to a cluster later. */
 import assert from 'node:assert/strict'
 import type { Client } from '../../src/client/api/client.ts'
 import { OfflineSession } from '../../src/client/offline/offline-session.ts'
@@ -38,15 +35,15 @@ const stored = async (key: string): Promise<Value | undefined> =>
   (await settled(home.get(key)))?.value
 
 /**
- * The commit happens, and the session dies before it hears of it: go on with one that was exported
- * before.
+ * Commits, but loses the session before the response arrives. Returns a session restored from an
+ * earlier export.
  */
 async function commitUnheard(edits: OfflineSession): Promise<void> {
   await settled(edits.commit(line))
 }
 
 describe('an offline session', () => {
-  it('takes along more than one answer can carry', async () => {
+  it('checks out more data than fits in one response', async () => {
     await start()
     const keys = Array.from({ length: 20 }, (_, index) => `large:${index}`)
     const value = 'x'.repeat(1_000_000)
@@ -55,14 +52,14 @@ describe('an offline session', () => {
     for (const key of keys) assert.equal((edits.get(key) as string).length, value.length)
   })
 
-  it('takes along more keys than one request can name', async () => {
+  it('checks out more keys than fit in one request', async () => {
     await start()
     await settled(home.put('11000', 'last'))
     const edits = await session(...Array.from({ length: 11_001 }, (_, index) => `${index}`))
     assert.equal(edits.get('11000'), 'last')
   })
 
-  it('commits edits of many keys at once, merged with what others did meanwhile', async () => {
+  it('commits edits of many keys atomically, merged with concurrent writes', async () => {
     await start()
     const [first, second, third] = [...keysOfShards(cluster).values()]
     await settled(home.put(first!, ['milk', 'eggs']))
@@ -90,7 +87,7 @@ describe('an offline session', () => {
     cluster.assertHealthy()
   })
 
-  it('aborts whole where one key cannot be merged, with every such key explained', async () => {
+  it('aborts entirely if a key cannot be merged, and explains each such key', async () => {
     await start()
     const [first, second, third] = [...keysOfShards(cluster).values()]
     for (const key of [first!, second!]) await settled(home.put(key, 'base'))
@@ -111,7 +108,7 @@ describe('an offline session', () => {
     assert.equal(await stored(third!), 1n)
     assert.equal(edits.pending.length, 3)
     assert.ok(edits.pending.every(({ inDoubt }) => !inDoubt))
-    // One key goes the others' way, the other is decided by when the edits were made.
+    // One key takes the stored value; the other is decided by the edit times.
     await settled(edits.takeTheirs(line, [first!]))
     const results = await settled(edits.commit(line, { onConflict: 'lww' }))
     assert.deepEqual(
@@ -124,7 +121,7 @@ describe('an offline session', () => {
     assert.equal(edits.get(second!), 'theirs')
   })
 
-  it('makes its edits once more on top of what is stored', async () => {
+  it('redoes its edits on top of the stored values', async () => {
     await start(1)
     await settled(home.put('list', ['a', 'b']))
     const edits = await session('list')
@@ -139,7 +136,7 @@ describe('an offline session', () => {
     assert.deepEqual(await stored('list'), ['a', 'mine', 'c'])
   })
 
-  it('survives a restart of the program, with the edits that are not committed', async () => {
+  it('survives a program restart with its uncommitted edits', async () => {
     await start(1)
     await settled(home.put('n', 5n))
     await settled(home.put('list', ['x', Uint8Array.of(1, 255), 7n]))
@@ -161,7 +158,7 @@ describe('an offline session', () => {
     assert.deepEqual(await stored('list'), ['y', 'x', Uint8Array.of(1, 255), 7n])
   })
 
-  it('may be committed again when it is not known how a commit ended: nothing happens twice', async () => {
+  it('can be committed again after an unknown outcome without applying anything twice', async () => {
     await start(3)
     const [first, second] = [...keysOfShards(cluster).values()]
     await settled(home.put(first!, 10n))
@@ -172,8 +169,8 @@ describe('an offline session', () => {
     const kept = edits.export()
     await settled(home.increment(first!, 100n))
     await commitUnheard(edits)
-    // The program died before it heard: it comes back with what it had kept, and others have gone
-    // on meanwhile.
+    // The program crashed before the response. It restarts from its saved session, after other
+    // clients have written.
     await settled(home.increment(first!, 1000n))
     const again = OfflineSession.import(kept, { wallMicros })
     const results = await settled(again.commit(line))
@@ -185,7 +182,7 @@ describe('an offline session', () => {
     assert.deepEqual(await stored(second!), ['a', 'b'])
   })
 
-  it('goes on from a commit that nobody heard of: the chain has no gap', async () => {
+  it('continues without a gap after a commit whose response was lost', async () => {
     await start(1)
     await settled(home.put('n', 10n))
     const edits = await session('n')
@@ -205,7 +202,7 @@ describe('an offline session', () => {
     assert.equal(await stored('n'), 17n)
   })
 
-  it('does not build on a merge that it has not seen: BASE_GONE, and redo does only what is missing', async () => {
+  it('fails with BASE_GONE after a merge it has not seen, and redo applies only what is missing', async () => {
     await start(1)
     await settled(home.put('n', 10n))
     const edits = await session('n')
@@ -227,14 +224,13 @@ describe('an offline session', () => {
     assert.equal(await stored('n'), 117n)
   })
 
-  it('finds what it has made again in a commit that arrives only then', async () => {
+  it('recognizes its redone edits in a commit that arrives late', async () => {
     await start(1)
     await settled(home.put('n', 10n))
     const edits = await session('n')
     edits.increment('n', 5n)
     const underWay = edits.export()
-    // Nobody knows what became of the commit; the edit is made again on what others have written
-    // since.
+    // The commit's outcome is unknown; the edit is redone on top of later writes.
     await settled(home.increment('n', 100n))
     await settled(edits.redo(line, ['n']))
     const kept = edits.export()
@@ -247,7 +243,7 @@ describe('an offline session', () => {
     assert.equal(await stored('n'), 117n, 'the five once')
   })
 
-  it('dates edits now that a clock which ran ahead has dated later', async () => {
+  it('redates edits that a fast clock dated in the future', async () => {
     await start(1)
     await settled(home.put('n', 1n))
     let ahead = 0
@@ -262,12 +258,12 @@ describe('an offline session', () => {
     assert.equal((await settled(edits.commit(line)))[0]?.value, 3n)
   })
 
-  it('commits edits with the dates that it was kept with, so that none is done twice', async () => {
+  it('commits edits with their saved dates, so that none is applied twice', async () => {
     await start(1)
     const keys = ['from', 'to']
     for (const key of keys) await settled(home.put(key, 100n))
     const edits = await session(...keys)
-    // In one microsecond: the second is dated after the cluster's time.
+    // Within one microsecond, so the second edit is dated after cluster time.
     edits.increment('from', -7n)
     edits.increment('to', 7n)
     const kept = edits.export()
@@ -281,7 +277,7 @@ describe('an offline session', () => {
     assert.deepEqual(await Promise.all(keys.map(stored)), [-1n, 1n])
   })
 
-  it('knows a deleted key, and may delete and make it again', async () => {
+  it('tracks a deleted key, and can delete and recreate it', async () => {
     await start(1)
     await settled(home.put('k', 'x'))
     await settled(home.delete('k'))
@@ -294,7 +290,7 @@ describe('an offline session', () => {
     assert.equal(await stored('k'), undefined)
   })
 
-  it('works in a keyspace of its own, if it is told, over restarts too', async () => {
+  it('works in a given keyspace, also across restarts', async () => {
     await start(1)
     const { node } = cluster.node(1)
     await settled(createKeyspace(node, new wire.CreateKeyspaceRequest({ name: 'notes' })))
@@ -316,7 +312,7 @@ describe('an offline session', () => {
     assert.equal((await settled(home.get('n', { keyspace })))?.value, 2n)
   })
 
-  it('keeps edits that were made while it commits for the next commit', async () => {
+  it('keeps edits made during a commit for the next commit', async () => {
     await start(1)
     await settled(home.put('n', 1n))
     const edits = await session('n')
@@ -330,16 +326,16 @@ describe('an offline session', () => {
     assert.equal(await stored('n'), 12n)
   })
 
-  it('refuses what would not be its own: another actor, a key that was not taken along, nonsense', async () => {
+  it('rejects another actor, a key that was not checked out, and malformed input', async () => {
     await start(1)
     await settled(home.put('n', 1n))
     const edits = await session('n')
     edits.increment('n')
     assert.match(
       (await sdk.errorOf(edits.commit(home))).message,
-      /that of "home": connect with actor/,
+      /has actor "home": connect with actor/,
     )
-    assert.throws(() => edits.increment('other'), /was not taken along/)
+    assert.throws(() => edits.increment('other'), /was not fetched/)
     assert.throws(() => edits.listAppend('n', ['a']), { code: 'TYPE_MISMATCH' })
     assert.throws(() => edits.increment('n', 2n ** 63n - 1n), { code: 'OVERFLOW' })
     assert.throws(() => new OfflineSession({ actor: '@store' }), { code: 'INVALID_ARGUMENT' })
@@ -359,7 +355,7 @@ describe('an offline session', () => {
 })
 
 describe('the example of two tablets and one shopping list', () => {
-  it('ends as it says: merged, refused whole, settled', async () => {
+  it('ends as documented: merged, rejected as a whole, resolved', async () => {
     await start(3)
     const lines: string[] = []
     await settled(
@@ -373,7 +369,7 @@ describe('the example of two tablets and one shopping list', () => {
       told,
       /hall +shopping:list MERGED, shopping:stock:oats MERGED\n +list: candles, eggs, bread, flour +stock of oats: 14/,
     )
-    assert.match(told, /refused: the write of key "shopping:list" conflicts with what is stored/)
+    assert.match(told, /rejected: the write of key "shopping:list" conflicts with what is stored/)
     assert.match(told, /OVERLAPPING_EDITS: both sides changed the same part/)
     assert.deepEqual(await stored('shopping:list'), ['candles', 'ten eggs', 'bread', 'flour'])
     assert.equal(await stored('shopping:stock:oats'), 17n)

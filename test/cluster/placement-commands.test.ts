@@ -1,6 +1,6 @@
 /**
- * Commands of operators happen once, also where the leader of placement is deposed before it could
- * answer.
+ * Administrative commands are applied once, even if the placement leader is deposed before it
+ * responds.
  */
 import assert from 'node:assert/strict'
 import { wire } from '../../src/net/wire/protobuf.ts'
@@ -29,7 +29,7 @@ describe('a command to placement whose leader is deposed', () => {
     return cluster.running.find((it) => it !== old && it.node.store.placement?.serving === true)
   }
 
-  /** `verdict`: on what `old` sends to others after it has logged the command. */
+  /** `verdict` applies to the packets that `old` sends after it has logged the command. */
   async function dropWhileDeposed(verdict: Verdict): Promise<string | null | undefined> {
     const { network, time } = cluster
     network.tap = ({ to, from }) => {
@@ -42,11 +42,11 @@ describe('a command to placement whose leader is deposed', () => {
     return (await cluster.settled(dropped)).name
   }
 
-  it('is answered as what happened when the next leader has it', async () => {
+  it('reports its real outcome if the next leader has it', async () => {
     assert.equal(await dropWhileDeposed('pass'), 'users')
   })
 
-  it('goes to the next leader when that does not have it', async () => {
+  it('is resent to the next leader if that one does not have it', async () => {
     assert.equal(await dropWhileDeposed('drop'), 'users')
   })
 })

@@ -1,4 +1,4 @@
-/** The placement group changes its members: in the end none of the founders is left. */
+/** Membership changes of the placement group, until no initial member is left. */
 import assert from 'node:assert/strict'
 import { nodeId, PLACEMENT_SHARD, replicaId, type NodeId } from '../../src/base/ids.ts'
 import type { PlacementReplica } from '../../src/server/control/placement-replica.ts'
@@ -17,7 +17,9 @@ describe('the placement group', () => {
   let cluster: RigCluster
   let puts: number
 
-  /** Three founders, and three that joined. All are in one zone, so the group stays at three. */
+  /**
+   * Three initial members and three joined nodes. All are in one zone, so the group stays at three.
+   */
   async function begin(seed: number): Promise<void> {
     const settings = { initialShards: 4, labels: { zone: 'a' } }
     cluster = await RigCluster.started({ nodes: 3, settings, seed })
@@ -87,7 +89,7 @@ describe('the placement group', () => {
     )
   }
 
-  /** Requests work at every node, and so does placement. */
+  /** Asserts that every node serves requests and placement commands. */
   async function works(): Promise<void> {
     for (const { id } of cluster.running) {
       const value = `${++puts}`
@@ -96,7 +98,7 @@ describe('the placement group', () => {
     }
   }
 
-  it('moves from its founders to other nodes, one by one, while shards are split', async () => {
+  it('moves from its initial members to other nodes, one by one, while shards are split', async () => {
     for (const [step, from] of FOUNDERS.entries()) {
       const operator = await replace(LATER[step]!, from)
       await splitShard(cluster, cluster.shards[0]!)
@@ -109,7 +111,7 @@ describe('the placement group', () => {
       group()!.replicas.map(({ replica }) => replica),
       [4, 5, 6],
     )
-    // The cluster does not need its founders any more, as far as placement goes.
+    // Placement no longer depends on the initial members.
     for (const id of FOUNDERS) cluster.crash(id)
     const { node } = cluster.node(4)
     const changes = { keyBytes: 2_000 }
@@ -119,7 +121,7 @@ describe('the placement group', () => {
     assert.equal(reply.kind, 'done')
   })
 
-  it('is found again when all nodes restart, by those as well that slept through it', async () => {
+  it('is rediscovered after a full restart, also by nodes that missed its move', async () => {
     cluster.crash(1)
     for (const [step, from] of FOUNDERS.entries()) await done(await replace(LATER[step]!, from))
     for (const { id } of cluster.running) cluster.crash(id)
@@ -127,7 +129,7 @@ describe('the placement group', () => {
     await cluster.ready()
     await isOn(...LATER)
     await works()
-    // Nor does anybody found again after one more restart.
+    // No node bootstraps again after another restart.
     for (const { id } of cluster.all) cluster.crash(id)
     for (const { id } of cluster.all) await cluster.start(id)
     await cluster.ready()
@@ -135,7 +137,7 @@ describe('the placement group', () => {
     await works()
   })
 
-  it('changes to the end though its leader dies at every step', async () => {
+  it('completes a change even if its leader crashes at every step', async () => {
     const steps: readonly ((on: Descriptor) => boolean)[] = [
       (on) => replicaOn(on, nodeId(4)) !== undefined,
       (on) => isJointMembership(on),
@@ -154,7 +156,7 @@ describe('the placement group', () => {
       const { id } = cluster.running.find(({ node }) => node.store.placement?.node.isLeader)!
       cluster.crash(id)
       await cluster.time.pass(3_000)
-      // Voters are exchanged only while the others could go on without the new one.
+      // Voters are swapped only while the others have a quorum without the new one.
       await cluster.start(id)
       await done(operator)
       await isOn(1, 3, 4)
@@ -162,7 +164,7 @@ describe('the placement group', () => {
     }
   })
 
-  it('changes though messages come late, twice or not at all', async () => {
+  it('completes a change despite delayed, duplicated and lost messages', async () => {
     const random = cluster.random.fork()
     cluster.network.behaviour = ({ envelopes }) => {
       const isRaft = envelopes.length > 0
@@ -178,7 +180,7 @@ describe('the placement group', () => {
     await works()
   })
 
-  it('comes back to a node that it has left, under a new id', async () => {
+  it('returns to a former node under a new replica id', async () => {
     await done(await replace(4, 1))
     await isOn(2, 3, 4)
     await done(await replace(1, 4))
@@ -189,7 +191,7 @@ describe('the placement group', () => {
     await isOn(1, 2, 3)
   })
 
-  it('is left by who watches a member that does not hear of changes any more', async () => {
+  it('loses the subscribers of a member that no longer receives changes', async () => {
     const watched = nodeId(1)
     const { placement } = leader()!
     if (placement.node.id === 1) {
@@ -216,7 +218,7 @@ describe('the placement group', () => {
     )
   }
 
-  it('leaves nodes that are drained, the leader too, and those that are down for long', async () => {
+  it('moves off drained nodes, including the leader, and nodes that stay down', async () => {
     const first: NodeId = leader()!.at.id
     await set(first, 'draining')
     await isOn(4, ...FOUNDERS.filter((id) => id !== first))

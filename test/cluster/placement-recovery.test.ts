@@ -1,4 +1,7 @@
-/** Most nodes of the placement group are gone for good: one that is left begins it anew. */
+/**
+ * Placement recovery: after a permanent loss of quorum, a surviving member starts a new recovery
+ * epoch.
+ */
 import assert from 'node:assert/strict'
 import { nodeId, type NodeId, type ShardId } from '../../src/base/ids.ts'
 import { eraOf } from '../../src/placement/era.ts'
@@ -7,15 +10,15 @@ import { RigCluster } from './rig/rig-cluster.ts'
 import type { RigNode } from './rig/rig-node.ts'
 import { splitShard } from './rig/split-shard.ts'
 
-/** A silent node counts as down after so long. */
+/** Time after which an unresponsive node counts as down. */
 const DOWN_AFTER = '15s'
 /** The first recovery epoch of node 3, which is the survivor in all these tests. */
 const EPOCH = 3
 
-describe('placement that is begun anew', () => {
+describe('recovered placement', () => {
   let cluster: RigCluster
 
-  /** Three founders hold placement, nodes 4 and 5 joined later. */
+  /** Three initial members form the placement group; nodes 4 and 5 joined later. */
   beforeEach(async () => {
     const settings = { initialShards: 4, labels: { zone: 'a' }, nodeDownAfter: DOWN_AFTER }
     cluster = await RigCluster.started({ nodes: 3, settings, seed: 5 })
@@ -30,7 +33,7 @@ describe('placement that is begun anew', () => {
 
   const eraOn = ({ node }: RigNode): number => eraOf(node.cluster.view.placement)
 
-  /** Nodes 1 and 2 are gone; node 3 goes on alone, and others join it. */
+  /** Nodes 1 and 2 are lost; node 3 continues alone, and others join it. */
   async function recover(): Promise<void> {
     for (const id of [1, 2, 3]) cluster.crash(id)
     const left = await cluster.time.settled(cluster.node(3).recoverPlacement(true), 'recovery')
@@ -38,7 +41,7 @@ describe('placement that is begun anew', () => {
     await cluster.start(3)
     await cluster.time.until(
       () => cluster.running.every((each) => eraOn(each) === EPOCH),
-      'the new era on all maps',
+      'the new recovery epoch on all maps',
       60_000,
     )
   }
@@ -49,7 +52,7 @@ describe('placement that is begun anew', () => {
     return cluster.settled(node.membership.placement.propose(change))
   }
 
-  it('works again, and gets new members by itself', async () => {
+  it('serves again, and adds new members automatically', async () => {
     await recover()
     assert.equal((await propose(4, 2_000)).kind, 'done')
     await cluster.time.until(
@@ -60,7 +63,7 @@ describe('placement that is begun anew', () => {
     assert.deepEqual([...cluster.node(4).node.cluster.view.placementNodes].sort(), [3, 4, 5])
   })
 
-  it('is believed by old members that come back, though they are a majority', async () => {
+  it('is accepted by returning old members, even if they are a majority', async () => {
     await recover()
     await propose(5, 3_000)
     for (const id of [1, 2]) await cluster.start(id)
@@ -78,7 +81,7 @@ describe('placement that is begun anew', () => {
     assert.equal(await cluster.settled(cluster.client(1).get('before')), 'kept')
   })
 
-  it('is heard of by old members that ran on as a majority, cut off from the others', async () => {
+  it('is learned of by old members that kept running as a partitioned majority', async () => {
     cluster.network.isolate(nodeId(1), nodeId(2))
     cluster.crash(3)
     await cluster.time.settled(cluster.node(3).recoverPlacement(true), 'recovery')
@@ -87,12 +90,12 @@ describe('placement that is begun anew', () => {
     cluster.network.heal()
     await cluster.time.until(
       () => cluster.running.every((each) => eraOn(each) === EPOCH),
-      'the new era on all maps',
+      'the new recovery epoch on all maps',
       60_000,
     )
   })
 
-  it('takes nodes that the survivor had never heard of, under the ids that they have', async () => {
+  it('accepts nodes unknown to the survivor under their existing ids', async () => {
     cluster.crash(3)
     const late = cluster.newcomer('127.0.0.1:7406', ['127.0.0.1:7401'])
     await cluster.time.settled(late.start(), 'a start')
@@ -106,22 +109,22 @@ describe('placement that is begun anew', () => {
     assert.equal(late.node.membership.registration.refusal, undefined)
   })
 
-  /** As `recover`, where the node is down already. */
+  /** Like `recover`, for a node that is already down. */
   async function recoverWithout(survivor: number): Promise<void> {
     for (const id of [1, 2]) cluster.crash(id)
     await cluster.time.settled(cluster.node(survivor).recoverPlacement(true), 'recovery')
     await cluster.start(survivor)
   }
 
-  it('begins once, however often it is looked at or asked for', async () => {
+  it('starts one epoch, however often it is inspected or requested', async () => {
     for (const id of [1, 2, 3]) cluster.crash(id)
     const node = cluster.node(3)
-    const looked = await cluster.time.settled(node.recoverPlacement(false), 'a look')
+    const looked = await cluster.time.settled(node.recoverPlacement(false), 'an inspection')
     const begun = await cluster.time.settled(node.recoverPlacement(true), 'recovery')
     assert.equal(begun.lastIndex, looked.lastIndex)
     await assert.rejects(
       cluster.time.settled(node.recoverPlacement(true), 'recovery'),
-      /node 3 alone holds placement already/,
+      /node 3 is already the only member of the placement group/,
     )
     await cluster.start(3)
     cluster.crash(3)
@@ -131,8 +134,8 @@ describe('placement that is begun anew', () => {
   })
 })
 
-describe('placement that is begun anew with an old map', () => {
-  it('hears of splits whose halves have moved apart', async () => {
+describe('placement recovered from an old map', () => {
+  it('learns of splits whose halves have moved apart', async () => {
     const settings = { initialShards: 1, replicas: 1, nodeDownAfter: DOWN_AFTER }
     const cluster = await RigCluster.started({ nodes: 3, settings, seed: 5 })
     for (const id of [4, 5]) {

@@ -1,7 +1,4 @@
-/**
- * Transactions that only read end with a confirmation: nothing is logged, locked or recorded for
- * them.
- */
+/** Read-only transactions end with a confirmation, and cause no log entry, lock or record. */
 import assert from 'node:assert/strict'
 import { wire } from '../../src/net/wire/protobuf.ts'
 import type { RigClient } from './rig/rig-client.ts'
@@ -11,7 +8,7 @@ const EQUAL = wire.Compare.Relation.RELATION_EQUAL
 
 type Reads = readonly wire.ReadKey.$Properties[]
 
-/** Reads the keys as of one time, as a client's transaction does. */
+/** Reads the keys at one timestamp, as a client's transaction does. */
 async function readAll(client: RigClient, keys: readonly string[]): Promise<Reads> {
   const { begin } = await client.ask({ begin: {} })
   const at = begin!.timestamp!
@@ -36,7 +33,7 @@ async function startCluster(seed: number, settings = {}) {
   return { cluster, keys, client: cluster.client(2) }
 }
 
-/** Entries of all shards that hold commands for keys. */
+/** Number of log entries with key commands, over all shards. */
 function logged(cluster: RigCluster): number {
   return cluster.shards.reduce((sum, shard) => {
     const { machine } = cluster.leader(shard).replica
@@ -44,9 +41,9 @@ function logged(cluster: RigCluster): number {
   }, 0)
 }
 
-describe('a transaction that only read', () => {
+describe('a read-only transaction', () => {
   for (const reads of ['lease', 'read-index']) {
-    it(`is confirmed when nothing has changed, and leaves nothing behind (${reads})`, async () => {
+    it(`is confirmed if nothing has changed, and leaves no state (${reads})`, async () => {
       const { cluster, keys, client } = await startCluster(1, { reads })
       const before = logged(cluster)
       const seen = await cluster.settled(readAll(client, keys))
@@ -61,7 +58,7 @@ describe('a transaction that only read', () => {
     })
   }
 
-  it('must begin anew when any of its keys has changed, or one that was absent is there', async () => {
+  it('must restart if one of its keys has changed, or an absent one now exists', async () => {
     const { cluster, keys, client } = await startCluster(2)
     for (const changed of [...keys, 'absent']) {
       const seen = await cluster.settled(readAll(client, [...keys, 'absent']))
@@ -74,10 +71,10 @@ describe('a transaction that only read', () => {
     cluster.assertHealthy()
   })
 
-  it('waits for a transaction that is prepared on one of its keys, and begins anew if that commits', async () => {
+  it('waits for a transaction prepared on one of its keys, and restarts if that commits', async () => {
     const { cluster, keys, client } = await startCluster(3)
     const seen = await cluster.settled(readAll(client, keys))
-    // The decision is held back: the keys stay locked.
+    // The decision is delayed, so the keys stay locked.
     let decided = false
     const locked = () =>
       cluster.shards.some((shard) => !cluster.leader(shard).replica.machine.locks.isEmpty)
@@ -112,7 +109,7 @@ describe('a transaction that only read', () => {
     cluster.assertHealthy()
   })
 
-  it('in one message, over shards, answers its branch and rows without a log entry', async () => {
+  it('in one cross-shard request returns its branch and rows without a log entry', async () => {
     const { cluster, keys, client } = await startCluster(5)
     const before = logged(cluster)
     const get = (key: string) => ({ get: { key: Buffer.from(key) } })
@@ -131,7 +128,7 @@ describe('a transaction that only read', () => {
     cluster.assertHealthy()
   })
 
-  it('reads no half of transactions that go on all the time', async () => {
+  it('never sees part of a concurrent transaction', async () => {
     const { cluster, keys } = await startCluster(6)
     const writer = cluster.client(1)
     let stop = false
@@ -139,8 +136,7 @@ describe('a transaction that only read', () => {
       for (let round = 0; !stop; round++) {
         const texts = Object.fromEntries(keys.map((key) => [key, `round ${round}`]))
         await writer.putAll(texts).catch(() => false)
-        // Without pauses of all lengths it would be the rhythm that decides whether anybody is ever
-        // confirmed.
+        // Vary the pauses, or a fixed rhythm would decide whether any reader is confirmed.
         const pauseMs = cluster.random.integer(0, 40)
         await new Promise<void>((resolve) => cluster.time.after(pauseMs, resolve))
       }

@@ -1,4 +1,4 @@
-/** `kvctl rebalance`: exactly the plan that was shown, or nothing. */
+/** `kvctl rebalance` executes exactly the plan that it showed, or nothing. */
 import assert from 'node:assert/strict'
 import { nodeId } from '../../src/base/ids.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
@@ -8,10 +8,10 @@ import { listTasks } from '../../src/server/admin/tasks.ts'
 import { replicaOn } from '../../src/shard/descriptor.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
 
-describe('a plan that spreads replicas', () => {
+describe('a rebalancing plan', () => {
   let cluster: RigCluster
 
-  /** Three nodes have all shards, a fourth one is empty, and nothing moves by itself. */
+  /** Three nodes have all shards, a fourth is empty, and automatic balancing is off. */
   beforeEach(async () => {
     cluster = await RigCluster.started({ nodes: 3, settings: { initialShards: 8 }, seed: 3 })
     await cluster.time.pass(2_000)
@@ -25,7 +25,7 @@ describe('a plan that spreads replicas', () => {
 
   async function join(address: string): Promise<void> {
     const node = cluster.newcomer(address, ['127.0.0.1:7401'])
-    await cluster.time.settled(node.start(), 'a newcomer')
+    await cluster.time.settled(node.start(), 'the joining node')
     await cluster.time.pass(5_000)
   }
 
@@ -38,7 +38,7 @@ describe('a plan that spreads replicas', () => {
     return [...shards.descriptors()].filter((one) => replicaOn(one, nodeId(id))).length
   }
 
-  it('is carried out exactly, by any node, and only once', async () => {
+  it('is executed exactly, through any node, and only once', async () => {
     const { planned } = await ask(at(1))
     const { plan = '', moves = [] } = planned ?? {}
     assert.equal(moves?.length, 6)
@@ -58,8 +58,8 @@ describe('a plan that spreads replicas', () => {
       (await tasks()).map(({ state }) => state),
       ['done'],
     )
-    assert.match((await ask(at(2), plan!)).planned?.nothing ?? '', /has been carried out already/)
-    assert.match((await ask(at(2))).planned?.nothing ?? '', /spread evenly/)
+    assert.match((await ask(at(2), plan!)).planned?.nothing ?? '', /has already been applied/)
+    assert.match((await ask(at(2))).planned?.nothing ?? '', /already balanced/)
     assert.equal((await tasks()).length, 1)
   })
 
@@ -73,7 +73,7 @@ describe('a plan that spreads replicas', () => {
     assert.notEqual(refused.planned?.plan, plan)
     assert.ok(refused.added?.some(({ to }) => to === 5))
     assert.ok(refused.gone?.every(({ to }) => to === 4))
-    // A node that has not shown the plan knows no difference, and does nothing either.
+    // A node that did not produce the plan cannot show a difference, but also does nothing.
     const elsewhere = await ask(at(2), plan)
     assert.deepEqual([elsewhere.changed, elsewhere.gone], [true, []])
     assert.deepEqual(await tasks(), [])

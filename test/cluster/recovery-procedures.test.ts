@@ -1,6 +1,6 @@
 /**
- * The recovery procedures of docs/OPERATIONS.md in simulated time, each up to a healthy cluster
- * of the former size. test/operations/runbook-recovery.test.ts runs them on real processes.
+ * The procedures of docs/operations/recovery.md in simulated time, each until the cluster is
+ * healthy at its former size. test/operations/runbook-recovery.test.ts runs them on real processes.
  */
 import assert from 'node:assert/strict'
 import { FatalError } from '../../src/base/errors.ts'
@@ -73,7 +73,10 @@ describe('recovery procedures', () => {
   it('replaces a lost disk in a cluster of three', async () => {
     await found(3)
     const lost = lose(1)
-    await operator.advised('node-down', /If that is lost, give it up: "kvctl node remove 1 --lost"/)
+    await operator.advised(
+      'node-down',
+      /If the data is lost, remove the node: "kvctl node remove 1 --lost"/,
+    )
     await growBack(lost)
   })
 
@@ -100,8 +103,8 @@ describe('recovery procedures', () => {
     await found(3)
     const lost = lose(1, 2)
     await operator.advised('no-placement-leader', /stop node 3 and run "kvd placement-recover"/)
-    await operator.advised('majority-lost', /recover placement first/)
-    await operator.advised('node-unknown', /recover the lost majorities first/)
+    await operator.advised('majority-lost', /recover the placement group first/)
+    await operator.advised('node-unknown', /recover the lost quorums first/)
     await operator.recoverPlacement(cluster.node(3))
     await recoverShards()
     await restartAll()
@@ -143,21 +146,21 @@ describe('recovery procedures', () => {
   it('advises a backup when a cluster of two has lost its placement node', async () => {
     await found(2)
     lose(1)
-    await operator.advised('no-placement-leader', /no copy of placement is left/)
+    await operator.advised('no-placement-leader', /no placement replica remains/)
     const node = cluster.node(2)
-    await assert.rejects(operator.recoverPlacement(node), /has nothing of placement.*: 1$/)
+    await assert.rejects(operator.recoverPlacement(node), /holds no placement state.*: 1$/)
   })
 
   it('advises a backup when a shard has lost all its replicas', async () => {
     await found(3, { replicas: 1 })
     const { replicas } = cluster.node(1).node.cluster.view.shards.byShard(cluster.shards[0]!)!
     lose(replicas[0]!.node)
-    await operator.advised('majority-lost', /no replica is left to recover from/)
+    await operator.advised('majority-lost', /no replica remains to recover from/)
   })
 
   it('rejects placement-recover in a cluster of one, which then starts as before', async () => {
     await found(1)
-    await assert.rejects(operator.recoverPlacement(cluster.node(1)), /needs no recovery/)
+    await assert.rejects(operator.recoverPlacement(cluster.node(1)), /no recovery is needed/)
     await cluster.start(1)
     await operator.healthy()
     await assertServes()

@@ -1,4 +1,4 @@
-/** A node that the cluster does not take: who says so, how often, and what it costs. */
+/** Nodes that the cluster rejects: where and how often that is reported, and what it costs. */
 import assert from 'node:assert/strict'
 import { nodeId, shardId } from '../../src/base/ids.ts'
 import { SeededRandom } from '../../src/base/random.ts'
@@ -32,8 +32,8 @@ function lastIndexOfPlacement(cluster: RigCluster): number {
   return Math.max(...cluster.running.map(({ node }) => node.store.placement!.node.lastIndex))
 }
 
-describe('a node that placement does not take', () => {
-  it('says so, is not ready, and costs the log of placement nothing', async () => {
+describe('a node that placement rejects', () => {
+  it('reports the rejection, is not ready, and adds nothing to the placement log', async () => {
     const cluster = await RigCluster.started({ nodes: 3 })
     const node = stranger(cluster, 9, '127.0.0.1:7409')
     await cluster.time.settled(node.start(), 'its start')
@@ -42,7 +42,7 @@ describe('a node that placement does not take', () => {
     await cluster.time.pass(60_000)
     assert.equal(lastIndexOfPlacement(cluster), before)
     assert.equal(node.node.ready, false)
-    assert.match(node.node.notReadyBecause!, /does not take this node: there is no node 9/)
+    assert.match(node.node.notReadyBecause!, /rejects this node: there is no node 9/)
     assert.equal(node.failures.length, 1, 'it is said once')
     const leader = cluster.running.find((it) => it.node.store.placement?.serving)!
     assert.deepEqual(leader.node.membership.placementService.reports().refused, [
@@ -62,7 +62,7 @@ describe('a node that placement does not take', () => {
     cluster.assertHealthy()
   })
 
-  it('is told of again only after a while, or with another reason', () => {
+  it('is reported again only after an interval, or for another reason', () => {
     const said: string[] = []
     const refused = new RefusedNodes(({ reason }) => said.push(reason))
     const one = { node: nodeId(9), address: 'a:1' }
@@ -75,7 +75,7 @@ describe('a node that placement does not take', () => {
     assert.deepEqual(said, ['unknown', 'removed', 'removed'])
   })
 
-  it('is no problem while it ends because it was removed, only if it keeps coming', () => {
+  it('is not a problem while it exits after its removal, only if it keeps returning', () => {
     const refused = new RefusedNodes(() => undefined)
     const gone = { node: nodeId(4), address: 'a:1', reason: 'removed' }
     for (let ms = 0; ms <= 10_000; ms += 1000) refused.add(gone, ms, true)
@@ -84,7 +84,7 @@ describe('a node that placement does not take', () => {
     assert.deepEqual(refused.list(11_000), [gone])
   })
 
-  it('is told of however many have come and gone before', () => {
+  it('is reported however many others were rejected before', () => {
     const said: string[] = []
     const refused = new RefusedNodes(({ address }) => said.push(address))
     for (let port = 1; port <= 300; port++) {
@@ -95,7 +95,7 @@ describe('a node that placement does not take', () => {
   })
 })
 
-describe('what is wrong with a cluster', () => {
+describe('the problem list of a cluster', () => {
   const report: NodeReport = {
     node: nodeId(2),
     bootCounter: 1,
@@ -122,11 +122,11 @@ describe('what is wrong with a cluster', () => {
   const kinds = (reports: ClusterReports, by: Partial<typeof asked> = {}): string[] =>
     clusterProblems({ ...asked, ...by, reports }).map(({ kind, node }) => `${kind} ${node}`)
 
-  it('is nothing where all nodes are well', () => {
+  it('is empty if all nodes are healthy', () => {
     assert.deepEqual(kinds(well), [])
   })
 
-  it('names the node whose disk, clock or memory is at fault, or that leaves', () => {
+  it('names a node with a disk, clock or memory problem, or one that is leaving', () => {
     const of = (changes: Partial<NodeReport>) =>
       kinds({ ...well, nodes: [{ ...report, ...changes }] })
     assert.deepEqual(of({ standing: { ...WELL, diskFull: true } }), ['disk-full 2'])
@@ -139,7 +139,7 @@ describe('what is wrong with a cluster', () => {
     assert.deepEqual(kinds({ ...well, refused }), ['stranger 9'])
   })
 
-  it('is also what cannot be known', () => {
+  it('includes state that cannot be determined', () => {
     const silent = { ...well, notLeader: true, nodes: [] }
     assert.deepEqual(kinds(silent), ['no-reports 0'])
     assert.deepEqual(kinds(silent, { knowsMap: false }), ['no-map 1'])
@@ -149,7 +149,7 @@ describe('what is wrong with a cluster', () => {
       reports: silent,
     })
     assert.deepEqual(text, [
-      { kind: 'refused', node: 1, text: 'node 1 is not taken: there is no node 1' },
+      { kind: 'refused', node: 1, text: 'node 1 is rejected by the cluster: there is no node 1' },
     ])
   })
 })

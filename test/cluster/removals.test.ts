@@ -1,4 +1,4 @@
-/** Nodes of the placement group that leave for good, while other things happen. */
+/** Permanent removal of placement group members, concurrent with other events. */
 import assert from 'node:assert/strict'
 import { nodeId } from '../../src/base/ids.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
@@ -8,10 +8,10 @@ import { RigCluster } from './rig/rig-cluster.ts'
 
 const DOWN_AFTER_MS = 15_000
 
-describe('a node of the placement group that is removed', () => {
+describe('a node of the placement group', () => {
   let cluster: RigCluster
 
-  /** Each in a zone of its own. */
+  /** Starts each node in its own zone. */
   async function begin(nodes: number, later: number, settings: Settings = {}): Promise<void> {
     const common = { initialShards: 4, nodeDownAfter: `${DOWN_AFTER_MS}ms`, ...settings }
     cluster = await RigCluster.started({ nodes, settings: common, seed: 31 })
@@ -44,14 +44,14 @@ describe('a node of the placement group that is removed', () => {
     for (const id of ids) {
       const node = cluster.node(id)
       await until(() => !node.isUp, `the end of node ${id}`)
-      // It has ended because it is told that it was removed.
+      // It exited because it learned of its removal.
       node.failures.length = 0
     }
     await cluster.ready()
     assert.ok(!members().some((id) => ids.includes(id)))
   }
 
-  it('goes though it leads, and two are left', async () => {
+  it('is removed even if it leads and only two remain', async () => {
     await begin(2, 1)
     const first = leader()!
     await remove(first)
@@ -59,7 +59,7 @@ describe('a node of the placement group that is removed', () => {
     assert.equal(members().length, 2)
   })
 
-  it('goes together with another one', async () => {
+  it('is removed together with another one', async () => {
     await begin(5, 0)
     await remove(4)
     await remove(5)
@@ -67,25 +67,25 @@ describe('a node of the placement group that is removed', () => {
     assert.deepEqual(members(), [1, 2, 3])
   })
 
-  it('goes though it is dead, and led when it died', async () => {
+  it('is removed after it crashed as the leader', async () => {
     await begin(4, 0)
     const first = leader()!
     cluster.crash(first)
     await until(
       () => view().node(nodeId(first))?.liveness !== 'up',
-      'another leader that misses it',
+      'another leader that detects its failure',
     )
     await remove(first, true)
     await gone(first)
     assert.equal(members().length, 3)
   })
 
-  it('goes as soon as a person knows that it is lost', async () => {
+  it('is removed as soon as an administrator declares it lost', async () => {
     await begin(4, 0)
     cluster.crash(4)
     const record = () => view().node(nodeId(4))!
     while (record().intent === 'member') {
-      // Refused as long as the others do not miss it.
+      // Rejected until the others detect its failure.
       await remove(4, true).catch(() => cluster.time.pass(100))
     }
     while (record().intent !== 'removed') {
@@ -95,7 +95,7 @@ describe('a node of the placement group that is removed', () => {
     await gone(4)
   })
 
-  it('goes while a node is down that could take its place', async () => {
+  it('is removed while a possible replacement is down', async () => {
     await begin(6, 0)
     const outside = [1, 2, 3, 4, 5, 6].find((id) => !members().includes(id))!
     cluster.crash(outside)

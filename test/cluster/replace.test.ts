@@ -1,4 +1,4 @@
-/** A shard gets a replica on another node in place of one that it has, while requests go on. */
+/** Moving a replica to another node while the shard serves requests. */
 import assert from 'node:assert/strict'
 import { nodeId, type NodeId, type ShardId } from '../../src/base/ids.ts'
 import type { Operator, OperatorReason } from '../../src/placement/operator.ts'
@@ -26,7 +26,7 @@ describe('a replica that is replaced', () => {
     return cluster.running[0]!.node.cluster.view.shards.byShard(shard)!
   }
 
-  /** The node without a replica, and the one that does not lead. */
+  /** The node without a replica, a follower's node, and the leader's node. */
   function places(): { free: NodeId; follower: NodeId; leader: NodeId } {
     const { replicas } = onMap()
     const free = [1, 2, 3, 4].find((id) => replicaOn(onMap(), nodeId(id)) === undefined)!
@@ -73,7 +73,7 @@ describe('a replica that is replaced', () => {
   }
 
   for (const who of ['follower', 'leader'] as const) {
-    it(`goes from its node, and the new one has everything: the ${who}`, async () => {
+    it(`is removed from its node, and the new one has all data: the ${who}`, async () => {
       const places_ = places()
       const leaving = places_[who]
       await done(await replace(places_.free, leaving))
@@ -84,7 +84,7 @@ describe('a replica that is replaced', () => {
       )
       assert.ok(onMap().settled)
       await put(`{${name}}after`, 'after')
-      // With the new replica, one other is a majority.
+      // The new replica and one other form a majority.
       const other = onMap().replicas.find(({ node }) => node !== places_.free)!.node
       cluster.crash(other)
       for (let i = 0; i < 20; i++) {
@@ -94,7 +94,7 @@ describe('a replica that is replaced', () => {
     })
   }
 
-  /** Rows that the engine of the node has of the shard, its `meta` row included. */
+  /** Number of the shard's rows in the node's engine, including its `meta` row. */
   async function rowsOn(node: NodeId): Promise<number> {
     const { engine } = cluster.node(node).directory
     let rows = 0
@@ -115,7 +115,7 @@ describe('a replica that is replaced', () => {
     cluster.crash(follower)
     await done(operator)
     await cluster.start(follower)
-    // It runs under its old id until the map has told it.
+    // It runs under its old id until it receives the new map.
     assert.ok(holds(follower))
     await cluster.time.until(() => !holds(follower), 'the old replica is destroyed')
     // Perhaps its rows are not deleted yet.
@@ -127,10 +127,10 @@ describe('a replica that is replaced', () => {
     assert.equal(await rowsOn(follower), 0)
   })
 
-  it('leaves a majority behind, also where one of that has heard nothing of the new one', async () => {
+  it('leaves a working majority, even if one member does not know the new replica', async () => {
     const { free, follower, leader } = places()
     const deaf = onMap().replicas.find(({ node }) => node !== leader && node !== follower)!.node
-    // Its node lives, but misses whatever is logged.
+    // Its node is live, but receives no new log entries.
     cluster.network.tap = ({ to, envelopes }) => {
       return to === deaf && envelopes.length > 0 ? 'drop' : 'pass'
     }
@@ -140,7 +140,7 @@ describe('a replica that is replaced', () => {
     await cluster.settled(cluster.client(free).put(`{${name}}new`, 'by the new one'))
   })
 
-  it('may come back to its node under a new id', async () => {
+  it('can return to its node under a new id', async () => {
     const { free, follower } = places()
     await done(await replace(free, follower))
     await done(await replace(follower, free))
@@ -149,7 +149,7 @@ describe('a replica that is replaced', () => {
     assert.equal(await cluster.settled(cluster.client(follower).get(`{${name}}7`)), 'before 7')
   })
 
-  it('stays when the exchange is cancelled, and the new one goes', async () => {
+  it('stays if the move is canceled, and the new one is removed', async () => {
     const { free, follower } = places()
     const { id } = await replace(free, follower)
     await cluster.time.until(() => replicaOn(onMap(), free) !== undefined, 'a learner')
@@ -166,7 +166,7 @@ describe('a replica that is replaced', () => {
     assert.ok(replicaOn(onMap(), follower) !== undefined)
   })
 
-  it('is replaced to the end by the next leaders of its shard and of placement', async () => {
+  it('is fully replaced by the next leaders of its shard and of placement', async () => {
     const { free, follower, leader } = places()
     const operator = await replace(free, follower)
     await cluster.time.until(() => replicaOn(onMap(), free) !== undefined, 'a learner')
@@ -182,7 +182,7 @@ describe('a replica that is replaced', () => {
 })
 
 describe('the only replica of a shard', () => {
-  it('moves to another node, though for a moment there is one too many', async () => {
+  it('moves to another node, with a temporary second replica', async () => {
     const settings = { initialShards: 1, replicas: 1 }
     const cluster = await RigCluster.started({ nodes: 3, settings, seed: 5 })
     const shard = cluster.shards[0]!

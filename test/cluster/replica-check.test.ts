@@ -1,6 +1,6 @@
 /**
- * Replicas compared while a cluster works (docs/design/03-storage.md "Replica check"): what differs
- * is found and named, and nothing else is.
+ * The replica consistency check in a running cluster: it finds and names diverged replicas, without
+ * false alarms.
  */
 import assert from 'node:assert/strict'
 import { keyText, type ShardId } from '../../src/base/ids.ts'
@@ -17,9 +17,9 @@ import type { RigNode } from './rig/rig-node.ts'
 import { splitShard } from './rig/split-shard.ts'
 
 const ONE_SHARD = { initialShards: 1 }
-/** Longer than all checks of a test, so that nobody compares replicas but who asks. */
+/** Disables the periodic check, so that replicas are compared only on request. */
 const ON_REQUEST = { ...ONE_SHARD, replicaCheckEvery: '0ms' }
-/** History is kept for longer than replicas may take to read it. */
+/** History is retained for longer than replicas may take to read it. */
 const RETENTION_MS = 90_000
 
 async function started(seed: number, settings: Settings = ON_REQUEST, nodes = 3) {
@@ -35,13 +35,13 @@ async function started(seed: number, settings: Settings = ON_REQUEST, nodes = 3)
   return cluster
 }
 
-/** As `checkedOnce`, but what a change of the shard has ended is begun again, as kvctl does. */
+/** Like `checkedOnce`, but retries a check that a shard change aborted, as kvctl does. */
 async function checked(cluster: RigCluster, shard: ShardId, via = 1): Promise<CheckReport> {
   const report = await checkedOnce(cluster, shard, via)
   return report.state === 'done' ? report : checkedOnce(cluster, shard, via)
 }
 
-/** Asks a node for a check until it has ended. */
+/** Polls a node until the check has ended. */
 async function checkedOnce(cluster: RigCluster, shard: ShardId, via = 1): Promise<CheckReport> {
   const ask = async (check: number): Promise<CheckReport> => {
     const request = new wire.CheckShardRequest({ shard, check })
@@ -88,21 +88,21 @@ async function rowsOf({ directory }: RigNode, table: number): Promise<Row[]> {
   return directory.engine.iterate({ gte: Buffer.of(table), lt: Buffer.of(table + 1) })
 }
 
-/** Changes the rows of one replica behind its back. */
+/** Modifies one replica's rows directly in the engine. */
 async function plant(cluster: RigCluster, id: number, change: (batch: WriteBatch) => void) {
   const batch = new WriteBatch()
   change(batch)
   await cluster.settled(cluster.node(id).directory.engine.write(batch))
 }
 
-/** Everything is applied everywhere, and the engines have it. */
+/** Waits until every replica has applied all entries and written them to its engine. */
 async function quiet(cluster: RigCluster): Promise<void> {
   await cluster.time.pass(3_000)
   for (const { node } of cluster.running) await cluster.settled(node.driver.pump.caughtUp())
 }
 
-describe('a check of replicas', () => {
-  it('finds nothing in a cluster that is written to and loses nodes', async () => {
+describe('a replica check', () => {
+  it('finds no difference in a cluster under writes and node failures', async () => {
     const cluster = await started(1)
     const [shard] = cluster.shards
     let done = 0
@@ -127,7 +127,7 @@ describe('a check of replicas', () => {
     cluster.assertHealthy()
   })
 
-  it('counts history that is kept, and leaves out what is soon collected', async () => {
+  it('covers retained history, and skips history that is about to be collected', async () => {
     const cluster = await started(2)
     const [shard] = cluster.shards
     await write(cluster, 10)
@@ -140,7 +140,7 @@ describe('a check of replicas', () => {
     cluster.assertHealthy()
   })
 
-  it('is given up when the shard splits or its leader dies, and the next one is well', async () => {
+  it('is aborted by a split or a leader crash, and the next one succeeds', async () => {
     const cluster = await started(3)
     const [shard] = cluster.shards
     await write(cluster, 10)
@@ -164,7 +164,7 @@ describe('a check of replicas', () => {
     cluster.assertHealthy()
   })
 
-  it('leaves out a replica that is silent, and says so', async () => {
+  it('skips and reports an unresponsive replica', async () => {
     const cluster = await started(4)
     const [shard] = cluster.shards
     await write(cluster, 3)
@@ -178,7 +178,7 @@ describe('a check of replicas', () => {
   })
 })
 
-describe('a replica that differs', () => {
+describe('a diverged replica', () => {
   const damages: Record<string, (cluster: RigCluster, id: number) => Promise<string>> = {
     'has a changed byte in a head': async (cluster, id) => {
       const [row] = await cluster.settled(rowsOf(cluster.node(id), TABLE.heads))
@@ -202,7 +202,7 @@ describe('a replica that differs', () => {
 
   for (const [title, damage] of Object.entries(damages)) {
     it(`is found and named when it ${title}`, async () => {
-      // A replica that differs is soon replaced, so each one gets a cluster of its own.
+      // A diverged replica is soon replaced, so each case gets its own cluster.
       for (const id of [1, 2, 3]) {
         const cluster = await started(5)
         const [shard] = cluster.shards
@@ -238,7 +238,7 @@ describe('a replica that differs', () => {
   }
 
   for (const who of ['leader', 'follower'] as const) {
-    it(`is named and replaced where no other node can take a new one: the ${who}`, async () => {
+    it(`is named and replaced even if no other node can take a new one: the ${who}`, async () => {
       const cluster = await started(6)
       const [shard] = cluster.shards
       await write(cluster, 5)
@@ -273,8 +273,8 @@ describe('a replica that differs', () => {
     })
   }
 
-  it('is a problem of the cluster until a check finds it well, whoever leads', async () => {
-    // Of two replicas nobody knows which is wrong, so none is replaced.
+  it('stays a cluster problem across leader changes until a check passes', async () => {
+    // With two replicas the wrong one cannot be identified, so neither is replaced.
     const cluster = await started(6, ON_REQUEST, 2)
     const [shard] = cluster.shards
     await write(cluster, 5)
@@ -290,7 +290,7 @@ describe('a replica that differs', () => {
     leader.node.driver.replica(shard!)!.node.transferLeader(heir.replica)
     leader.node.driver.touch(shard!)
     await cluster.time.until(() => heir.serving, 'another leader')
-    // Leadership goes back in the end, to where it is balanced.
+    // Balancing eventually moves leadership back.
     await cluster.time.pass(30_000)
     const alarmed = cluster.running.filter(
       ({ node }) => node.maintenance.checks.alarms().length > 0,
@@ -303,7 +303,7 @@ describe('a replica that differs', () => {
     assert.deepEqual(await problems(cluster, other.id), [])
   })
 
-  it('cannot be named where there are two', async () => {
+  it('cannot be identified among only two', async () => {
     const cluster = await started(7, ON_REQUEST, 2)
     const [shard] = cluster.shards
     await write(cluster, 5)
@@ -316,12 +316,12 @@ describe('a replica that differs', () => {
     const alarms = cluster.running.flatMap(({ node }) => node.maintenance.checks.alarms())
     assert.equal(alarms.length, 1)
     assert.equal(alarms[0]!.node, 0)
-    assert.match(alarms[0]!.text, /no majority says which one is right/)
+    assert.match(alarms[0]!.text, /no majority agrees on the data/)
   })
 })
 
 describe('the daily check', () => {
-  it('takes every shard once in a period, one after the other', async () => {
+  it('checks every shard once per period, one at a time', async () => {
     const cluster = await started(8, { initialShards: 8, replicaCheckEvery: '600s' })
     const keys = [...keysOfShards(cluster).values()]
     const client = cluster.client(1)
@@ -330,7 +330,7 @@ describe('the daily check', () => {
     await plant(cluster, 2, (batch) => {
       batch.deleteRange(Buffer.of(TABLE.heads), Buffer.of(TABLE.heads + 1))
     })
-    // Placement replaces what is found, so alarms do not stay. Each is an error in the log.
+    // Placement replaces diverged replicas, which clears the alarms, so count the logged errors.
     const found = (): number => {
       const causes = cluster.running.flatMap(({ failures }) => failures.map((one) => one as Error))
       return new Set(causes.map(({ cause }) => (cause as { shard: ShardId }).shard)).size

@@ -1,13 +1,13 @@
 /**
- * A replica that was removed from a node never comes back under its old id (docs/design/02-raft.md
- * "Replica ids"): its votes and entries are gone, and it could vote twice in one term.
+ * A removed replica never returns under its old id: its votes and entries are gone, so it could
+ * vote twice in one term.
  */
 import assert from 'node:assert/strict'
 import { replicaId } from '../../src/base/ids.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
 
 describe('a replica that was removed from a node', () => {
-  it('is not made again at the next start, though the map still names it', async () => {
+  it('is not recreated at the next start, even if the map still lists it', async () => {
     const cluster = await RigCluster.started({ nodes: 3, seed: 4 })
     const [shard] = cluster.shards
     assert.ok(shard !== undefined)
@@ -32,7 +32,7 @@ describe('a replica that was removed from a node', () => {
 
 describe('a node that lost its disk', () => {
   for (const nodes of [3, 4]) {
-    it(`holds none of its replicas again under their old ids (the last of ${nodes})`, async () => {
+    it(`recreates none of its replicas under their old ids (the last of ${nodes})`, async () => {
       const cluster = await RigCluster.started({ nodes, seed: 6 })
       await cluster.settled(cluster.client(1).put('key', 'value'))
       const { shards } = cluster

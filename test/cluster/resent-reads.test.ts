@@ -1,4 +1,4 @@
-/** A transaction that cannot write leaves no record over several shards, so a copy runs anew. */
+/** A read-only cross-shard transaction leaves no record, so a resent copy is executed again. */
 import assert from 'node:assert/strict'
 import { wire } from '../../src/net/wire/protobuf.ts'
 import type { RigClient } from './rig/rig-client.ts'
@@ -55,7 +55,7 @@ describe('a read-only transaction over several shards that is marked as resent',
     assert.equal(transact!.succeeded, true)
   })
 
-  it('is executed anew when a split separates its keys on the way', async () => {
+  it('is executed again if a split separates its keys while it is in flight', async () => {
     const shard = cluster.node(1).shardOf(keys[0]!.toString())
     const names = Array.from({ length: 200 }, (_, i) => `split-${i}`)
     const then = names

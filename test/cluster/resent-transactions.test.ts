@@ -1,14 +1,14 @@
 /**
- * A transaction over several shards that says that it was sent before is resolved, and not
- * prepared. What nobody has prepared is thereby fenced, and never happens. (What is sent again
- * without saying so: sent-twice.test.ts.)
+ * A cross-shard transaction that is marked as resent is resolved instead of prepared. If no
+ * participant has prepared it, this fences it and it never commits. For unmarked duplicates see
+ * sent-twice.test.ts.
  */
 import assert from 'node:assert/strict'
 import { wire } from '../../src/net/wire/protobuf.ts'
 import type { RigClient } from './rig/rig-client.ts'
 import { keysOfShards, RigCluster } from './rig/rig-cluster.ts'
 
-describe('a transaction over several shards that may have been sent before', () => {
+describe('a cross-shard transaction that is marked as resent', () => {
   let cluster: RigCluster
   let keys: readonly Buffer[]
 
@@ -27,21 +27,21 @@ describe('a transaction over several shards that may have been sent before', () 
     cluster.assertHealthy()
   }
 
-  it('is not prepared by the gateway that is asked again, when it is interactive', async () => {
+  it('is not prepared by the second gateway if it is interactive', async () => {
     const client = cluster.client(2)
     const commit = { header: { ...client.header(), resent: true }, writes: puts() }
     await assert.rejects(cluster.settled(client.ask({ commit })), { code: 'RETRY' })
     await assertNothingWritten()
   })
 
-  it('nor when it is a one-shot', async () => {
+  it('is not prepared by the second gateway if it is a one-shot', async () => {
     const client = cluster.client(2)
     const transact = { header: { ...client.header(), resent: true }, then: puts() }
     await assert.rejects(cluster.settled(client.ask({ transact })), { code: 'RETRY' })
     await assertNothingWritten()
   })
 
-  it('has the outcome of the first sending', async () => {
+  it('has the outcome of the first copy', async () => {
     const client = cluster.client(1)
     const header = client.header()
     await cluster.settled(client.ask({ commit: { header, writes: puts() } }))
@@ -59,7 +59,7 @@ describe('a transaction over several shards that may have been sent before', () 
 
 const { WRITE_OUTCOME_APPLIED: APPLIED } = wire.WriteOutcome
 
-describe('the answer to a transaction that is sent again', () => {
+describe('the response to a resent transaction', () => {
   let cluster: RigCluster
   let client: RigClient
 
@@ -70,7 +70,7 @@ describe('the answer to a transaction that is sent again', () => {
     client = cluster.client(1)
   })
 
-  /** A key's context, and the key changed since. */
+  /** Returns a key's context after overwriting the key. */
   async function stale(key: string, base: bigint, theirs: bigint): Promise<Uint8Array> {
     const write = (int: bigint): Promise<wire.Response> =>
       settled(
@@ -82,7 +82,7 @@ describe('the answer to a transaction that is sent again', () => {
     return read.get!.row!.context!
   }
 
-  /** What both answers say of each operation. */
+  /** The per-operation results of both responses. */
   async function twice(
     then: readonly wire.Operation.$Properties[],
     meanwhile: () => Promise<unknown> = () => Promise.resolve(),
@@ -118,7 +118,7 @@ describe('the answer to a transaction that is sent again', () => {
     ['in one shard', true],
     ['over several shards', false],
   ] as const) {
-    it(`says the same of every operation, whatever was written since, ${where}`, async () => {
+    it(`has the same operation results despite later writes, ${where}`, async () => {
       const names = together
         ? ['{t}a', '{t}b', '{t}c', '{t}d']
         : [...keysOfShards(cluster).values()].slice(0, 4)
@@ -145,7 +145,7 @@ describe('the answer to a transaction that is sent again', () => {
     })
   }
 
-  it('computes the value of a write that another one of the same transaction followed', async () => {
+  it('computes the value of a write that the same transaction overwrote', async () => {
     const key = Buffer.from('n')
     const increments = [1n, 10n].map((by) => ({ increment: { key, by } }))
     const [first, again] = await twice([{ get: { key } }, ...increments])
@@ -158,7 +158,7 @@ describe('the answer to a transaction that is sent again', () => {
     assert.deepEqual(again, first)
   })
 
-  it('has no results where a get stood between two writes of its key', async () => {
+  it('has no results if a get was between two writes of its key', async () => {
     const key = Buffer.from('n')
     const increment = { increment: { key, by: 1n } }
     const [first, again] = await twice([increment, { get: { key } }, increment])

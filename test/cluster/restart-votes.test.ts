@@ -1,7 +1,7 @@
 /**
- * A node that restarts has forgotten which leader it promised not to replace
- * (docs/design/02-raft.md "Reads"): it waits an election timeout before it votes or campaigns. Else
- * a new leader could be elected while the old one still serves by its lease.
+ * A restarted node has forgotten which leader's lease it supported, so it waits an election timeout
+ * before it votes or campaigns. Otherwise a new leader could be elected while the old one still
+ * serves lease reads.
  */
 import assert from 'node:assert/strict'
 import { RigCluster } from './rig/rig-cluster.ts'
@@ -10,7 +10,7 @@ const ELECTION_MS = 3_000
 
 describe('a node that restarts', () => {
   for (const seed of [1, 2, 3]) {
-    it(`elects nobody while the old leader may still serve by its lease (seed ${seed})`, async () => {
+    it(`does not vote while the old leader may still hold its lease (seed ${seed})`, async () => {
       const cluster = await RigCluster.started({
         nodes: 3,
         seed,
@@ -22,13 +22,13 @@ describe('a node that restarts', () => {
       const { node: old, replica } = cluster.leader(shard)
       const [silent, voter] = cluster.running.filter(({ id }) => id !== old.id)
       assert.ok(silent !== undefined && voter !== undefined)
-      // One follower hears nothing of the leader and wants to campaign; the other one's promise is
-      // in the way.
+      // One follower is cut off from the leader and wants to campaign; the other's lease promise
+      // blocks it.
       network.cut(old.id, silent.id)
       network.cut(silent.id, old.id)
       const reader = cluster.client(old.id)
       for (let passed = 0; passed < 3 * ELECTION_MS; passed += 100) {
-        // What is asked for something does not go to sleep.
+        // Requests keep the shard from hibernating.
         assert.equal(await cluster.settled(reader.get('key')), undefined)
         await time.pass(100)
       }
@@ -47,7 +47,7 @@ describe('a node that restarts', () => {
         const now = old.time.monotonicMs()
         const holds = replica.node.hasLease(now)
         assert.ok(!elected() || !holds, 'a new leader serves while the old one has a lease')
-        assert.ok(time.nowMs < 120_000, 'nobody was ever elected')
+        assert.ok(time.nowMs < 120_000, 'no new leader was elected')
       }
       cluster.assertHealthy()
     })

@@ -1,4 +1,6 @@
-/** A person wants a node to lead nothing for a while; its replicas stay. */
+/**
+ * Leader eviction: an administrator moves all leaders off a node for a while; its replicas stay.
+ */
 import assert from 'node:assert/strict'
 import { wire } from '../../src/net/wire/protobuf.ts'
 import { restNode, undrainNode } from '../../src/server/admin/node-tasks.ts'
@@ -6,7 +8,7 @@ import { RigCluster } from './rig/rig-cluster.ts'
 
 const REST_MS = 20_000
 
-describe('a node that rests', () => {
+describe('a node whose leaders are evicted', () => {
   let cluster: RigCluster
 
   beforeEach(async () => {
@@ -24,7 +26,7 @@ describe('a node that rests', () => {
     return cluster.settled(restNode(cluster.node(2).node, request))
   }
 
-  it('leads nothing until the time is up, and keeps its replicas', async () => {
+  it('leads nothing until the eviction expires, and keeps its replicas', async () => {
     assert.equal((await rest(REST_MS, true)).leaders, ledBy1())
     await cluster.time.pass(2_000)
     assert.ok(ledBy1() > 0, 'a plan changes nothing')
@@ -36,7 +38,7 @@ describe('a node that rests', () => {
     await cluster.time.until(() => ledBy1() > 0, 'its share again', 60_000)
   })
 
-  it('does not keep its shards from being led while another node is down', async () => {
+  it('does not leave its shards leaderless while another node is down', async () => {
     await rest(REST_MS)
     await cluster.time.until(() => ledBy1() === 0, 'no leader on node 1', 3_000)
     cluster.crash(2)
@@ -45,7 +47,7 @@ describe('a node that rests', () => {
     await cluster.start(2)
   })
 
-  it('can be called back', async () => {
+  it('leads again when the eviction is canceled', async () => {
     await rest(600_000)
     await cluster.time.until(() => ledBy1() === 0, 'no leader on node 1', 3_000)
     await cluster.time.pass(1_000)

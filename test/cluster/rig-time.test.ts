@@ -1,9 +1,9 @@
-/** What simulated time promises to a node. */
+/** The guarantees of simulated time. */
 import assert from 'node:assert/strict'
 import { NodeTime, RigTime } from './rig/rig-time.ts'
 
 describe('simulated time', () => {
-  it('never runs what was cancelled, also when it came due while the process stood still', async () => {
+  it('never runs a canceled task, even if it came due while the process was paused', async () => {
     const time = new RigTime()
     const node = new NodeTime(time)
     const ran: string[] = []
@@ -19,7 +19,7 @@ describe('simulated time', () => {
     assert.deepEqual(ran, ['every'])
   })
 
-  it('passes for whoever waits for a very small rest of it', async () => {
+  it('advances for a wait with a tiny remainder', async () => {
     const time = new RigTime()
     const node = new NodeTime(time)
     await time.pass(32_886)
@@ -32,10 +32,10 @@ describe('simulated time', () => {
     }
     wait()
     await time.pass(1)
-    assert.ok(looks <= 2, `looked ${looks} times`)
+    assert.ok(looks <= 2, `polled ${looks} times`)
   })
 
-  it('does nothing more for a process that died', async () => {
+  it('runs no more tasks of a killed process', async () => {
     const time = new RigTime()
     const node = new NodeTime(time)
     let ran = 0

@@ -1,4 +1,4 @@
-/** A cluster puts its replicas where they belong, without being asked. */
+/** Automatic replica repair and placement, without administrator commands. */
 import assert from 'node:assert/strict'
 import { nodeId, type NodeId } from '../../src/base/ids.ts'
 import type { PlacementCommand } from '../../src/placement/command.ts'
@@ -43,13 +43,13 @@ describe('a cluster that changes', () => {
     }
   }
 
-  it('is left alone while all is well', async () => {
+  it('moves nothing while it is healthy', async () => {
     const before = JSON.stringify(shards())
     await cluster.time.pass(SOON_MS)
     assert.equal(JSON.stringify(shards()), before)
   })
 
-  it('makes new copies of what a dead node had, after a while', async () => {
+  it('replaces the replicas of a dead node after a delay', async () => {
     const held = countOn(4)
     assert.ok(held > 0)
     cluster.crash(4)
@@ -57,13 +57,13 @@ describe('a cluster that changes', () => {
     assert.equal(countOn(4), held, 'it may come back')
     await cluster.time.until(() => countOn(4) === 0 && isWhole(), 'every shard is whole', SOON_MS)
     await readAll()
-    // What it comes back with is of no use any more.
+    // The replicas that it restarts with are obsolete.
     await cluster.start(4)
     const old = (): number => cluster.node(4).node.store.count
     await cluster.time.until(() => old() === countOn(4), 'old replicas are destroyed', SOON_MS)
   })
 
-  it('empties a node that is drained, and gives it replicas again when it stays', async () => {
+  it('empties a drained node, and gives it replicas again when the drain is undone', async () => {
     await propose({
       kind: 'task-add',
       at: cluster.running[0]!.node.clock.now(),

@@ -1,7 +1,7 @@
 /**
- * The same request sent again, byte for byte, without saying that it was sent before (`resent`), as
- * a standard gRPC `retryPolicy` does. The answer is the first one byte for byte, or says that its
- * results are not known any more; nothing happens twice, and no key stays locked.
+ * Deduplication of a request that is repeated byte for byte without the `resent` flag, as a
+ * standard gRPC `retryPolicy` does. The response is identical to the first or reports that its
+ * results are no longer known. Nothing is applied twice, and no key stays locked.
  */
 import assert from 'node:assert/strict'
 import { RingKvError } from '../../src/base/errors.ts'
@@ -10,12 +10,12 @@ import type { RigClient } from './rig/rig-client.ts'
 import { keysOfShards, RigCluster } from './rig/rig-cluster.ts'
 
 const IDENTITY = 0xabc
-/** Far below the life of an id: what waits longer waits for a lock that nobody frees. */
+/** Far below the lifetime of an id, so a longer wait indicates a leaked lock. */
 const AT_ONCE_MS = 2_000
 
 type Transact = Omit<wire.TransactRequest.$Properties, 'header'>
 
-describe('a transaction over several shards that is sent twice without saying so', () => {
+describe('a cross-shard transaction that is sent twice without the resent flag', () => {
   let cluster: RigCluster
   /** The same client at two gateways. */
   let one: RigClient
@@ -46,7 +46,7 @@ describe('a transaction over several shards that is sent twice without saying so
     Buffer.from(encodeMessage(wire.TransactResponse, answer)).toString('hex')
   const answerOf = ({ transact }: wire.Response): string => bytesOf(transact!)
 
-  /** Both answers, the second one by another gateway. */
+  /** Sends the request through two gateways in turn, and returns both responses. */
   async function twice(
     transact: Transact,
     meanwhile: () => Promise<unknown> = () => Promise.resolve(),
@@ -57,13 +57,13 @@ describe('a transaction over several shards that is sent twice without saying so
     return [first, await settled(other.ask({ transact: { ...transact, header } }))]
   }
 
-  /** Nobody holds locks on it. */
+  /** Asserts that the key is not locked. */
   async function assertFree(key: Buffer): Promise<void> {
     const writer = cluster.client(3)
     await settled(writer.put(key.toString(), 'free', writer.header()), AT_ONCE_MS)
   }
 
-  it('is answered by the branch that ran, though its condition does not hold any more', async () => {
+  it('returns the executed branch, although its condition no longer holds', async () => {
     const [first, again] = await twice({
       compare: [is5()],
       then: [{ increment: { key: keys[0]!, by: 1n } }, put(keys[1]!, 'then')],
@@ -78,7 +78,7 @@ describe('a transaction over several shards that is sent twice without saying so
     await assertFree(keys[3]!)
   })
 
-  it('leaves no locks where the branch that ran lay in one shard', async () => {
+  it('leaves no locks if the executed branch was within one shard', async () => {
     const [first, again] = await twice({
       compare: [is5()],
       then: [{ increment: { key: keys[0]!, by: 1n } }, { get: { key: keys[0]! } }],
@@ -90,7 +90,7 @@ describe('a transaction over several shards that is sent twice without saying so
     await assertFree(keys[2]!)
   })
 
-  it('finds the branch over several shards, when the other one lies in one', async () => {
+  it('finds the executed cross-shard branch if the other is within one shard', async () => {
     const [first, again] = await twice({
       compare: [is5()],
       then: [put(keys[0]!, 'then'), put(keys[1]!, 'then')],
@@ -101,7 +101,7 @@ describe('a transaction over several shards that is sent twice without saying so
     assert.equal(await settled(cluster.client(3).get(keys[0]!.toString())), 'then')
   })
 
-  it('does not write later what was answered as a branch that only reads', async () => {
+  it('does not write after its read-only branch was returned', async () => {
     const [first, again] = await twice(
       {
         compare: [is5()],
@@ -118,7 +118,7 @@ describe('a transaction over several shards that is sent twice without saying so
     assert.equal(await settled(cluster.client(3).get(keys[2]!.toString())), undefined)
   })
 
-  it('nor is answered as a branch that only reads, when the other one has written', async () => {
+  it('does not return its read-only branch after the other one has written', async () => {
     const [first, again] = await twice({
       compare: [is5()],
       then: [put(keys[0]!, 'then'), put(keys[1]!, 'then')],
@@ -128,7 +128,7 @@ describe('a transaction over several shards that is sent twice without saying so
     assert.equal(answerOf(again), answerOf(first))
   })
 
-  it('brings the rows and values of the first answer, not newer ones', async () => {
+  it('returns the rows and values of the first response, not newer ones', async () => {
     await settled(one.put(keys[3]!.toString(), 'before'))
     const [first, again] = await twice(
       {
@@ -155,7 +155,7 @@ describe('a transaction over several shards that is sent twice without saying so
     assert.equal(answerOf(again), answerOf(first))
   })
 
-  it('says so when the results are not known any more', async () => {
+  it('reports when the results are no longer known', async () => {
     const header = one.header()
     const key = Buffer.from('{one}n')
     const increment = { increment: { key, by: 1n } }
@@ -168,7 +168,7 @@ describe('a transaction over several shards that is sent twice without saying so
     assert.equal(first.transact!.resultsForgotten ?? false, false)
   })
 
-  it('says again that its results exceed an answer, and of rows alone nothing but that', async () => {
+  it('reports again that its results exceed a response, and only that for rows alone', async () => {
     const key = keys[0]!
     const { node } = cluster.leader(cluster.node(1).shardOf(key.toString()))
     const [here, there] = [1, 2, 3]
@@ -199,7 +199,7 @@ describe('a transaction over several shards that is sent twice without saying so
     }
   })
 
-  it('is answered alike by two gateways that are asked at once', async () => {
+  it('gets the same response from two gateways concurrently', async () => {
     for (let round = 0; round < 20; round++) {
       const header = one.header()
       const transact = {
@@ -220,7 +220,7 @@ describe('a transaction over several shards that is sent twice without saying so
     }
   })
 
-  it('is told again that it was refused, and leaves no locks', async () => {
+  it('is rejected again, and leaves no locks', async () => {
     const transact = {
       then: [
         { increment: { key: keys[1]!, by: 1n } },
@@ -234,7 +234,7 @@ describe('a transaction over several shards that is sent twice without saying so
     await assertFree(keys[1]!)
   })
 
-  it('is told again why it was refused, of every key, with the context to go on from', async () => {
+  it('gets the same conflicts again, for every key, with the context for a retry', async () => {
     for (const key of keys.slice(0, 3)) await settled(one.put(key.toString(), 'there'))
     const ifAbsent = (key: Buffer) => ({ put: { ...put(key, 'mine').put, ifAbsent: true } })
     const header = one.header()
@@ -261,7 +261,7 @@ describe('a transaction over several shards that is sent twice without saying so
     assert.deepEqual(repeated.error, refused.error)
   })
 
-  it('is told again why it was refused by every participant, also by those that had voted yes', async () => {
+  it('gets the same conflicts again from every participant, including those that voted yes', async () => {
     for (const wrong of keys.slice(0, 3)) {
       await settled(one.put(wrong.toString(), 'no number'))
       const then = keys.slice(0, 3).map((key) => ({ increment: { key, by: 1n } }))
@@ -276,7 +276,7 @@ describe('a transaction over several shards that is sent twice without saying so
     }
   })
 
-  it('commits once when an interactive one is sent again', async () => {
+  it('commits once if it is interactive', async () => {
     const header = one.header()
     const writes = [
       { increment: { key: keys[0]!, by: 1n } },

@@ -1,4 +1,4 @@
-/** Settings of the whole cluster, as administrators see and change them. */
+/** Cluster settings, as administrators read and change them. */
 import assert from 'node:assert/strict'
 import { RingKvError } from '../../src/base/errors.ts'
 import { changeSettings, listSettings } from '../../src/server/admin/settings.ts'
@@ -11,7 +11,7 @@ describe('the settings of a cluster', () => {
     return { settings, plan } as never
   }
 
-  it('change all together, on every node, and a plan changes nothing', async () => {
+  it('change atomically on every node, and not at all with a plan', async () => {
     const cluster = await RigCluster.started({ nodes: 3 })
     await cluster.time.pass(2_000)
     const valueOn = (id: number, wanted: string) =>
@@ -33,13 +33,13 @@ describe('the settings of a cluster', () => {
     assert.equal(valueOn(2, 'clockActors'), 128)
     await cluster.time.pass(2_000)
     assert.deepEqual([valueOn(1, 'valueBytes'), valueOn(3, 'valueBytes')], [2048, 2048])
-    // Asked again, as after a lost answer.
+    // Retry, as after a lost response.
     const again = await cluster.settled(changeSettings(cluster.node(3).node, change(wanted)))
     assert.deepEqual(again, { changes: [] })
     cluster.assertHealthy()
   })
 
-  it('stay as they are when one of them is wrong, which is named with its bounds', async () => {
+  it('are unchanged if one value is invalid, and the error names it with its bounds', async () => {
     const cluster = await RigCluster.started({ nodes: 1 })
     await cluster.time.pass(2_000)
     const { node } = cluster.node(1)
@@ -52,7 +52,7 @@ describe('the settings of a cluster', () => {
       [{ nonsense: 1 }, /^there is no setting nonsense$/],
       [{ clockShiftMs: 0 }, /kvctl clock adopt/],
       [{ transactionLifetimeMs: 80_000 }, /exceeds the retention of keyspace short, 70000 ms/],
-      [{}, /nothing to change/],
+      [{}, /specify at least one setting/],
     ]
     for (const [values, message] of refusals) {
       await assert.rejects(cluster.settled(changeSettings(node, change(values))), (error) => {

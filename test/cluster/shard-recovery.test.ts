@@ -1,6 +1,6 @@
 /**
- * Two of three replicas of a shard are lost for good: a new shard takes its place, with what is
- * left (docs/design/06-placement.md "Lost majority").
+ * Recovery from a lost quorum: two of a shard's three replicas are permanently lost, and a
+ * replacement shard takes over with the survivor's data.
  */
 import assert from 'node:assert/strict'
 import { RingKvError } from '../../src/base/errors.ts'
@@ -23,7 +23,9 @@ import type { RigNode } from './rig/rig-node.ts'
 
 const SOON_MS = 120_000
 
-/** Operations of engine and log, counted from when the heir has the tokens. */
+/**
+ * Crash points: engine and log operations, counted from when the replacement shard owns the tokens.
+ */
 const STEPS = [3, 9, 14, 17, 20, 23]
 
 const isCommitCommand = (bytes: Uint8Array): boolean => decodeCommand(bytes).kind === 'commit'
@@ -49,7 +51,7 @@ describe('a shard that has lost its majority', () => {
     lost = nodes.filter((node) => node !== survivor)
     book = new Map()
     for (let i = 0; i < 20; i++) await put(`before ${i}`)
-    // All replicas hear that this is closed.
+    // Let all replicas receive a closed timestamp that covers these writes.
     await cluster.time.pass(500)
   })
 
@@ -67,7 +69,7 @@ describe('a shard that has lost its majority', () => {
   const onMap = (id: ShardId): Descriptor | undefined =>
     living().node.cluster.view.shards.byShard(id)
 
-  /** Writes go on, and the survivor does not hear of the last ones. Then the others are gone. */
+  /** Writes on while the survivor misses the last entries, then takes the other replicas down. */
   async function loseMajority(how: 'crash' | 'pause' = 'crash'): Promise<void> {
     cluster.network.tap = ({ to, envelopes }) =>
       to === survivor && envelopes.some((envelope) => envelope.shard === shard) ? 'drop' : 'pass'
@@ -80,7 +82,7 @@ describe('a shard that has lost its majority', () => {
     await declareDown()
   }
 
-  /** Placement misses the dead, and then counts them as lost. */
+  /** Waits until placement detects the failed nodes and counts them as lost. */
   async function declareDown(): Promise<void> {
     for (const node of lost) {
       const liveness = () => living().node.cluster.view.node(node)!.liveness
@@ -102,11 +104,18 @@ describe('a shard that has lost its majority', () => {
 
   async function recovered(): Promise<ShardId> {
     const heir = shardId((await ask(false)).heir!)
-    await cluster.time.until(() => isWhole(heir), 'the heir has three replicas', SOON_MS)
+    await cluster.time.until(
+      () => isWhole(heir),
+      'the replacement shard has three replicas',
+      SOON_MS,
+    )
     return heir
   }
 
-  /** What was acknowledged up to `completeUpTo` is there. Returns how many other writes are not. */
+  /**
+   * Asserts that all writes acknowledged up to `completeUpTo` exist. Returns how many later ones
+   * are missing.
+   */
   async function checkBook(completeUpTo: number): Promise<number> {
     let missing = 0
     for (const [text, at] of book) {
@@ -119,7 +128,7 @@ describe('a shard that has lost its majority', () => {
     return missing
   }
 
-  it('goes on as another one, without what the plan said may be lost', async () => {
+  it('is replaced by a new shard, losing only what the plan reported as at risk', async () => {
     await loseMajority()
     const plan = await ask(true)
     assert.equal(plan.refusal, '')
@@ -137,13 +146,13 @@ describe('a shard that has lost its majority', () => {
     assert.notEqual(onMap(heir)!.incarnation, before.incarnation)
     assert.ok(onMap(heir)!.epoch.range > before.epoch.range)
     assert.ok((await checkBook(completeUpTo)) > 0)
-    // The clock goes on above all that was ever read.
+    // New timestamps are above every earlier read.
     const at = await cluster.settled(cluster.client(survivor).put(keyOf('after'), 'after'))
     assert.ok(at > Math.max(...book.values()))
     await cluster.assertEqualReplicas(heir)
   })
 
-  it('is replaced once, however often that is asked', async () => {
+  it('is replaced once, however often recovery is requested', async () => {
     await loseMajority()
     const answers = await Promise.all([ask(false), ask(false)])
     assert.equal(answers[0].heir, answers[1].heir)
@@ -152,7 +161,7 @@ describe('a shard that has lost its majority', () => {
     assert.equal(cluster.shards.length, 2)
   })
 
-  it('is refused while it has a majority, or may have one', async () => {
+  it('cannot be recovered while it has, or may have, a majority', async () => {
     const refused = async (): Promise<void> => {
       await assert.rejects(
         ask(false),
@@ -168,7 +177,7 @@ describe('a shard that has lost its majority', () => {
     assert.ok(onMap(shard) !== undefined)
   })
 
-  it('goes on as another one also when its voters were being exchanged', async () => {
+  it('is replaced even if it was in the middle of a membership change', async () => {
     const [leader, follower] = lost
     const free = cluster.all.find(({ id }) => !onMap(shard)!.replicas.some((r) => r.node === id))!
     const { node } = cluster.node(free.id)
@@ -190,7 +199,7 @@ describe('a shard that has lost its majority', () => {
     assert.equal(await checkBook(0), 0)
   })
 
-  it('is void on the dead, when they come back', async () => {
+  it('is discarded by the failed nodes when they return', async () => {
     await loseMajority()
     const heir = await recovered()
     for (const node of lost) await cluster.start(node)
@@ -206,7 +215,7 @@ describe('a shard that has lost its majority', () => {
   })
 
   for (const how of ['crash', 'pause'] as const) {
-    it(`is not served by an old majority that meets nobody else after a ${how}`, async () => {
+    it(`is not served by an isolated old majority after a ${how}`, async () => {
       await loseMajority(how)
       await recovered()
       cluster.network.isolate(...lost)
@@ -218,7 +227,7 @@ describe('a shard that has lost its majority', () => {
         lost.some((node) => cluster.node(node).node.store.replica(shard)?.serving === true)
       for (let looks = 0; looks < 200; looks++) {
         await cluster.time.pass(100)
-        assert.equal(serves(), false, `an old replica serves after look ${looks}`)
+        assert.equal(serves(), false, `an old replica serves after poll ${looks}`)
       }
       cluster.network.heal()
       const holds = (): boolean =>
@@ -246,11 +255,11 @@ describe('a shard that has lost its majority', () => {
       lost.some((node) => cluster.node(node).node.store.replica(shard)?.serving === true)
     for (let looks = 0; looks < 200; looks++) {
       await cluster.time.pass(100)
-      assert.equal(serves(), false, `an old replica serves after look ${looks}`)
+      assert.equal(serves(), false, `an old replica serves after poll ${looks}`)
     }
   })
 
-  it('is replaced to the end when the survivor and the placement leader fail meanwhile', async () => {
+  it('is fully replaced even if the survivor and the placement leader fail meanwhile', async () => {
     await loseMajority()
     await ask(false)
     for (const delayMs of [3, 40, 400]) {
@@ -276,7 +285,7 @@ describe('a shard that has lost its majority', () => {
   })
 
   for (const step of STEPS) {
-    it(`has one heir, whole, when the power fails at its step ${step}`, async () => {
+    it(`has one complete replacement after a power failure at step ${step}`, async () => {
       await loseMajority()
       const node = cluster.node(survivor)
       let steps = 0
@@ -302,7 +311,7 @@ describe('a shard that has lost its majority', () => {
     })
   }
 
-  it('refuses watches that may have seen what is lost', async () => {
+  it('rejects watches that may have seen lost writes', async () => {
     const client = cluster.client(survivor)
     const watch = { watch: 1, keyspace: '', token: new Uint8Array() }
     const begun = await cluster.settled(client.ask({ watch }))
@@ -314,7 +323,7 @@ describe('a shard that has lost its majority', () => {
       cluster.settled(goOn(token)),
       (error) => error instanceof RingKvError && error.code === 'SNAPSHOT_TOO_OLD',
     )
-    // One that begins now goes on, also under another leader.
+    // A new watch works, also across a leader change.
     const anew = await cluster.settled(client.ask({ watch: { ...watch, watch: 3 } }))
     cluster.crash(cluster.leader(heir).node.id)
     await cluster.ready()
@@ -336,13 +345,13 @@ describe('a shard that has lost its majority', () => {
       other = [...shards].find(([id]) => id !== shard)![1]
       const replica = cluster.node(survivor).node.store.replica(shard)!
       const end = replica.node.lastIndex
-      // The survivor gets the prepare into its log, and never hears that it is committed.
+      // The survivor logs the prepare, but never receives the commit.
       cluster.network.tap = ({ from, to, kind }) => {
         const isOver = replica.node.lastIndex > end
         return isOver && to === survivor && kind === 'raft' && lost.includes(from) ? 'drop' : 'pass'
       }
       assert.ok(await cluster.settled(cluster.client(lost[0]!).putAll(both())))
-      // Both have committed it then, and hear a little later that they may forget it.
+      // Both have committed it by now, and receive the forget a little later.
       await cluster.time.pass(500)
       const unforgotten = (): unknown[] =>
         cluster.shards.flatMap((each) => [
@@ -354,7 +363,7 @@ describe('a shard that has lost its majority', () => {
       cluster.network.tap = () => 'pass'
     })
 
-    it('commits it where another shard remembers that', async () => {
+    it('commits it if another shard has its outcome', async () => {
       await declareDown()
       await recovered()
       assert.deepEqual([await read(keyOf('part')), await read(other)], ['new', 'new'])
@@ -362,9 +371,9 @@ describe('a shard that has lost its majority', () => {
     })
 
     for (const commit of [true, false]) {
-      it(`lets a person decide where nobody remembers: ${commit ? 'commit' : 'abort'}`, async () => {
+      it(`lets an administrator decide if no shard has its outcome: ${commit ? 'commit' : 'abort'}`, async () => {
         await declareDown()
-        // The id expires, and with it what the other shard has on record.
+        // The id expires, and with it the other shard's outcome record.
         await cluster.time.pass(90_000)
         const heir = await recovered()
         await cluster.time.pass(5_000)
@@ -384,10 +393,10 @@ describe('a shard that has lost its majority', () => {
     }
   })
 
-  it('has no part in a transaction of which only the dead knew: the others abort it', async () => {
+  it('has no part in a transaction known only to the lost replicas, so the others abort it', async () => {
     const other = [...keysOfShards(cluster)].find(([id]) => id !== shard)!
     const gateway = lost[0]!
-    // No commit leaves the gateway, and the survivor hears of nothing.
+    // No commit leaves the gateway, and the survivor receives nothing.
     cluster.network.tap = ({ from, to, envelopes, request }) => {
       const isCommit = request?.command !== undefined && isCommitCommand(request.command)
       const isUnheard = to === survivor && envelopes.some((envelope) => envelope.shard === shard)

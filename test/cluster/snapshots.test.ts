@@ -1,6 +1,6 @@
 /**
- * Followers that fell behind the log: snapshots, from the offer to the equal replica, with crashes
- * at every step.
+ * Raft snapshots for followers behind the truncated log: from the offer to a converged replica,
+ * with crashes at every step.
  */
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
@@ -9,7 +9,7 @@ import { SEGMENT_OFFSET, TABLE } from '../../src/shard/rows/keys.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
 import type { RigNode } from './rig/rig-node.ts'
 
-/** Small enough that a second of writes is over the log's budget. */
+/** Small enough that a second of writes exceeds the log's budget. */
 const SMALL_LOG = {
   logFileSize: 2 ** 16,
   logMax: 2 ** 17,
@@ -17,12 +17,10 @@ const SMALL_LOG = {
   initialShards: 1,
 }
 
-/** By when a leader has given up a transfer that nobody takes, and offered another. */
+/** Time for a leader to abandon a stalled transfer and offer another. */
 const PATIENCE_MS = 120_000
 
-/**
- * A follower that is down while the others write and forget more log than it could catch up with.
- */
+/** Keeps a follower down while the others write and truncate the log past its position. */
 async function laggingCluster(seed: number, settings: Settings = {}) {
   const cluster = await RigCluster.started({
     nodes: 3,
@@ -51,7 +49,7 @@ async function write(cluster: RigCluster, gateway: RigNode, what: string): Promi
   }
 }
 
-/** Segments under which the node has rows of versions. */
+/** Segments under which the node stores version rows. */
 async function segmentsOf({ directory }: RigNode): Promise<Set<number>> {
   const rows = await directory.engine.iterate({
     gte: Buffer.from([TABLE.heads]),
@@ -66,7 +64,7 @@ describe('a follower far behind', () => {
     await cluster.start(follower.id)
     await cluster.assertEqualReplicas(shard)
     assert(follower.directory.raftLog.shard(shard).firstIndex() > last + 1, 'it came by a snapshot')
-    // It goes on by the log, and may lead.
+    // It continues from the log, and can lead.
     await cluster.settled(cluster.client(leader.id).put('later', 'by log'))
     cluster.crash(leader.id)
     await cluster.ready()
@@ -75,7 +73,7 @@ describe('a follower far behind', () => {
     cluster.assertHealthy()
   })
 
-  it('is offered another snapshot when the first one broke off', async () => {
+  it('is offered another snapshot if the first transfer was interrupted', async () => {
     const { cluster, shard, follower } = await laggingCluster(2)
     let dropped = 0
     cluster.network.tap = ({ kind }) => {
@@ -89,7 +87,7 @@ describe('a follower far behind', () => {
     cluster.assertHealthy()
   })
 
-  it('is offered another one when it died between the offer and the first row', async () => {
+  it('is offered another snapshot if it crashed between the offer and the first row', async () => {
     const { cluster, shard, follower } = await laggingCluster(3)
     let offered = false
     cluster.network.tap = ({ kind }) => {
@@ -106,16 +104,16 @@ describe('a follower far behind', () => {
     cluster.assertHealthy()
   })
 
-  it('of many shards asks again soon where the sender is busy with its other shards', async () => {
+  it('in many shards retries promptly while the sender is busy with its other shards', async () => {
     const { cluster, follower } = await laggingCluster(4, { initialShards: 8 })
-    // One transfer takes longer than the pause before the next question.
+    // One transfer takes longer than the retry interval.
     cluster.network.latencyMs = ({ kind }) => (kind === 'snapshot-chunk' ? 300 : 1)
     await cluster.start(follower.id)
     for (const shard of cluster.shards) await cluster.assertEqualReplicas(shard, 8_000)
     cluster.assertHealthy()
   })
 
-  it('gets its snapshot no faster than the sender may send', async () => {
+  it('receives its snapshot no faster than the rate limit of the sender', async () => {
     const { cluster, shard, follower } = await laggingCluster(9, { snapshotRate: 100_000 })
     let begun: number | undefined
     cluster.network.tap = ({ kind }) => {
@@ -124,13 +122,13 @@ describe('a follower far behind', () => {
     }
     await cluster.start(follower.id)
     await cluster.assertEqualReplicas(shard, PATIENCE_MS)
-    // 200 versions of 2000 bytes, of which the last chunk costs nobody time.
+    // 200 versions of 2000 bytes; the last chunk adds no delay.
     assert.ok(cluster.time.nowMs - begun! > 2_000, `${cluster.time.nowMs - begun!} ms`)
     cluster.assertHealthy()
   })
 
-  describe('whose transfer broke off', () => {
-    /** A transfer of which the chunks up to `chunks` have come, and the next one never does. */
+  describe('whose transfer was interrupted', () => {
+    /** Starts a transfer that stalls after `chunks` chunks. */
     async function broken(seed: number, chunks: number) {
       const lagging = await laggingCluster(seed)
       const { cluster, leader, follower } = lagging
@@ -145,7 +143,7 @@ describe('a follower far behind', () => {
       return { ...lagging, asked }
     }
 
-    it('goes on with what it lacks', async () => {
+    it('resumes with the missing chunks', async () => {
       const { cluster, shard, asked } = await broken(5, 2)
       await cluster.assertEqualReplicas(shard, PATIENCE_MS)
       assert.equal(asked.callCount, 2)
@@ -157,7 +155,7 @@ describe('a follower far behind', () => {
       cluster.assertHealthy()
     })
 
-    it('begins anew where the log cannot take over from there any more', async () => {
+    it('starts over if the log no longer reaches back to the snapshot', async () => {
       const { cluster, shard, leader, asked } = await broken(6, 2)
       await write(cluster, leader, 'meanwhile')
       await cluster.assertEqualReplicas(shard, PATIENCE_MS)
@@ -167,7 +165,7 @@ describe('a follower far behind', () => {
       cluster.assertHealthy()
     })
 
-    it('begins anew after it lost power, and leaves no rows of the first try behind', async () => {
+    it('starts over after a power failure, and leaves no rows of the first attempt', async () => {
       const { cluster, shard, follower, asked } = await broken(7, 2)
       await cluster.time.pass(10)
       cluster.crash(follower.id)
@@ -179,7 +177,7 @@ describe('a follower far behind', () => {
       cluster.assertHealthy()
     })
 
-    it('drops what came from a leader that died, and takes another one’s', async () => {
+    it('discards the chunks of a crashed leader, and takes the snapshot of the next', async () => {
       const { cluster, shard, follower, leader } = await broken(8, 2)
       cluster.crash(leader.id)
       await cluster.ready()
@@ -188,13 +186,13 @@ describe('a follower far behind', () => {
     })
   })
 
-  // Each operation of disk and engine between the offer and the live replica is a place to die.
+  // Every disk and engine operation between the offer and the running replica is a crash point.
   for (const [medium, steps] of [
     ['engine', [1, 2, 3, 4, 5, 6, 8, 10]],
     ['disk', [1, 2]],
   ] as const) {
     for (const step of steps) {
-      it(`comes back equal after it lost power at ${medium} operation ${step} of the install`, async () => {
+      it(`converges after a power failure at ${medium} operation ${step} of the install`, async () => {
         const { cluster, shard, leader, follower } = await laggingCluster(100 + step)
         let chunks = 0
         cluster.network.tap = ({ kind, to }) => {
@@ -218,12 +216,12 @@ describe('a follower far behind', () => {
         }
         await cluster.start(follower.id)
         await cluster.time.until(() => chunks > 0, 'a snapshot on its way')
-        // Entries behind the snapshot come in, too.
+        // Entries after the snapshot arrive too.
         await cluster.settled(cluster.client(leader.id).put('later', 'by log'))
         await cluster.time.until(() => crashed, 'the crash')
         await cluster.start(follower.id)
         await cluster.assertEqualReplicas(shard)
-        // Once more, so that what was left behind meets a start, too.
+        // Restart again, so that startup also sees any leftovers.
         cluster.crash(follower.id)
         await cluster.start(follower.id)
         await cluster.assertEqualReplicas(shard)

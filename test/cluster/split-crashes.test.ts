@@ -1,6 +1,6 @@
 /**
- * Splits and what fails around them: one batch for both halves, no replica twice, and messages that
- * come too early.
+ * Failures around a split: both halves are written atomically, no replica is created twice, and
+ * early messages are ignored.
  */
 import assert from 'node:assert/strict'
 import { DEFAULT_KEYSPACE, replicaId, shardId, type ShardId } from '../../src/base/ids.ts'
@@ -23,7 +23,7 @@ async function filled(nodes: number, seed: number, settings = {}): Promise<RigCl
   return cluster
 }
 
-/** Crashes a node that does not lead the shard; not node 1, if another one will do. */
+/** Crashes a follower of the shard, avoiding node 1 if possible. */
 function crashFollower(cluster: RigCluster, shard: ShardId): RigNode {
   const { node: leader } = cluster.leader(shard)
   const node = cluster.running.find(({ id }) => id !== leader.id && id !== 1) ?? cluster.node(1)
@@ -32,7 +32,7 @@ function crashFollower(cluster: RigCluster, shard: ShardId): RigNode {
 }
 
 describe('a crash around a split', () => {
-  it('finds both halves in the engine or none, and no older value over a newer one', async () => {
+  it('leaves both halves in the engine or neither, and no older value over a newer one', async () => {
     for (let round = 0; round < 8; round++) {
       const cluster = await filled(1, 100 + round, { checkpointInterval: '100ms' })
       const [shard] = cluster.shards
@@ -61,12 +61,12 @@ describe('a crash around a split', () => {
     }
   })
 
-  it('of a slow disk leaves a child that has never acted, and begins with it', async () => {
+  it('on a slow disk leaves a child that has never acted, and starts it', async () => {
     const cluster = await filled(1, 150, { checkpointInterval: '100ms' })
     const [shard] = cluster.shards
     const node = cluster.node(1)
     const child = await beginSplit(cluster, shard!)
-    // The child's log stands still as soon as it is to be made; the engine goes on.
+    // Stall the creation of the child's log, but not the engine.
     node.diskLatencyMs = (operation) =>
       operation === 'write' && node.node.cluster.view.shards.byShard(child) !== undefined
         ? 5_000
@@ -88,7 +88,7 @@ describe('a crash around a split', () => {
   })
 })
 
-describe('lists of garbage', () => {
+describe('garbage lists', () => {
   it('stay until the child of a child has copied them, too', async () => {
     const cluster = await filled(1, 155)
     const [shard] = cluster.shards
@@ -107,7 +107,7 @@ describe('lists of garbage', () => {
       })
     }
     const [child, grandchild] = [shardId(shard! + 1), shardId(shard! + 2)]
-    // Faster than lists are copied.
+    // Split again before the lists are copied.
     split(shard!, child, 2 ** 31)
     await cluster.time.until(serves(child), 'the child')
     split(child, grandchild, 3 * 2 ** 30)
@@ -122,7 +122,7 @@ describe('lists of garbage', () => {
 })
 
 describe('a node', () => {
-  it('on which only the log of the child is left gets a new replica, and serves its other shards', async () => {
+  it('that has only the log of the child gets a new replica, and serves its other shards', async () => {
     const cluster = await filled(3, 165)
     const [shard] = cluster.shards
     const { node: leader } = cluster.leader(shard!)
@@ -132,8 +132,8 @@ describe('a node', () => {
     const client = cluster.client(leader.id)
     await cluster.settled(Promise.all(names.map((name) => client.put(name, 'newer'))))
     await cluster.settled(node.node.driver.pump.checkpoint())
-    // As after a crash while a snapshot took the parent beyond a split that the engine did not have
-    // yet.
+    // As after a crash while a snapshot advanced the parent past a split that the engine did not
+    // have yet.
     const { engine } = node.directory
     await cluster.settled(engine.write(new WriteBatch().delete(metaKey(child))))
     await cluster.settled(engine.flush())
@@ -149,7 +149,7 @@ describe('a node', () => {
     cluster.assertHealthy()
   })
 
-  it('from which the child was removed does not make it again, and keeps none of its rows', async () => {
+  it('from which the child was removed does not recreate it, and keeps none of its rows', async () => {
     const cluster = await filled(3, 160)
     const [shard] = cluster.shards
     const { node: leader } = cluster.leader(shard!)
@@ -170,7 +170,7 @@ describe('a node', () => {
     cluster.assertHealthy()
   })
 
-  it('on which the parent has not shrunk yet takes no messages for the child', async () => {
+  it('on which the parent has not shrunk yet accepts no messages for the child', async () => {
     const cluster = await filled(3, 170)
     const [shard] = cluster.shards
     const node = crashFollower(cluster, shard!)
@@ -197,7 +197,7 @@ describe('a node', () => {
     cluster.assertHealthy()
   })
 
-  it('on which the child is still being made takes no messages for the child of the child', async () => {
+  it('that is still creating the child accepts no messages for the grandchild', async () => {
     const cluster = await filled(3, 175)
     const [shard] = cluster.shards
     const node = crashFollower(cluster, shard!)
@@ -205,7 +205,7 @@ describe('a node', () => {
     await cluster.ready()
     const grandchild = await splitShard(cluster, child)
     await cluster.ready()
-    // The child waits for the engine; the others lead its child already.
+    // The child waits for the engine, while the grandchild already has a leader elsewhere.
     node.engineLatencyMs = (operation) => (operation === 'flush' ? 5_000 : 0.3)
     await cluster.start(node.id)
     const shards = [shard!, child, grandchild]

@@ -1,7 +1,4 @@
-/**
- * Shards split while a cluster is at work (docs/design/06-placement.md "Split"): what clients see,
- * and what is on disk after a crash at any point.
- */
+/** Shard splits under load: what clients see, and what is on disk after a crash at any point. */
 import assert from 'node:assert/strict'
 import { DEFAULT_KEYSPACE, keyOfText, type ShardId } from '../../src/base/ids.ts'
 import { tokenOf } from '../../src/base/token.ts'
@@ -47,7 +44,7 @@ describe('a shard that is split', () => {
     cluster.assertHealthy()
   })
 
-  it('can be split again, also the child', async () => {
+  it('can be split again, as can the right-hand shard', async () => {
     const cluster = await filled(2)
     const [shard] = cluster.shards
     const child = await splitShard(cluster, shard!)
@@ -60,7 +57,7 @@ describe('a shard that is split', () => {
     cluster.assertHealthy()
   })
 
-  it('is whole after all power failed, at any time around the split', async () => {
+  it('is intact after a total power failure at any time around the split', async () => {
     for (let round = 0; round < 8; round++) {
       const cluster = await filled(10 + round)
       const [shard] = cluster.shards
@@ -78,7 +75,7 @@ describe('a shard that is split', () => {
 })
 
 describe('a transaction', () => {
-  /** Two keys of one shard that a split in the middle parts. */
+  /** Two keys of one shard that a split in the middle separates. */
   function pair(cluster: RigCluster): [string, string] {
     const { range } = cluster.node(1).node.cluster.view.shards.byShard(cluster.shards[0]!)!
     const middle = (range.start + range.end) / 2
@@ -91,7 +88,7 @@ describe('a transaction', () => {
   const bothOf = async (cluster: RigCluster, keys: readonly string[]) =>
     cluster.settled(Promise.all(keys.map((key) => cluster.client(3).get(key))))
 
-  it('of one shard, asked again through another gateway after a split, gets the recorded outcome', async () => {
+  it('of one shard, resent through another gateway after a split, gets the recorded outcome', async () => {
     const cluster = await filled(30)
     const keys = pair(cluster)
     const first = cluster.client(1)
@@ -108,7 +105,7 @@ describe('a transaction', () => {
     assert.deepEqual(await bothOf(cluster, keys), ['later', 'once'])
   })
 
-  it('of one shard that never arrived is refused when it is asked again after a split, and stays so', async () => {
+  it('of one shard that never arrived is permanently rejected when resent after a split', async () => {
     const cluster = await filled(31)
     const keys = pair(cluster)
     const client = cluster.client(1)
@@ -123,7 +120,7 @@ describe('a transaction', () => {
     assert.deepEqual(await bothOf(cluster, keys), keys)
   })
 
-  it('under way while its shard splits is applied once, whole', async () => {
+  it('in flight while its shard splits is applied once, atomically', async () => {
     for (let round = 0; round < 3; round++) {
       const cluster = await filled(40 + round)
       const keys = pair(cluster)
@@ -145,11 +142,11 @@ describe('a transaction', () => {
         assert.equal(found[0], found[1])
       }
       assert.equal(cluster.shards.length, 2)
-      assert(refused <= 1, `${refused} of ${value} were refused`)
+      assert(refused <= 1, `${refused} of ${value} were rejected`)
     }
   })
 
-  it('whose answer was lost, and whose keys fell apart since, happens once and is said to have happened', async () => {
+  it('whose response was lost before a split separated its keys is applied once and reported so', async () => {
     const cluster = await filled(55)
     const keys = pair(cluster)
     const [shard] = cluster.shards
@@ -159,7 +156,7 @@ describe('a transaction', () => {
     cluster.network.tap = ({ from, to, request }) => {
       const between = [from, to].includes(leader.id) && [from, to].includes(gateway!.id)
       if (cut && between) return 'drop'
-      // The request gets through, nothing behind it does.
+      // The request gets through, and everything after it is lost.
       if (between && request?.command !== undefined && from === gateway!.id) cut = true
       return 'pass'
     }
@@ -180,15 +177,15 @@ describe('a transaction', () => {
     assert.equal(split.kind, 'operator')
     await cluster.time.until(() => other!.node.cluster.view.shards.size === 2, 'the split')
     cluster.network.tap = () => 'pass'
-    await cluster.time.until(() => gateway!.node.cluster.view.shards.size === 2, 'its news')
-    // Another node leads: that is what moves the request on.
+    await cluster.time.until(() => gateway!.node.cluster.view.shards.size === 2, 'the map update')
+    // A leader change triggers the resend.
     cluster.crash(leader.id)
     assert.equal(await cluster.settled(answer), true)
     const found = keys.map((key) => cluster.client(gateway!.id).get(key))
     assert.deepEqual(await cluster.settled(Promise.all(found)), ['once', 'once'])
   })
 
-  it('that is prepared holds a split back, and is recovered when nobody finishes it', async () => {
+  it('that is prepared delays a split, and is recovered if its coordinator never finishes it', async () => {
     const cluster = await filled(50)
     const [shard] = cluster.shards
     const [low] = pair(cluster)
@@ -206,8 +203,8 @@ describe('a transaction', () => {
   })
 })
 
-describe('reads over a split', () => {
-  it('of a scan, page by page, find every key once, at the time of the first page', async () => {
+describe('reads across a split', () => {
+  it('of a paged scan find every key once, at the timestamp of the first page', async () => {
     const cluster = await filled(80)
     const [shard] = cluster.shards
     const client = cluster.client(2)
@@ -221,14 +218,14 @@ describe('reads over a split', () => {
         found.push(value!.string!)
       }
       cursor = answer.scan!.cursor ?? cursor
-      // What comes behind the first page's time is none of its business.
+      // Writes after the first page's timestamp must not appear.
       await cluster.settled(client.put(names[page % names.length]!, names[page % names.length]!))
       if (answer.scan!.cursor == null || answer.scan!.cursor.length === 0) break
     }
     assert.deepEqual(found.sort(), [...names].sort())
   })
 
-  it('of the past find what was there, in either half and at any replica', async () => {
+  it('at a past timestamp find the old values, in either half and on any replica', async () => {
     const cluster = await filled(81)
     const [shard] = cluster.shards
     const client = cluster.client(1)
@@ -246,8 +243,8 @@ describe('reads over a split', () => {
   })
 })
 
-describe('a shard that sleeps', () => {
-  it('wakes to be split, and both halves sleep afterwards', async () => {
+describe('a hibernating shard', () => {
+  it('wakes to be split, and both halves hibernate afterwards', async () => {
     const cluster = await filled(90, { raftHibernateAfter: '500ms' })
     const [shard] = cluster.shards
     const asleep = (): boolean => cluster.running.every(({ node }) => node.driver.awakeCount === 1)
@@ -255,8 +252,8 @@ describe('a shard that sleeps', () => {
     const child = await splitShard(cluster, shard!)
     await cluster.ready()
     await assertAll(cluster)
-    await cluster.time.until(asleep, 'sleep of both halves', 60_000)
-    // Asleep they answer, and notice that a node died.
+    await cluster.time.until(asleep, 'both halves to hibernate', 60_000)
+    // While hibernating they still serve requests and detect a node failure.
     const { node: leader } = cluster.leader(child)
     cluster.crash(leader.id)
     await cluster.ready()
@@ -266,7 +263,7 @@ describe('a shard that sleeps', () => {
 })
 
 describe('garbage of both halves', () => {
-  it('is removed after the split, also what was made before it', async () => {
+  it('is removed after the split, including garbage from before it', async () => {
     const cluster = await filled(95)
     const [shard] = cluster.shards
     const client = cluster.client(1)
@@ -300,8 +297,8 @@ describe('garbage of both halves', () => {
   })
 })
 
-describe('a watch over a split', () => {
-  it('brings every version of every key, in order, and goes on with its token', async () => {
+describe('a watch across a split', () => {
+  it('delivers every version of every key in order, and resumes from its token', async () => {
     for (let round = 0; round < 4; round++) {
       const cluster = await filled(70 + round)
       const [shard] = cluster.shards
@@ -333,7 +330,7 @@ describe('a watch over a split', () => {
       const events = last === watch ? watch.events : [...watch.events, ...last.events]
       for (const [name, values] of written) {
         const own = events.filter(({ key }) => key === name).map(({ value }) => value)
-        // After a token something may come again, never out of order.
+        // After a resume, events may repeat but are never out of order.
         assert.deepEqual([...new Set(own)], values)
       }
       cluster.assertHealthy()
@@ -372,7 +369,7 @@ describe('a follower that missed a split', () => {
     cluster.assertHealthy()
   })
 
-  it('votes for the child although it never had it, where another node is gone for good', async () => {
+  it('votes for the child without ever having had it, if another node is permanently lost', async () => {
     const cluster = await filled(62, {
       logFileSize: 2 ** 16,
       logMax: 2 ** 17,
@@ -391,8 +388,8 @@ describe('a follower that missed a split', () => {
       await cluster.settled(Promise.all(names.map((name) => client.put(`${name}!`, filler))))
     }
     await cluster.time.until(() => log.firstIndex() > last + 1, 'the log is behind the follower')
-    // The leader of the child goes, and stays away; no node can tell the follower of it but the
-    // third.
+    // The child's leader stays down, so the follower can learn of the child only from the third
+    // node.
     cluster.crash(cluster.leader(child).node.id)
     await cluster.start(follower.id)
     await cluster.ready()

@@ -1,11 +1,11 @@
-/** What `status` and `node list` claim of nodes where nobody can judge them. */
+/** What `status` and `node list` report about nodes whose liveness is uncertain. */
 import assert from 'node:assert/strict'
 import type { wire } from '../../src/net/wire/protobuf.ts'
 import { adminService } from '../../src/server/admin/admin-service.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
 
 describe('the status of a cluster', () => {
-  it('counts only nodes that are heard where placement has no leader', async () => {
+  it('counts only responsive nodes if placement has no leader', async () => {
     const cluster = await RigCluster.started({ nodes: 3 })
     cluster.crash(1)
     cluster.crash(2)
@@ -31,7 +31,7 @@ describe('the status of a cluster', () => {
     cluster.assertHealthy()
   })
 
-  it('does not call a node up that has been silent for two seconds, whichever node is asked', async () => {
+  it('does not report a node as up after two seconds of silence, through any node', async () => {
     const cluster = await RigCluster.started({ nodes: 3 })
     await cluster.time.pass(3_000)
     const upAs = async (id: number): Promise<number | null | undefined> => {

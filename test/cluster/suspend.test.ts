@@ -1,4 +1,4 @@
-/** Machines that are suspended: the monotonic clock stands still while the wall clock goes on. */
+/** Suspended machines: the monotonic clock stops while the wall clock advances. */
 import assert from 'node:assert/strict'
 import { nodeId } from '../../src/base/ids.ts'
 import type { NodeHeartbeat } from '../../src/net/peer/transport.ts'
@@ -30,7 +30,10 @@ describe('a suspended machine', () => {
       store.placement!.node.term,
     ])
 
-  /** The leader sleeps while the others overwrite the key, and is still cut off when it wakes. */
+  /**
+   * Suspends the leader while the others overwrite the key. It is still partitioned when it
+   * resumes.
+   */
   async function overwriteDuringSuspend(): Promise<void> {
     leader.time.suspend()
     cluster.network.isolate(leader.id)
@@ -106,7 +109,7 @@ describe('a suspended machine', () => {
     assert.equal(await scan(), 'new')
   })
 
-  it('does not say as the old placement leader that its map is current', async () => {
+  it('does not claim, as the old placement leader, that its map is current', async () => {
     await start(3)
     leader = cluster.running.find(({ node }) => node.store.placement!.serving)!
     await overwriteDuringSuspend()
@@ -140,7 +143,7 @@ describe('a suspended machine', () => {
   })
 
   for (const nodes of [1, 3]) {
-    it(`expires values and holds no election when all of ${nodes} nodes slept for an hour`, async () => {
+    it(`expires values and holds no election after all ${nodes} nodes were suspended for an hour`, async () => {
       await start(nodes)
       const client = cluster.client(leader.id)
       const inAMinute = (): number => leader.time.wallMicros() + 60_000_000

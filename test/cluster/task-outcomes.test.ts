@@ -54,7 +54,7 @@ describe('the outcome of a move task', () => {
     const moves = possibleMoves()
     const [first, second] = await cluster.settled(Promise.all(moves.map(begin)))
     assert.deepEqual(await ended(first!), ['done', ''])
-    const note = '1 of 1 moves did not fit any more: the replicas of shard 1 changed'
+    const note = '1 of 1 moves were no longer applicable: the replicas of shard 1 changed'
     assert.deepEqual(await ended(second!), ['failed', note])
     assert.deepEqual(holders(), [moves[0]!.to])
   })

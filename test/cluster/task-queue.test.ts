@@ -6,7 +6,7 @@ import { Task, TaskQueue } from './rig/task-queue.ts'
 const nothing = (): void => undefined
 
 describe('the queue of simulated tasks', () => {
-  it('gives tasks by time, and those of one instant by age', () => {
+  it('orders tasks by due time, and then by creation', () => {
     fc.assert(
       fc.property(fc.array(fc.option(fc.nat(20))), (steps) => {
         const queue = new TaskQueue()

@@ -1,4 +1,4 @@
-/** What administrators ask of nodes and shards, and what they are told. */
+/** Administrative tasks on nodes and shards, and their responses. */
 import assert from 'node:assert/strict'
 import { RingKvError, type ErrorCode } from '../../src/base/errors.ts'
 import { nodeId, type ShardId } from '../../src/base/ids.ts'
@@ -52,7 +52,7 @@ describe('the tasks of a cluster', () => {
     })
   }
 
-  it('say what a drain would do, do it once, and end when the node shall stay', async () => {
+  it('plan a drain, run it once, and end when the drain is undone', async () => {
     const planned = await drain(4, { plan: true })
     const held = [...gateway().cluster.view.shards.descriptors()].filter((descriptor) => {
       return replicaOn(descriptor, nodeId(4)) !== undefined
@@ -68,7 +68,7 @@ describe('the tasks of a cluster', () => {
 
     const { task, existed } = await drain(4)
     assert.deepEqual([task?.state, task?.text, existed], ['running', 'drain node 4', false])
-    // The answer was lost, and the request comes again by another node.
+    // The response was lost, and the request is retried through another node.
     const again = await drain(4, {}, 1)
     assert.deepEqual([again.task?.id, again.existed], [task?.id, true])
     assert.equal(intentOf(4), 'draining')
@@ -84,7 +84,7 @@ describe('the tasks of a cluster', () => {
     assert.deepEqual([last?.text, last?.state], ['drain node 4', 'cancelled'])
   })
 
-  it('are refused at once where they cannot end, with the shard', async () => {
+  it('are rejected immediately if they cannot finish, naming the shard', async () => {
     await refused(drain(9), 'NOT_FOUND', /there is no node 9/)
     await refused(drain(4, { remove: true, lost: true }), 'CONFLICT', /node 4 is up/)
     await refused(undrain(9), 'NOT_FOUND', /there is no node 9/)
@@ -94,13 +94,13 @@ describe('the tasks of a cluster', () => {
     const [first, second] = holders()
     await refused(move(first!, second!, { plan: true }), 'CONFLICT', /is on node \d already/)
     await refused(move(first!, second!), 'CONFLICT', /is on node \d already/)
-    // With the fourth node draining, nobody could take what a third one holds.
+    // With the fourth node draining, no node could take the replicas of a third one.
     await drain(4)
     await refused(drain(3), 'CONFLICT', /no node is left to take the replica of shard \d/)
     assert.equal(intentOf(3), 'member')
   })
 
-  it('tell which nodes could go', async () => {
+  it('report which nodes can be removed', async () => {
     const check = async (...nodes: number[]) => {
       const request = new wire.CheckRemovalRequest({ nodes })
       return (await settled(checkRemoval(gateway(), request))).problems ?? []
@@ -110,10 +110,10 @@ describe('the tasks of a cluster', () => {
     assert.deepEqual(problems[0], { code: 'NO_QUORUM', shard: 0, domain: '' })
     assert.ok(problems.length > 1)
     await refused(check(4, 9), 'NOT_FOUND', /there is no node 9/)
-    await refused(check(), 'INVALID_ARGUMENT', /name a node/)
+    await refused(check(), 'INVALID_ARGUMENT', /specify at least one node/)
   })
 
-  it('move the lead of a shard to a node, which keeps it', async () => {
+  it('transfer the leadership of a shard to a node, which keeps it', async () => {
     const before = cluster.leader(shard).node.id
     const heir = holders().find((id) => id !== before)!
     assert.deepEqual(await lead(heir, true), { from: before })
@@ -122,11 +122,11 @@ describe('the tasks of a cluster', () => {
     assert.equal(cluster.leader(shard).node.id, heir)
     await cluster.time.pass(20_000)
     assert.equal(cluster.leader(shard).node.id, heir)
-    // Asked again, it is done already.
+    // A retry finds it already done.
     assert.deepEqual(await lead(heir), { from: heir })
   })
 
-  /** Nothing moves by itself. */
+  /** Turns automatic balancing off. */
   async function unbalanced(): Promise<void> {
     const settings = [{ name: 'balance', value: 0 }]
     await settled(changeSettings(gateway(), new wire.ChangeSettingsRequest({ settings })))
@@ -140,7 +140,7 @@ describe('the tasks of a cluster', () => {
     }
   }
 
-  it('move a replica, once however often it is asked for', async () => {
+  it('move a replica once, however often it is requested', async () => {
     await unbalanced()
     const from = holders()[1]!
     const to = free()
@@ -161,7 +161,7 @@ describe('the tasks of a cluster', () => {
     assert.ok(texts.includes(`move shard ${shard} from node ${from} to node ${to}`))
   })
 
-  it('leave the replica where it is when they are cancelled, at any step', async () => {
+  it('leave the replica in place if they are canceled at any step', async () => {
     await unbalanced()
     for (const afterMs of [0, 500, 1_100, 2_000, 3_000, 4_500]) {
       const from = holders().find((id) => id !== cluster.leader(shard).node.id)!
@@ -181,31 +181,31 @@ describe('the tasks of a cluster', () => {
     }
   })
 
-  it('let a node that is drained take replicas again, and drain it only once', async () => {
+  it('let a drained node take replicas again, and drain it only once', async () => {
     const { task } = await drain(4)
     assert.equal((await ended(task?.id)).state, 'done')
-    assert.match((await drain(4)).nothing ?? '', /has been drained already/)
+    assert.match((await drain(4)).nothing ?? '', /is already drained/)
     assert.equal(intentOf(4), 'draining')
     assert.deepEqual(await undrain(4), { task: 0 })
     assert.equal(intentOf(4), 'member')
   })
 
-  it('remove a node when nothing is left on it, and say so ever after', async () => {
+  it('remove a node once it is empty, and keep reporting it as removed', async () => {
     await cluster.time.until(() => holders().length === 3, 'three replicas')
     const { task } = await drain(4, { remove: true }, 1)
     assert.equal((await ended(task?.id)).state, 'done')
     const { view } = gateway(1).cluster
     await cluster.time.until(() => view.node(nodeId(4))?.intent === 'removed', 'it is removed')
     assert.ok([...view.shards.descriptors()].every((one) => !replicaOn(one, nodeId(4))))
-    // Its process ends by itself.
+    // Its process exits on its own.
     await cluster.time.until(() => cluster.node(4).failures.length > 0, 'the node has ended')
     assert.match(String(cluster.node(4).failures.splice(0)), /node 4 has been removed/)
     for (const remove of [true, false]) {
       const again = await drain(4, { remove }, 1)
-      assert.equal(again.nothing, 'node 4 has been removed already')
+      assert.equal(again.nothing, 'node 4 has already been removed')
     }
     const request = new wire.UndrainNodeRequest({ node: 4 })
-    await refused(settled(undrainNode(gateway(1), request)), 'CONFLICT', /removed for good/)
+    await refused(settled(undrainNode(gateway(1), request)), 'CONFLICT', /permanently removed/)
   })
 
   it('replace a lost node at once', async () => {
@@ -215,7 +215,7 @@ describe('the tasks of a cluster', () => {
     assert.equal((await ended(task?.id)).state, 'done')
     assert.ok(cluster.time.nowMs < 120_000, 'long before five minutes have passed')
     await cluster.time.pass(3_000)
-    // What it reported last, such as a full disk, is no problem of the cluster any more.
+    // Its last report, such as a full disk, no longer counts as a cluster problem.
     const { nodes } = await settled(gateway(1).membership.placement.reports())
     assert.deepEqual(nodes.map(({ node }) => node).sort(), [1, 2, 3])
   })
@@ -234,12 +234,12 @@ describe('the tasks of a cluster', () => {
     assert.ok(hasLed)
   })
 
-  it('do not hang where the new leader is dead', async () => {
+  it('do not hang if the transferee is dead', async () => {
     const before = cluster.leader(shard).node.id
     const heir = holders().find((id) => id !== before && id !== 4)!
     cluster.crash(heir)
     await cluster.time.pass(2_000)
-    await refused(lead(heir), 'NO_QUORUM', /node \d is silent/)
+    await refused(lead(heir), 'NO_QUORUM', /node \d is unresponsive/)
     assert.equal(cluster.leader(shard).node.id, before)
   })
 })

@@ -1,6 +1,6 @@
 /**
- * Transactions and scans in keyspaces that were made a moment ago, or dropped and made again
- * meanwhile.
+ * Transactions and scans in keyspaces that were just created, or are concurrently dropped and
+ * recreated.
  */
 import assert from 'node:assert/strict'
 import type { Client } from '../../src/client/api/client.ts'
@@ -47,7 +47,7 @@ describe('a transaction in a keyspace that changes', () => {
     await cluster.time.pass(1_000)
   }
 
-  /** Runs the transaction; the keyspace is made again while its first run waits at `pause`. */
+  /** Runs the transaction, and recreates the keyspace while the first attempt waits at `pause`. */
   async function meanwhile<Result>(
     body: (tx: Transaction, pause: () => Promise<void>) => Promise<Result>,
   ): Promise<Result> {
@@ -77,7 +77,7 @@ describe('a transaction in a keyspace that changes', () => {
     ['all', { kind: KIND_ALL }, ['u:a', 'u:b', 'v:a']],
     ['key', { kind: KIND_KEY }, []],
   ] as const) {
-    it(`scans its own writes in one made a moment ago, whose rule is ${rule}`, async () => {
+    it(`scans its own writes in a just-created one with the partition rule ${rule}`, async () => {
       await create(partition)
       assert.deepEqual(await cluster.settled(kv.transact(ownScan)), seen)
     })
@@ -87,13 +87,13 @@ describe('a transaction in a keyspace that changes', () => {
     await create({ kind: KIND_KEY })
     await cluster.settled(kv.put('u:a', 'v', { keyspace }))
     await cluster.time.pass(1_000)
-    // The client hears of no news from here on.
+    // The client receives no further route updates.
     kv.core.dispatcher.routes.apply = () => undefined
     await recreate(FIRST)
     assert.deepEqual(await cluster.settled(kv.transact(ownScan)), ['u:a', 'u:b'])
   })
 
-  it('decides by what it scanned only if that was the keyspace that it writes to', async () => {
+  it('commits on a scan only if it scanned the keyspace that it writes to', async () => {
     await create(FIRST)
     await cluster.settled(kv.put('u:old', 'v', { keyspace }))
     let runs = 0
@@ -107,7 +107,7 @@ describe('a transaction in a keyspace that changes', () => {
     assert.equal(await cluster.settled(kv.getInt('count')), 0n)
   })
 
-  it('decides by what it read only if that was the keyspace that it writes to', async () => {
+  it('commits on a read only if it read the keyspace that it writes to', async () => {
     await create(FIRST)
     let runs = 0
     await meanwhile(async (tx, pause) => {
@@ -119,7 +119,7 @@ describe('a transaction in a keyspace that changes', () => {
     assert.equal(runs, 2)
   })
 
-  it('begins anew when two of its reads were of two keyspaces of one name', async () => {
+  it('restarts if it read two different keyspaces with the same name', async () => {
     await create(FIRST)
     let runs = 0
     await meanwhile(async (tx, pause) => {
@@ -131,7 +131,7 @@ describe('a transaction in a keyspace that changes', () => {
     assert.equal(runs, 2)
   })
 
-  it('is answered as before when it committed and is sent again, whatever its flag says', async () => {
+  it('gets the original response when resent after its commit, with or without the flag', async () => {
     await create(FIRST)
     const client = cluster.client(1)
     const at = (await cluster.settled(client.ask({ begin: {} }))).begin!.timestamp!
@@ -149,7 +149,7 @@ describe('a transaction in a keyspace that changes', () => {
     assert.equal(await cluster.settled(kv.getInt('count')), 1n)
   })
 
-  it('finds one that was made again a moment ago, through a node that has only heard of its end', async () => {
+  it('finds a just-recreated one through a node that knows only of the drop', async () => {
     await create(FIRST)
     await drop()
     await cluster.time.pass(1_000)
@@ -164,7 +164,7 @@ describe('a transaction in a keyspace that changes', () => {
     )
   })
 
-  it('ends a scan of one that was dropped instead of going on in its successor', async () => {
+  it('ends a scan of a dropped one instead of continuing in its successor', async () => {
     await create({ kind: KIND_KEY })
     const keys = Array.from({ length: 20 }, (_, i) => `key-${i}`)
     for (const key of keys) await cluster.settled(kv.put(key, 'v', { keyspace }))
@@ -179,7 +179,7 @@ describe('a transaction in a keyspace that changes', () => {
     }
     const error = await sdk.errorOf(read())
     assert.equal(error.code, 'KEYSPACE_UNKNOWN')
-    // Some pages were fetched ahead.
+    // Some pages were prefetched.
     assert(rest.length < 10 && rest.every((key) => keys.includes(key)), rest.join(' '))
   })
 })

@@ -1,6 +1,6 @@
 /**
- * Shards remember outcomes until their client has seen them. Neither one write without an answer
- * nor writes without ids may fill their tables.
+ * Shards keep outcomes until the client acknowledges them. Neither one write with an unknown
+ * outcome nor writes without ids may fill the deduplication tables.
  */
 import assert from 'node:assert/strict'
 import type { RingKvError } from '../../src/base/errors.ts'
@@ -10,7 +10,7 @@ import { encodeMessage, wire } from '../../src/net/wire/protobuf.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
 import { RigSdk } from './rig/rig-sdk.ts'
 
-/** A shard remembers some hundred outcomes. */
+/** Enough for a few hundred outcomes per shard. */
 const SETTINGS = { outcomesMax: '512KiB', initialShards: 2 }
 
 describe('a busy client with an unknown outcome', () => {
@@ -43,7 +43,7 @@ describe('a busy client with an unknown outcome', () => {
 
   afterEach(() => cluster.assertHealthy())
 
-  it('writes on, and another client can still ask what became of each such write', async () => {
+  it('keeps writing, and another client can still resolve each such write', async () => {
     const doubts: UnresolvedOperation[] = []
     for (const key of ['first', 'second']) {
       doubts.push(await abortedPut(key))
@@ -87,15 +87,15 @@ describe('unary writes without ids', () => {
 
   afterEach(() => cluster.assertHealthy())
 
-  it('are not remembered once they are answered', () => putMany(3_000))
+  it('are forgotten once the response is sent', () => putMany(3_000))
 
-  it('go on at once after a batch that has filled the tables', async () => {
+  it('continue immediately after a batch that filled the tables', async () => {
     const puts = Array.from({ length: 3_000 }, (_, at) => putOf(`key ${at}`))
     await unary({ batchPut: { puts } })
     await putMany(200)
   })
 
-  it('can be asked for if their outcome was unknown, however many came later', async () => {
+  it('can be resolved after an unknown outcome, however many writes followed', async () => {
     const put = putOf('in doubt')
     const first = await unary({ put, timeoutMs: 1 })
     const second = await unary({ batchPut: { puts: [put] }, timeoutMs: 1 })

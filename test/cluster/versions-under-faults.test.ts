@@ -1,6 +1,6 @@
 /**
- * Software, the cluster's version and users change while nodes fail, at random
- * (docs/design/14-versions.md). More seeds: `SEEDS=200 npx mocha` with this file.
+ * Randomized rolling upgrades: releases, the cluster version and users change while nodes fail. For
+ * more seeds, run this file with `SEEDS=200 npx mocha`.
  */
 import assert from 'node:assert/strict'
 import { RingKvError } from '../../src/base/errors.ts'
@@ -17,17 +17,17 @@ const SEEDS = Number(process.env['SEEDS'] ?? 8)
 const STEPS = 40
 const NODES = 3
 const SECURE = { tlsCa: 'ca.crt', tlsCert: 'node.crt', tlsKey: 'node.key', initialShards: 2 }
-/** The software whose newest cluster version is the index plus one. */
+/** Entry i is the release whose newest cluster version is i + 1. */
 const UPGRADES = NEXT.steps.map((_, index) => releaseOf(NEXT.steps.slice(0, index + 1)))
 const PRESENT = RELEASE.speaks.newest - 1
 
-/** One cluster, and what it has promised. */
+/** One cluster, and the changes that it has acknowledged. */
 class Upgrades {
   private readonly random: SeededRandom
   private readonly cluster: RigCluster
-  /** Undefined = the answer was lost. */
+  /** Whether each user exists; undefined if the response was lost. */
   private readonly users = new Map<string, boolean | undefined>()
-  /** A person has asked for this version to stay, and for nothing else since. */
+  /** The version that an administrator has pinned, if no later request changed that. */
   private heldAt: number | undefined
   private known = 1
   private readonly told: string[] = []
@@ -68,7 +68,9 @@ class Upgrades {
     this.told.push(`step ${step}: kind ${kind} at node ${id}`)
   }
 
-  /** Newer software as time goes on, and sometimes older one: as old as the version allows. */
+  /**
+   * Installs newer releases over time, and sometimes the oldest that the cluster version allows.
+   */
   private async install(id: number, step: number): Promise<void> {
     const wanted = Math.min(
       PRESENT,
@@ -76,12 +78,12 @@ class Upgrades {
     )
     const release = UPGRADES[Math.max(wanted, this.greatest() - 1)]!
     await this.cluster.install(id, release)
-    this.told.push(`node ${id} speaks up to ${newestOf(release)}`)
+    this.told.push(`node ${id} supports up to ${newestOf(release)}`)
   }
 
   private async finalize({ node }: RigNode): Promise<void> {
     const hold = this.random.integer(0, 1) === 1
-    // From here on a late request may undo the hold.
+    // From here on a late request may undo the pin.
     if (!hold) this.heldAt = undefined
     const info = await this.answer(finalizeVersion(node, { hold, plan: false }))
     if (hold && info !== undefined) this.heldAt = info.version!
@@ -97,12 +99,12 @@ class Upgrades {
     if ((await this.answer(asked)) !== undefined) this.users.set(name, adds)
   }
 
-  /** Undefined: it was refused, or nobody knows. */
+  /** Returns undefined if the request was rejected or its outcome is unknown. */
   private async answer<Value>(asked: Promise<Value>): Promise<Value | undefined> {
     try {
       return await this.cluster.settled(asked)
     } catch (error) {
-      // A leader that is cut off does not know what becomes of it, and answers when it does.
+      // A partitioned leader does not know the outcome, and responds only once it does.
       const isOpen = error instanceof assert.AssertionError && /not within/.test(error.message)
       if (!isOpen && !(error instanceof RingKvError)) throw error
       this.told.push((error as Error).message)
@@ -110,7 +112,7 @@ class Upgrades {
     }
   }
 
-  /** The newest version that some node has known. */
+  /** The highest cluster version that any node has seen. */
   private greatest(): number {
     const known = this.cluster.running.map(({ node }) => node.cluster.view.clusterVersion.number)
     this.known = Math.max(this.known, ...known)
@@ -124,7 +126,7 @@ class Upgrades {
     for (const { failures } of this.cluster.all) assert.deepEqual(failures, [], story)
   }
 
-  /** All nodes have the newest version, the users that were confirmed, and equal states. */
+  /** Asserts that all nodes end with the newest version, the acknowledged users and equal state. */
   private async ends(): Promise<void> {
     const { cluster, users } = this
     await cluster.settled(finalizeVersion(cluster.node(1).node, { hold: false, plan: false }))
@@ -158,6 +160,6 @@ describe('a cluster that is upgraded while nodes fail and users change', functio
   this.timeout(120_000)
 
   for (let seed = 1; seed <= SEEDS; seed++) {
-    it(`keeps what it has promised (seed ${seed})`, () => new Upgrades(seed).run())
+    it(`keeps every acknowledged change (seed ${seed})`, () => new Upgrades(seed).run())
   }
 })

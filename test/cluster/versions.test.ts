@@ -1,4 +1,4 @@
-/** Nodes of different versions in one cluster (docs/design/14-versions.md). */
+/** Mixed-version clusters and rolling upgrades. */
 import assert from 'node:assert/strict'
 import { FatalError, RingKvError } from '../../src/base/errors.ts'
 import { PLACEMENT_SHARD, replicaId } from '../../src/base/ids.ts'
@@ -14,7 +14,7 @@ import type { RigNode } from './rig/rig-node.ts'
 const PRESENT = RELEASE.speaks.newest
 const RAISED = NEXT.speaks.newest
 
-/** What each running node knows. */
+/** The cluster version on each running node. */
 function versionsOf(cluster: RigCluster): number[] {
   return cluster.running.map(({ node }) => node.cluster.view.clusterVersion.number)
 }
@@ -35,7 +35,7 @@ async function finalize(cluster: RigCluster, id: number, hold = false): Promise<
   await cluster.settled(finalizeVersion(cluster.node(id).node, { hold, plan: false }))
 }
 
-/** How the start of a node with this software fails, or what ends it soon after that. */
+/** The error that stops a node with this release during or soon after startup. */
 async function refusalOf(cluster: RigCluster, id: number, release: Release): Promise<FatalError> {
   const node = cluster.node(id)
   node.failures.length = 0
@@ -78,13 +78,13 @@ describe('a node whose disk is full when the cluster version rises', () => {
 })
 
 describe('a new cluster', () => {
-  it('begins with the newest version that all founders speak', async () => {
+  it('starts with the newest version that all initial members support', async () => {
     const cluster = await RigCluster.started({ nodes: 3 })
     assert.deepEqual(versionsOf(cluster), [PRESENT, PRESENT, PRESENT])
     cluster.assertHealthy()
   })
 
-  it('begins with the first one, and keeps it, where a founder speaks no other', async () => {
+  it('starts with the first version and stays there if an initial member supports no other', async () => {
     const cluster = new RigCluster({ nodes: 3 })
     cluster.node(2).release = FIRST
     for (const id of [1, 2, 3]) await cluster.start(id)
@@ -118,7 +118,7 @@ describe('a rolling upgrade', function () {
     cluster.assertHealthy()
   })
 
-  it('ends when a person says so, also right after placement has got another leader', async () => {
+  it('is finalized on request, even right after a placement leader change', async () => {
     const cluster = await RigCluster.started({ nodes: 3, seed: 15 })
     const { node } = await placementLeader(cluster)
     const heir = node === cluster.node(1).node ? 2 : 1
@@ -146,7 +146,7 @@ describe('a rolling upgrade', function () {
     cluster.assertHealthy()
   })
 
-  it('ends when a person says so, whoever led placement when it was held', async () => {
+  it('is finalized on request, whichever node led placement when the version was held', async () => {
     const cluster = await RigCluster.started({ nodes: 3, seed: 13 })
     await finalize(cluster, 1, true)
     for (const id of [1, 2, 3]) await cluster.install(id, NEXT)
@@ -161,7 +161,7 @@ describe('a rolling upgrade', function () {
     cluster.assertHealthy()
   })
 
-  it('is held though every node speaks a newer version in the moment in which a person asks', async () => {
+  it('can be held at the moment when every node supports a newer version', async () => {
     const cluster = await RigCluster.started({ nodes: 3, seed: 19 })
     const { node } = await placementLeader(cluster)
     const replica = node.store.placement!
@@ -170,7 +170,7 @@ describe('a rolling upgrade', function () {
     })
     const held = { to: PRESENT, software: RELEASE.steps.at(-1)!.software, held: true, lives: [] }
     const asked = replica.propose({ kind: 'set-cluster-version', ...held })
-    // The hold is in the log, and nobody has applied it yet.
+    // The command to hold the version is logged, but not yet applied.
     new VersionCare(NEXT).tick(replica, reports)
     await cluster.settled(asked)
     await cluster.time.pass(5_000)
@@ -179,7 +179,7 @@ describe('a rolling upgrade', function () {
     cluster.assertHealthy()
   })
 
-  it('says who holds the version back, and refuses to raise it over them', async () => {
+  it('names the nodes that block the version, and rejects raising it past them', async () => {
     const cluster = await RigCluster.started({ nodes: 3, seed: 14 })
     await cluster.install(1, NEXT)
     await cluster.install(2, NEXT)
@@ -196,7 +196,7 @@ describe('a rolling upgrade', function () {
     cluster.assertHealthy()
   })
 
-  it('comes to its end though power fails at any moment of it', async () => {
+  it('completes despite a power failure at any point', async () => {
     for (let crashMs = 0; crashMs <= 2_000; crashMs += 125) {
       const cluster = await RigCluster.started({ nodes: 3, seed: 15 + crashMs })
       for (const id of [1, 2]) await cluster.install(id, NEXT)
@@ -216,22 +216,25 @@ describe('a rolling upgrade', function () {
   })
 })
 
-describe('software that does not speak the version of the cluster', () => {
-  it('does not start on the data, says what does, and leaves everything as it is', async () => {
+describe('a release that does not support the cluster version', () => {
+  it('does not start on the data, names a release that does, and changes nothing', async () => {
     const cluster = await RigCluster.started({ nodes: 3, release: NEXT })
     await putEverywhere(cluster, 1, 'new')
     const { kind, message } = await refusalOf(cluster, 2, RELEASE)
     assert.equal(kind, 'version-refused')
-    assert.match(message, /has version 5, and this software speaks 1 to 4: install RingKV 7\.0\.0/)
+    assert.match(
+      message,
+      /has version 5, but this software supports 1 to 4: install RingKV 7\.0\.0/,
+    )
     await cluster.install(2, NEXT)
     await cluster.ready()
     for (const shard of cluster.shards) await cluster.assertEqualReplicas(shard)
   })
 
-  it('is refused though its directory has not heard of the version', async () => {
+  it('is rejected even if its directory predates the version change', async () => {
     const cluster = await RigCluster.started({ nodes: 3, seed: 4 })
     for (const id of [1, 2, 3]) await cluster.install(id, NEXT)
-    // It never hears that the version rises, and dies.
+    // It crashes without learning of the version change.
     const leader = await placementLeader(cluster)
     const victim = cluster.running.find((node) => node !== leader)!
     await cluster.time.until(
@@ -255,7 +258,7 @@ describe('software that does not speak the version of the cluster', () => {
     for (const shard of cluster.shards) await cluster.assertEqualReplicas(shard)
   })
 
-  it('does not get into the cluster, too old or too new', async () => {
+  it('cannot join the cluster, whether too old or too new', async () => {
     const cluster = await RigCluster.started({ nodes: 3 })
     const joins = async (listen: string, release: Release): Promise<unknown> => {
       const node = cluster.newcomer(listen, ['127.0.0.1:7401'])
@@ -268,20 +271,20 @@ describe('software that does not speak the version of the cluster', () => {
       assert(error instanceof FatalError && error.kind === 'version-refused', String(error))
     }
     assert.match(String(old), /install RingKV 0\.4\.0 or newer/)
-    assert.match(String(far), /speaks 5 to 6: install RingKV 0\.4\.0, and newer software when/)
+    assert.match(String(far), /supports 5 to 6: install RingKV 0\.4\.0, and upgrade further after/)
     assert.equal(cluster.node(1).node.cluster.view.nodes().length, 3)
     cluster.assertHealthy()
   })
 })
 
-describe('what a node does not know', () => {
-  it('stops it with advice, in the log of a shard, before anything is applied', async () => {
+describe('a command that a node does not know', () => {
+  it('in a shard log stops it with advice before anything is applied', async () => {
     const cluster = await RigCluster.started({ nodes: 3, seed: 5 })
     const [[shard, key] = []] = keysOfShards(cluster)
     const { node: leader, replica } = cluster.leader(shard!)
     const others = cluster.all.filter((node) => node !== leader)
     const before = others.map(({ node }) => node.store.replica(shard!)!.appliedIndex)
-    // A bug: it does not ask which rules the others know.
+    // Simulate a bug: the leader does not check which rules the others support.
     const { shardSettings } = leader.node.cluster
     leader.node.cluster.shardSettings = { ...shardSettings, evaluationVersion: 9 }
     void cluster
@@ -292,22 +295,22 @@ describe('what a node does not know', () => {
     const stopped = others.find(({ isUp }) => !isUp)!
     const [failure] = stopped.failures
     assert(failure instanceof FatalError && failure.kind === 'format-unsupported', String(failure))
-    assert.match(failure.message, /install a RingKV that knows evaluation version 9/)
+    assert.match(failure.message, /install a RingKV release that supports evaluation version 9/)
     assert(replica.appliedIndex >= Math.min(...before))
   })
 
-  it('stops it with advice in the log of placement, too', async () => {
+  it('in the placement log also stops it with advice', async () => {
     const cluster = await RigCluster.started({ nodes: 3, seed: 6, release: FIRST })
     const leader = await placementLeader(cluster)
     const { placement } = leader.node.store
     const command = { kind: 'set-cluster-version', to: 2, software: '', held: false, lives: [] }
-    // A bug: it is logged though no node knows it.
+    // Simulate a bug: log a command that no node knows.
     placement!.node.propose(Buffer.from(JSON.stringify({ version: 2, command })))
     leader.node.driver.touch(placement!.shard)
     await cluster.time.until(() => cluster.running.length < 3, 'the end of a member')
     const [failure] = cluster.all.flatMap(({ failures }) => failures)
     assert(failure instanceof FatalError && failure.kind === 'format-unsupported', String(failure))
-    assert.match(failure.message, /"?set-cluster-version"? is unknown here: install/)
+    assert.match(failure.message, /unknown placement command "?set-cluster-version"?: install/)
   })
 
   it('is not logged by placement as long as some member may not know it', async () => {
@@ -325,7 +328,7 @@ describe('what a node does not know', () => {
     cluster.assertHealthy()
   })
 
-  it('is answered with UNIMPLEMENTED where a newer node asks placement for it', async () => {
+  it('gets UNIMPLEMENTED when a newer node sends it to placement', async () => {
     const cluster = await RigCluster.started({ nodes: 3, seed: 7, release: FIRST })
     const leader = await placementLeader(cluster)
     const command = { kind: 'from-the-future' }
@@ -335,7 +338,10 @@ describe('what a node does not know', () => {
       ),
     )
     assert.equal(notLeader, false)
-    assert.match(Buffer.from(reply).toString(), /"UNIMPLEMENTED".*runs here and does not know/)
+    assert.match(
+      Buffer.from(reply).toString(),
+      /"UNIMPLEMENTED".*this node runs RingKV .* does not support/,
+    )
     cluster.assertHealthy()
   })
 })

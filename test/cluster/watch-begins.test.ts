@@ -1,4 +1,6 @@
-/** Watches from now on that begin while something is down, or while their first request is lost. */
+/**
+ * Watches from the current time that start while nodes are down, or whose first request is lost.
+ */
 import assert from 'node:assert/strict'
 import type { ShardId } from '../../src/base/ids.ts'
 import type { WatchEvent } from '../../src/client/index.ts'
@@ -8,7 +10,7 @@ import { Watching } from './watching.ts'
 
 const bytes = (text: string): Buffer => Buffer.from(text)
 
-describe('a watch that begins while two of five nodes are down', () => {
+describe('a watch that starts while two of five nodes are down', () => {
   let cluster: RigCluster
   /** A key of each shard, by whether the shard keeps its quorum. */
   let alive: [ShardId, string][]
@@ -46,14 +48,14 @@ describe('a watch that begins while two of five nodes are down', () => {
     await cluster.ready()
   }
 
-  it('has its start at once, brings what the others have, and names what is not covered', async () => {
+  it('starts immediately, delivers from available shards, and names the uncovered ones', async () => {
     const sinceMs = cluster.time.nowMs
     const watch = await new Watching(cluster, 1, { prefix: bytes('key') }).established()
     assert.ok(cluster.time.nowMs - sinceMs < 1_000, `${cluster.time.nowMs - sinceMs} ms`)
     for (const [, key] of alive) await put(key, 'while two are down')
     await watch.until(alive.length)
     assert.deepEqual(new Set(watch.values), new Set(['while two are down']))
-    // A leader that slept when its peers died finds out when it is woken.
+    // A leader that was hibernating when its peers crashed finds out when it wakes.
     const named = (): string => [...watch.uncovered].sort().join()
     const wanted = stuck.map(([shard]) => shard).sort()
     await cluster.time.until(() => named() === wanted.join(), 'all that is not covered', 90_000)
@@ -61,7 +63,7 @@ describe('a watch that begins while two of five nodes are down', () => {
     await cluster.time.until(() => watch.uncovered.length === 0, 'everything covered')
   })
 
-  it('misses nothing of what is acknowledged after its first answer, whatever led when', async () => {
+  it('misses no write acknowledged after its first response, across leader changes', async () => {
     const watch = await new Watching(cluster, 1, { prefix: bytes('key') }).established()
     const written: string[] = []
     const write = async (key: string, value: string): Promise<void> => {
@@ -69,7 +71,7 @@ describe('a watch that begins while two of five nodes are down', () => {
       written.push(value)
     }
     for (const [, key] of alive) await write(key, `${key} during`)
-    // Written the moment that they can be: the watch has not found the new leaders yet.
+    // Write as early as possible, before the watch has found the new leaders.
     const waiting = stuck.map(async ([, key]) => {
       await cluster.client(1).put(key, `${key} first`)
       written.push(`${key} first`)
@@ -90,7 +92,7 @@ describe('a watch that begins while two of five nodes are down', () => {
     await watch.until(alive.length + stuck.length)
   })
 
-  it('goes on from the token of its first answer at another node, without a gap', async () => {
+  it('resumes from the token of its first response on another node, without a gap', async () => {
     const first = await new Watching(cluster, 1, { prefix: bytes('key') }).established()
     first.stop()
     for (const [, key] of alive) await put(key, 'during')
@@ -102,16 +104,16 @@ describe('a watch that begins while two of five nodes are down', () => {
 })
 
 describe('a watch after a restart', () => {
-  it('may be the first request, though the clocks have been set back to the right time', async () => {
+  it('can be the first request after the clocks were set back to the correct time', async () => {
     const settings = { initialShards: 2, checkpointInterval: 300 }
     const cluster = await RigCluster.started({ nodes: 3, settings })
     for (const { time } of cluster.running) time.wallOffsetMicros = 60_000_000
-    // An id that is minted before the nodes agree on the new time has expired by it.
+    // An id minted before the nodes agree on the new time would already be expired.
     await cluster.time.pass(5_000)
     for (const key of keysOfShards(cluster).values()) {
       await cluster.settled(cluster.client(1).put(key, 'of a minute ahead'))
     }
-    // No entry has to be applied again that would tell of its time.
+    // Leave no entry to replay that would reveal the earlier time.
     await cluster.time.pass(10_000)
     for (const node of cluster.all) {
       node.crash()
@@ -126,7 +128,7 @@ describe('a watch after a restart', () => {
 })
 
 describe('a watch from now on', () => {
-  it('does not claim to know what is resolved in shards in which nothing was written', async () => {
+  it('reports no resolved timestamp that it cannot know for shards without writes', async () => {
     const cluster = await RigCluster.started({ nodes: 3 })
     const watch = await new Watching(cluster, 1, { prefix: bytes('key') }).established()
     assert.equal(watch.resolvedSoFar[0], 0)
@@ -140,13 +142,13 @@ describe('a watch from now on', () => {
     )
   })
 
-  it('keeps its beginning when its first request is lost with the node', async () => {
+  it('keeps its start time if its first request is lost with the node', async () => {
     const cluster = await RigCluster.started({ nodes: 3 })
     const sdk = new RigSdk(cluster)
     const [writer, reader] = [await sdk.connect('writer'), await sdk.connect('reader')]
     await cluster.settled(writer.put('key-1', 'long before'))
     await cluster.time.pass(5_000)
-    // Nobody gets an answer for a while.
+    // Drop all responses for a while.
     const reads = cluster.network.tap
     let heard = false
     cluster.network.tap = (packet) => (packet.kind === 'session' && !heard ? 'drop' : 'pass')
@@ -171,14 +173,14 @@ describe('a watch from now on', () => {
     cluster.assertHealthy()
   })
 
-  it('of a keyspace that was dropped since does not go on in another one of its name', async () => {
+  it('of a dropped keyspace does not continue in a new one with the same name', async () => {
     const cluster = await RigCluster.started({ nodes: 3 })
     const watch = await new Watching(cluster, 1, { prefix: bytes('key') }).established()
     // The second byte of a token is the id of its keyspace.
     const other = Buffer.from(watch.token)
     other[1] = 99
     const again = new Watching(cluster, 2, { prefix: bytes('key'), token: other })
-    await cluster.time.until(() => again.error !== undefined, 'a refusal')
+    await cluster.time.until(() => again.error !== undefined, 'a rejection')
     assert.equal(again.error!.code, 'KEYSPACE_UNKNOWN')
     watch.stop()
     cluster.assertHealthy()

@@ -105,7 +105,7 @@ describe('a watch that catches up over several pages', () => {
     assert.equal(watch.events.length, 2 + OTHERS.length)
   })
 
-  it('sends a page again if the client did not get it and asks with the same token', async () => {
+  it('sends a page again if the client missed it and retries with the same token', async () => {
     const client = cluster.client(gateway)
     const ask = async (token: Uint8Array | null) => {
       const request = { watch: { watch: 1, prefix: PREFIX, from, token } }

@@ -1,4 +1,4 @@
-/** Watches of whole clusters: what must come, whoever dies when. */
+/** Watches in a cluster: delivery guarantees under node failures. */
 import assert from 'node:assert/strict'
 import { DEFAULT_KEYSPACE, timestamp, type ShardId } from '../../src/base/ids.ts'
 import { encodeCommand } from '../../src/shard/entries/command-codec.ts'
@@ -50,7 +50,7 @@ describe('a watch', () => {
     })
   }
 
-  it('brings every version of its keys from now on, in order', async () => {
+  it('delivers every new version of its keys in order', async () => {
     await write('before')
     const watch = await watching().established()
     const at = await write('one')
@@ -72,7 +72,7 @@ describe('a watch', () => {
     assert.deepEqual([...watch.values].sort(), [...keys].sort())
   })
 
-  it('goes on from a token with what came meanwhile, and then live', async () => {
+  it('resumes from a token with the missed events, and then with live ones', async () => {
     const first = await watching().established()
     await write('one')
     await first.until(1)
@@ -88,7 +88,7 @@ describe('a watch', () => {
     assert.deepEqual(second.values, ['two', 'three', undefined, 'four'])
   })
 
-  it('begins behind a timestamp', async () => {
+  it('starts after a timestamp', async () => {
     await write('one')
     const at = await write('two')
     await write('three')
@@ -99,7 +99,7 @@ describe('a watch', () => {
     assert.deepEqual(watch.values, ['three', 'four'])
   })
 
-  it('misses nothing when the leader dies, again and again', async () => {
+  it('misses nothing across repeated leader crashes', async () => {
     const gateway = (): number => cluster.running.find((n) => n !== cluster.leader(shard).node)!.id
     const watch = await watching({}, gateway()).established()
     const written: string[] = []
@@ -132,7 +132,7 @@ describe('a watch', () => {
     assert.deepEqual([...new Set(watch.values)], ['one', 'two'])
   })
 
-  it('resolves nothing at or above an open prepare, and what commits above its neighbours comes', async () => {
+  it('resolves no timestamp at or above an open prepare, and delivers its later commit', async () => {
     const watch = await watching().established()
     const id = operationId(77, T0 + 300 * SECOND)
     const reply = await cluster.settled(submit(prepare(id, [put(key, 'prepared')])))
@@ -152,7 +152,7 @@ describe('a watch', () => {
     assert.ok(watch.resolved >= at)
   })
 
-  it('is refused below the GC point, with what to do', async () => {
+  it('is rejected below the GC point, with advice', async () => {
     const first = await watching().established()
     await write('one')
     await first.until(1)
@@ -161,12 +161,12 @@ describe('a watch', () => {
     await write('three')
     await cluster.settled(submit({ kind: 'collect', keyspace: DEFAULT_KEYSPACE, point }))
     const second = watching({ token: first.token })
-    await cluster.time.until(() => second.error !== undefined, 'the refusal')
+    await cluster.time.until(() => second.error !== undefined, 'the rejection')
     assert.equal(second.error!.code, 'SNAPSHOT_TOO_OLD')
     assert.match(second.error!.message, /scan/)
   })
 
-  it('of a client that takes nothing is dropped to history, and comes back without a gap', async () => {
+  it('of a client that stops reading falls back to history, and catches up without a gap', async () => {
     const watch = await watching().established()
     await write('first')
     await watch.until(1)
@@ -184,7 +184,7 @@ describe('a watch', () => {
     assert.deepEqual([...new Set(watch.values)], written)
   })
 
-  it('lets its shard sleep, and moves on all the same', async () => {
+  it('lets its shard hibernate, and still advances', async () => {
     const watch = await watching().established()
     await cluster.time.pass(5_000)
     const { replica, node } = cluster.leader(shard)
@@ -202,7 +202,7 @@ describe('a watch', () => {
     await watch.until(1)
   })
 
-  it('is forgotten when its client is gone, and costs apply nothing then', async () => {
+  it('is removed when its client is gone, and adds no cost to apply afterwards', async () => {
     const watch = await watching().established()
     const { replica } = cluster.leader(shard)
     assert.ok(replica.machine.internals.watcher !== undefined)
@@ -212,7 +212,7 @@ describe('a watch', () => {
     await write('nobody')
   })
 
-  it('leaves no request under way when its client is gone: a stop would wait for that one', async () => {
+  it('leaves no request in flight to delay a shutdown when its client is gone', async () => {
     const client = cluster.client(1)
     const { gateway } = cluster.node(1).node.requests
     const first = await cluster.settled(client.ask({ watch: { watch: 1 } }))
@@ -221,15 +221,15 @@ describe('a watch', () => {
     assert.equal((await cluster.settled(parked)).error?.name, 'SHUTTING_DOWN')
   })
 
-  it('refuses a token of another cluster with WRONG_CLUSTER', async () => {
+  it('rejects a token of another cluster with WRONG_CLUSTER', async () => {
     const other = await RigCluster.started({ nodes: 1, settings: { clusterId: 'other' } })
     const { token } = await new Watching(other, 1, { key: bytes(key) }).established()
     const watch = watching({ token })
-    await cluster.time.until(() => watch.error !== undefined, 'a refusal')
+    await cluster.time.until(() => watch.error !== undefined, 'a rejection')
     assert.equal(watch.error!.code, 'WRONG_CLUSTER')
   })
 
-  it('refuses a token of other keys, and what is no token', async () => {
+  it('rejects a token for other keys, and a malformed one', async () => {
     const first = await watching().established()
     first.stop()
     for (const fields of [
@@ -239,7 +239,7 @@ describe('a watch', () => {
       { from: 4e15 },
     ]) {
       const watch = watching(fields)
-      await cluster.time.until(() => watch.error !== undefined, 'a refusal')
+      await cluster.time.until(() => watch.error !== undefined, 'a rejection')
       assert.match(watch.error!.code, /INVALID_ARGUMENT|CLOCK_AHEAD/)
     }
   })

@@ -1,6 +1,5 @@
 /**
- * A client that watches, for tests: asks again and again, and goes on at another node when its own
- * is gone.
+ * A watch client for tests: long-polls a node, and resumes on another one when its node goes down.
  */
 import { RingKvError } from '../../src/base/errors.ts'
 import type { wire } from '../../src/net/wire/protobuf.ts'
@@ -18,13 +17,13 @@ export class Watching {
   readonly events: Seen[] = []
   token: Uint8Array = new Uint8Array(0)
   resolved = 0
-  /** Shards that the last answer named as not covered. */
+  /** Shards that the last response reported as not covered. */
   uncovered: readonly number[] = []
-  /** What each answer said, oldest first. */
+  /** The resolved timestamp of each response, oldest first. */
   readonly resolvedSoFar: number[] = []
   error: RingKvError | undefined
   answers = 0
-  /** It takes no answer for now. */
+  /** While set, the client reads no responses. */
   paused = false
   private stopped = false
   private isAsking = false
@@ -46,13 +45,13 @@ export class Watching {
     return this.events.map(({ value }) => value)
   }
 
-  /** Lets time pass until the watch stands. */
+  /** Advances time until the watch is established. */
   async established(): Promise<this> {
     await this.cluster.time.until(() => this.token.length > 0, 'a first token')
     return this
   }
 
-  /** Lets time pass until so many events have come. */
+  /** Advances time until `count` events have arrived. */
   async until(count: number): Promise<void> {
     await this.cluster.time.until(
       () => this.events.length >= count,

@@ -1,4 +1,4 @@
-/** One wrong clock harms nobody else: no stamp of it, no expiry by it (docs/decisions/0029). */
+/** One wrong clock does not harm the cluster: it sets no write timestamp and expires nothing. */
 import assert from 'node:assert/strict'
 import { timestamp } from '../../src/base/ids.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
@@ -12,13 +12,13 @@ const SECOND = 1_000_000
 const MINUTE_MS = 60_000
 const HOUR = 3600 * SECOND
 const DAY = 24 * HOUR
-/** `clockMaxAheadMs`, and what a beat takes. */
+/** `clockMaxAheadMs` plus one peer heartbeat interval, in microseconds. */
 const BOUND = 600_000
 
 describe('one wrong clock', () => {
   let cluster: RigCluster
   let kv: Client
-  /** One in each shard. */
+  /** One key in each shard. */
   let keys: readonly string[]
 
   beforeEach(async () => {
@@ -40,7 +40,7 @@ describe('one wrong clock', () => {
     for (const key of keys) {
       const options = ttlMs === undefined ? {} : { ttlMs }
       const { timestamp: stamp } = await settled(kv.put(`${name}/${key}`, name, options))
-      near(stamp, `the stamp of ${name}/${key}`)
+      near(stamp, `the timestamp of ${name}/${key}`)
     }
   }
 
@@ -49,14 +49,14 @@ describe('one wrong clock', () => {
     assert.ok(Math.abs(off) <= BOUND / SECOND, `${what} is ${off} s off`)
   }
 
-  /** How many of them live. */
+  /** Number of these keys that have not expired. */
   async function alive(name: string): Promise<number> {
     let found = 0
     for (const key of keys) if ((await settled(kv.get(`${name}/${key}`))) !== undefined) found++
     return found
   }
 
-  /** Nothing that any node or shard would stamp by is ahead. */
+  /** Asserts that no node or shard would assign a future timestamp. */
   function assertUnharmed(): void {
     for (const { id, node } of cluster.running) {
       if (!node.peers.time.known) continue
@@ -78,7 +78,7 @@ describe('one wrong clock', () => {
   }
 
   for (const off of [HOUR, -HOUR, 30 * DAY]) {
-    it(`of a node that comes back ${off / SECOND} s off ends nothing early, stamps nothing, and keeps no lock (13b)`, async () => {
+    it(`of a node that restarts ${off / SECOND} s off expires nothing early, sets no timestamp, and keeps no lock`, async () => {
       await putEverywhere('held', 10 * MINUTE_MS)
       cluster.crash(3)
       await cluster.time.pass(3_000)
@@ -91,11 +91,11 @@ describe('one wrong clock', () => {
       assert.deepEqual([...cluster.node(1).node.peers.time.wrongNodes()], [3])
     })
 
-    it(`that jumps by ${off / SECOND} s on a node that leads is not stamped by, not once`, async () => {
+    it(`that jumps by ${off / SECOND} s on a leader is never used for a timestamp`, async () => {
       await putEverywhere('held', 10 * MINUTE_MS)
       const { node } = cluster.leader(cluster.shards[0]!)
       node.time.wallOffsetMicros = off
-      // Before any beat.
+      // Before the next peer heartbeat.
       await putEverywhere('at once')
       for (let round = 0; round < 10; round++) {
         await cluster.time.pass(150)
@@ -107,12 +107,12 @@ describe('one wrong clock', () => {
     })
   }
 
-  it('is named by every node to operators, with how far it is off', async () => {
+  it('is reported to administrators by every node, with its offset', async () => {
     cluster.node(3).time.wallOffsetMicros = -30 * DAY
     await cluster.time.pass(1_000)
     for (const { node, time } of cluster.running) {
       const service = adminService(node, { clock: time, scheduler: time })
-      // As it goes over the wire.
+      // Round-trip through the wire encoding.
       const answer = <Out>(method: 'Status' | 'ListNodes', through: (out: never) => Out) =>
         new Promise<Out>((resolve, reject) => {
           const call = { request: {}, getDeadline: () => Infinity } as never
@@ -165,7 +165,7 @@ describe('one wrong clock', () => {
     await assertTtlsEndInTime()
   })
 
-  it('of a gateway 600 s ahead refuses no fresh id', async () => {
+  it('of a gateway 600 s ahead causes no fresh id to be rejected', async () => {
     cluster.node(2).time.wallOffsetMicros = 600 * SECOND
     await cluster.time.pass(500)
     const direct = cluster.client(2)
@@ -177,7 +177,7 @@ describe('one wrong clock', () => {
     assertUnharmed()
   })
 
-  it('of one of two nodes that come back together is found by the third, which went on', async () => {
+  it('of one of two nodes that restart together is detected by the third, which stayed up', async () => {
     await putEverywhere('held', 10 * MINUTE_MS)
     cluster.crash(2)
     cluster.crash(3)
@@ -193,8 +193,8 @@ describe('one wrong clock', () => {
     assertUnharmed()
   })
 
-  it('keeps a node that nobody compares clocks with from serving, until it is patient no longer', async () => {
-    // All have seen a current map. After a long absence they would elect nobody.
+  it('keeps a node with no peer clocks to compare from serving, until a timeout', async () => {
+    // Let all nodes see a current map. After a long absence they would not hold elections.
     await cluster.time.pass(5_000)
     for (const id of [1, 2, 3]) cluster.crash(id)
     cluster.node(3).time.wallOffsetMicros = 200 * SECOND
@@ -202,7 +202,7 @@ describe('one wrong clock', () => {
     await cluster.time.pass(2_000)
     assert.ok(!cluster.node(3).node.peers.time.known)
     assert.ok(!cluster.node(3).node.ready)
-    // Both are patient for as long, so that leaders are elected before anybody knows the time.
+    // Both have the same timeout, so leaders are elected before any node knows the time.
     cluster.crash(3)
     await cluster.start(3)
     await cluster.start(2)
@@ -213,22 +213,22 @@ describe('one wrong clock', () => {
         const replicas = [...node.store.replicas()]
         leaders = Math.max(leaders, replicas.filter((one) => one.node.isLeader).length)
         assert.ok(replicas.every(({ serving }) => !serving))
-        assert.equal(node.peers.clockReading, 0, 'nothing is told of the time')
+        assert.equal(node.peers.clockReading, 0, 'no time is reported')
       }
       await cluster.time.pass(20)
     }
-    assert.ok(leaders > 0, 'there was nobody to serve')
+    assert.ok(leaders > 0, 'no node could serve')
     await cluster.ready()
     await cluster.time.pass(5_000)
-    // Two clocks that differ: the lesser one, since it leaves no harm behind.
+    // Of two different clocks the earlier is used, since it causes no lasting harm.
     assertUnharmed()
   })
 
-  it('is not believed by its own node that was up long before the others', async () => {
+  it('is not trusted by its own node that was up long before the others', async () => {
     for (const id of [1, 2, 3]) cluster.crash(id)
     cluster.node(3).time.wallOffsetMicros = HOUR
     await cluster.start(3)
-    // Clients ask it already.
+    // Clients already send it requests.
     const early = kv.get('key', { consistency: 'snapshot' }).catch(() => undefined)
     await cluster.time.pass(15_000)
     await cluster.settled(early)
@@ -241,9 +241,9 @@ describe('one wrong clock', () => {
     assertUnharmed()
   })
 
-  it('that a node guesses by refuses no later time that the cluster gave out', async () => {
+  it('that a node relies on alone does not reject later timestamps that the cluster issued', async () => {
     await putEverywhere('before')
-    // Nothing in the logs tells how late it is.
+    // Nothing in the logs reveals the current time.
     await cluster.time.pass(100_000)
     const from = trueMicros()
     for (const id of [1, 2, 3]) cluster.crash(id)
@@ -268,7 +268,7 @@ describe('one wrong clock', () => {
     await settled(watched)
   })
 
-  it('of all nodes, set right again, leaves logs ahead: they are named, and an operator lets time run on from there', async () => {
+  it('of all nodes, once corrected, leaves logs ahead: they are reported, and an administrator resumes time from there', async () => {
     for (const { time } of cluster.all) time.wallOffsetMicros = 30 * DAY
     await cluster.time.pass(12_000)
     for (const key of keys) await settled(kv.put(`held/${key}`, 'held', { ttlMs: MINUTE_MS }))
@@ -291,9 +291,9 @@ describe('one wrong clock', () => {
     assert.ok(done.applied)
     await cluster.time.until(
       () => cluster.running.every((each) => each.node.cluster.view.settings.clockShiftMs > 0),
-      'news of it',
+      'the update',
     )
-    // The client, which did not hear that time stood still, counted on for a while.
+    // The client did not learn that time had stopped, and kept counting for a while.
     await cluster.time.pass(4_000 + 12_000)
     assert.equal(await settled(kv.get('lock')), undefined, 'a lock of three seconds')
     let before = 0
@@ -303,7 +303,7 @@ describe('one wrong clock', () => {
     ] as const) {
       for (const key of keys) {
         const { timestamp: stamp } = await settled(kv.put(`new/${key}`, 'new', { ttlMs }))
-        assert.ok(stamp > before, 'stamps rise')
+        assert.ok(stamp > before, 'timestamps increase')
         before = stamp
       }
       await cluster.time.pass(passMs)
@@ -311,7 +311,7 @@ describe('one wrong clock', () => {
     }
     assert.equal(aheadOf(node).shardAhead, 0)
     assert.equal((await adopt(true)).applied, false, 'there is nothing more to do')
-    // It outlives restarts.
+    // It survives restarts.
     for (const id of [1, 2, 3]) cluster.crash(id)
     for (const id of [1, 2, 3]) await cluster.start(id)
     await cluster.ready()
@@ -320,7 +320,7 @@ describe('one wrong clock', () => {
     assert.ok(stamp > before + 5 * SECOND && stamp < before + 60 * SECOND)
   })
 
-  it('is not followed where a peer tells of it', () => {
+  it('is not adopted when a peer reports it', () => {
     const { node } = cluster.node(1)
     node.handlers.clockReading(timestamp(trueMicros() + HOUR))
     near(node.clock.peek(), 'the clock')
@@ -328,7 +328,7 @@ describe('one wrong clock', () => {
     assert.ok(node.clock.peek() >= trueMicros() + 400_000)
   })
 
-  it('that drifts is left behind when it is off by more than the bound', async () => {
+  it('that drifts is ignored once its offset exceeds the bound', async () => {
     await putEverywhere('held', 10 * MINUTE_MS)
     const { node } = cluster.leader(cluster.shards[0]!)
     for (let step = 0; step < 40; step++) {

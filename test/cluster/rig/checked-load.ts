@@ -1,6 +1,7 @@
 /**
- * Clients that work on a rig cluster while a test does something to it. In the end their books must
- * balance, and their histories must be strictly serializable.
+ * A background load for cluster tests: simulator workloads that run while the test injects faults
+ * or changes the cluster. At the end their invariants must hold and their histories must be
+ * strictly serializable.
  */
 import assert from 'node:assert/strict'
 import { SeededRandom } from '../../../src/base/random.ts'
@@ -27,7 +28,7 @@ export class CheckedLoad implements World {
   private readonly running: Promise<unknown>
   private failure: unknown
 
-  /** Begins at once. */
+  /** Starts the load immediately. */
   constructor(cluster: RigCluster, seed = 1, names = NAMES) {
     this.cluster = cluster
     this.random = new SeededRandom(seed)
@@ -38,7 +39,7 @@ export class CheckedLoad implements World {
     this.running.catch((error: unknown) => this.violation(error))
   }
 
-  /** Ends the clients, and judges what they were answered. */
+  /** Stops the clients and verifies their results. */
   async finish(): Promise<void> {
     const { cluster, workloads } = this
     this.active = false

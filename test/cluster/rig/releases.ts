@@ -1,25 +1,25 @@
-/** Software of other versions, as nodes of the rig can run it. */
+/** Older and newer releases for rig nodes to run in mixed-version tests. */
 import { RELEASE, releaseOf, type Release } from '../../../src/base/release.ts'
 import { EVALUATION_VERSION } from '../../../src/shard/messages/command.ts'
 
-/** The first one: it knows no cluster versions, nor the commands that need one. */
+/** The first release, which has no cluster versions or commands that need one. */
 export const FIRST = releaseOf(RELEASE.steps.slice(0, 1))
 
-/** The one before: it does not know the newest cluster version. */
+/** The previous release, which lacks the newest cluster version. */
 export const BEFORE = releaseOf(RELEASE.steps.slice(0, -1))
 
-/** The present one, but that values of so few bytes are large. */
+/** The current release, with the large-value threshold lowered to `largeBytes`. */
 export function withLargeFrom(largeBytes: number): Release {
   return releaseOf([...BEFORE.steps, { ...RELEASE.steps.at(-1)!, largeBytes }])
 }
 
-/** The next one, with new rules of evaluation. */
+/** A future release with new evaluation rules. */
 export const NEXT = releaseOf([
   ...RELEASE.steps,
   { software: '7.0.0', evaluation: EVALUATION_VERSION + 1 },
 ])
 
-/** One that has forgotten how to work in a cluster of the present version. */
+/** A distant release that no longer supports the current cluster version. */
 export const FAR = releaseOf(
   [...NEXT.steps, { software: '8.0.0', evaluation: EVALUATION_VERSION + 1 }],
   NEXT.speaks.newest,

@@ -1,6 +1,7 @@
 /**
- * A client session of one node, without SDK and sockets: requests go to the gateway as decoded
- * protobuf. Ids rise by one; an answer's error is thrown as `RingKvError`.
+ * A client session with one node that bypasses the SDK and sockets: requests go to the gateway as
+ * decoded protobuf messages. There are no retries, so a test sees exactly what the gateway returns.
+ * Ids are sequential, and an error response is thrown as `RingKvError`.
  */
 import { errorCodeOfWire, RingKvError } from '../../../src/base/errors.ts'
 import type { Identity } from '../../../src/net/grpc/caller.ts'
@@ -9,7 +10,7 @@ import type { SessionHandler, SessionRequester } from '../../../src/net/session/
 
 type Body = Omit<wire.Request.$Properties, 'id'>
 
-/** What the client needs of the rig. */
+/** What the client needs from the rig. */
 export interface ClientHost {
   /** The gateway of the node; undefined while it is down. */
   gateway(): SessionHandler | undefined
@@ -18,7 +19,7 @@ export interface ClientHost {
   wallMicros(): number
 }
 
-/** The node went down before it answered. */
+/** The node went down before it responded. */
 class ConnectionLost extends Error {
   override readonly name = 'ConnectionLost'
 }
@@ -31,9 +32,9 @@ export class RigClient implements SessionRequester {
   readonly peer = 'rig'
   readonly wantsRoutes = false
   readonly connected = true
-  /** Who this is, for a secure cluster. */
+  /** The caller's identity in a secure cluster. */
   identity: Identity | undefined
-  /** How often a node has ended this session. */
+  /** Number of times that a node has ended this session. */
   dismissals = 0
   private readonly host: ClientHost
   private readonly waiting = new Map<number, (answer: wire.Response) => void>()
@@ -46,24 +47,24 @@ export class RigClient implements SessionRequester {
   }
 
   respond(id: number, response: wire.Response.$Properties): void {
-    // Through the wire's encoding, as an answer to a real client.
+    // Round-trip through the wire encoding, as for a real client.
     const answer = wire.Response.decode(encodeMessage(wire.Response, { ...response, id }))
     const waiting = this.waiting.get(id)
-    if (waiting === undefined) throw new Error(`request ${id} was answered twice`)
+    if (waiting === undefined) throw new Error(`request ${id} got two responses`)
     this.waiting.delete(id)
     waiting(answer)
   }
 
   pushRoutes(): void {
-    // It asked for none.
+    // This client does not subscribe to routes.
   }
 
   sayLeaving(): void {
-    // It has no other node to go to.
+    // This client has no other node to fail over to.
   }
 
   sayCutOff(): void {
-    // Likewise.
+    // This client has no other node to fail over to.
   }
 
   dismiss(): void {
@@ -86,7 +87,7 @@ export class RigClient implements SessionRequester {
     return answer
   }
 
-  /** As `ask`, but an error is an answer like any other. */
+  /** Like `ask`, but returns an error response instead of throwing it. */
   async answer(body: Body): Promise<wire.Response> {
     const id = ++this.lastRequest
     const gateway = this.host.gateway()
@@ -105,13 +106,13 @@ export class RigClient implements SessionRequester {
     return answer.written!.timestamp ?? 0
   }
 
-  /** The key's text; undefined if it has none. `at` 0 = newest. */
+  /** The key's text, or undefined if it is absent. `at` 0 reads the newest version. */
   async get(key: string, at = 0): Promise<string | undefined> {
     const answer = await this.ask({ get: { key: Buffer.from(key), at } })
     return answer.get!.row?.value?.string ?? undefined
   }
 
-  /** Puts all of them, or none. */
+  /** Puts all keys atomically. */
   async putAll(texts: Readonly<Record<string, string>>, header = this.header()): Promise<boolean> {
     const then = Object.entries(texts).map(([key, value]) => ({
       put: { key: Buffer.from(key), value: { string: value } },

@@ -1,7 +1,11 @@
 /**
- * A cluster of real `Node`s in one process, on time, network and disks that the test owns
- * (docs/design/01-architecture.md "One binary, three roles"): only the operating system is played.
- * The same calls and the same seed give the same run.
+ * The rig: a deterministic cluster of real `Node`s in one process. Only the operating system is
+ * simulated: time (rig-time.ts), the network (rig-network.ts) and disks (rig-node.ts), all
+ * controlled by the test. The same calls with the same seed give the same run.
+ *
+ * Time advances only while a test waits for it, so await the cluster's promises through `waitFor`.
+ * The tests in test/cluster script specific scenarios on the rig; the simulator in test/sim runs
+ * random faults on it.
  */
 import assert from 'node:assert/strict'
 import type { ShardId } from '../../../src/base/ids.ts'
@@ -15,15 +19,15 @@ import { RigNetwork } from './rig-network.ts'
 import { RigNode } from './rig-node.ts'
 import { RigTime } from './rig-time.ts'
 
-/** Within this all replicas of a shard that nobody writes to are equal. */
+/** Time allowed for the replicas of an idle shard to converge. */
 const EQUAL_WITHIN_MS = 30_000
 
 export interface RigOptions {
   readonly nodes: number
   readonly seed?: number
-  /** Settings beyond the rig's own. */
+  /** Overrides of the rig's default settings. */
   readonly settings?: Settings
-  /** The software of all nodes; unless said, the present one. */
+  /** The release that all nodes run. Default: the current one. */
   readonly release?: Release
 }
 
@@ -35,7 +39,7 @@ export class RigCluster {
   private readonly settings: Settings
   private clients = 0
 
-  /** A cluster that is not running yet. */
+  /** Creates a cluster without starting it. */
   constructor({ nodes, seed = 1, settings = {}, release = RELEASE }: RigOptions) {
     this.random = new SeededRandom(seed)
     this.settings = settings
@@ -48,7 +52,7 @@ export class RigCluster {
     })
   }
 
-  /** A cluster that runs, every shard with a leader. */
+  /** Creates and starts a cluster, and waits until every shard has a leader. */
   static async started(options: RigOptions): Promise<RigCluster> {
     const cluster = new RigCluster(options)
     for (const node of cluster.nodes) await cluster.start(node.id)
@@ -62,7 +66,7 @@ export class RigCluster {
     return node
   }
 
-  /** Also those that are down. */
+  /** All nodes, including those that are down. */
   get all(): readonly RigNode[] {
     return this.nodes
   }
@@ -71,7 +75,7 @@ export class RigCluster {
     return this.nodes.filter(({ isUp }) => isUp)
   }
 
-  /** A machine that will join by the nodes at these addresses when it is started. */
+  /** Adds a node that joins through the addresses in `join` when it is started. */
   newcomer(listen: string, join: readonly string[], settings: Settings = {}): RigNode {
     const own = { ...COMMON, ...this.settings, ...settings, listen, join }
     const config = resolveConfig(settingsOfFlags(own))
@@ -84,13 +88,13 @@ export class RigCluster {
     await this.time.settled(this.node(id).start(), `start of node ${id}`)
   }
 
-  /** The node comes back at the address that `members` gives it, and finds the others there. */
+  /** Restarts the node with `members` as its own and its peers' addresses. */
   async restartAt(id: number, members: ReadonlyMap<number, string>): Promise<void> {
     this.node(id).config = configOf(id, members, this.settings)
     await this.start(id)
   }
 
-  /** The node stops in good order, and other software starts there. */
+  /** Shuts the node down gracefully and restarts it with another release. */
   async install(id: number, release: Release): Promise<void> {
     const node = this.node(id)
     if (node.isUp) await this.time.settled(node.shutDown(), `stop of node ${id}`)
@@ -104,8 +108,7 @@ export class RigCluster {
   }
 
   /**
-   * Every shard has a leader that serves, and every running node that hosts shards has heard of the
-   * leaders.
+   * Waits until every shard has a serving leader, known to every running node that hosts shards.
    */
   async ready(withinMs = 30_000): Promise<void> {
     await this.time.until(
@@ -121,7 +124,7 @@ export class RigCluster {
     return shards.overlapping({ start: 0, end: 2 ** 32 }).map((slot) => shards.shardAt(slot))
   }
 
-  /** The replica that leads the shard and serves. */
+  /** The shard's serving leader. */
   leader(shard: ShardId): { readonly node: RigNode; readonly replica: KvReplica } {
     for (const node of this.running) {
       const replica = node.node.store.replica(shard)
@@ -131,8 +134,8 @@ export class RigCluster {
   }
 
   /**
-   * A new client whose gateway is this node. `identity`: a number of its own, or that of the same
-   * client at another node.
+   * Creates a client with this node as its gateway. Reuse an `identity` to act as the same client
+   * on another node.
    */
   client(id: number, identity = ++this.clients): RigClient {
     const node = this.node(id)
@@ -146,10 +149,7 @@ export class RigCluster {
     )
   }
 
-  /**
-   * How late it is, as clients know it: from their node or, while that does not know, from another
-   * one.
-   */
+  /** The current time as clients learn it: from their node or, if it has none yet, from another. */
   private toldTime(own: RigNode): number {
     for (const { node } of own.isUp ? [own, ...this.running] : this.running) {
       if (node.peers.time.known) return node.clock.peek()
@@ -157,12 +157,14 @@ export class RigCluster {
     return own.time.wallMicros()
   }
 
-  /** Lets time pass until the promise settles. */
+  /** Advances simulated time until the promise settles. */
   async settled<Value>(promise: Promise<Value>, withinMs?: number): Promise<Value> {
-    return this.time.settled(promise, 'an answer', withinMs)
+    return this.time.settled(promise, 'a response', withinMs)
   }
 
-  /** All running replicas of the shard have applied the same entries and hold the same state. */
+  /**
+   * Asserts that all running replicas of the shard converge to the same applied index and state.
+   */
   async assertEqualReplicas(shard: ShardId, withinMs?: number): Promise<void> {
     const endMs = this.time.nowMs + (withinMs ?? EQUAL_WITHIN_MS)
     for (;;) {
@@ -178,14 +180,14 @@ export class RigCluster {
       for (const host of this.hostsOf(shard)) {
         digests.push(await this.time.settled(host.digest(shard), 'a digest'))
       }
-      // A digest takes time: what was applied meanwhile is in some of them only.
+      // Digests take time, so entries applied meanwhile are in only some of them.
       if (indexes().join() !== before) continue
       assert.equal(new Set(digests).size, 1, `replicas of shard ${shard} differ: ${digests.join()}`)
       return
     }
   }
 
-  /** No node has met a failure of its environment that was not planned. */
+  /** Asserts that no node had an unplanned fatal error. */
   assertHealthy(): void {
     for (const { failures } of this.nodes) assert.deepEqual(failures, [])
   }
@@ -218,7 +220,7 @@ export function keysOfShards(cluster: RigCluster, prefix = 'key'): ReadonlyMap<S
   return keys
 }
 
-/** Addresses by node id: those at which a cluster is founded, or others. */
+/** Addresses by node id; by default those used at bootstrap. */
 export function membersOf(ids: readonly number[], basePort = 7400): ReadonlyMap<number, string> {
   return new Map(ids.map((id) => [id, `127.0.0.1:${basePort + id}`]))
 }
@@ -229,7 +231,7 @@ const COMMON = {
   logFileSize: 2 ** 18,
   logMax: 2 ** 22,
   diskReserve: 0,
-  // The same run on every machine.
+  // Fixed, so that runs do not depend on the host's memory.
   memory: '512MiB',
 }
 

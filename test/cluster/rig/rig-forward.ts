@@ -13,7 +13,7 @@ import type { NodeTime } from './rig-time.ts'
 /** Interval of deadline checks, as in the gRPC transport; requests fail up to this much early. */
 const SWEEP_MS = 20
 
-/** What a connection needs of the network. */
+/** What a connection needs from the network. */
 export interface ForwardLink {
   /** Bytes that may be sent and not yet read by the peer. */
   readonly windowBytes: () => number

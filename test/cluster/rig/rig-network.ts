@@ -1,9 +1,11 @@
 /**
- * A network between nodes in one process, behind the interface that gRPC implements in production
- * (net/peer/transport.ts). Every packet can be watched, held, dropped or delayed by `tap`; links
- * can be cut and nodes go down. Packets of one link keep their order and arrive after `latencyMs`,
- * as on a stream, unless `behaviour` says otherwise. A cut link delays forwarded requests and their
- * responses until it is mended, as TCP does (rig-forward.ts); it loses all other packets.
+ * A simulated network between nodes in one process. It implements the transport interface that gRPC
+ * implements in production (net/peer/transport.ts).
+ *
+ * `tap` can inspect, hold or drop every packet; links can be cut and nodes can go down. As on a
+ * stream, the packets of a link arrive in order after `latencyMs`, unless `behavior` overrides
+ * that. A cut link delays forwarded requests and their responses until it is restored, as TCP does
+ * (rig-forward.ts), and loses all other packets.
  */
 import assert from 'node:assert/strict'
 import type { Contacts } from '../../../src/base/contacts.ts'
@@ -36,23 +38,23 @@ type PacketKind =
   /** Between a client and a node. */
   | 'session'
 
-/** What travels. */
+/** A message on the network. */
 export interface Packet {
   readonly from: NodeId
   readonly to: NodeId
   readonly kind: PacketKind
-  /** Of a Raft frame; empty otherwise. */
+  /** The messages of a Raft frame; empty for other packets. */
   readonly envelopes: readonly RaftEnvelope[]
-  /** Of a Raft frame. */
+  /** The peer heartbeats of a Raft frame. */
   readonly beats?: readonly NodeBeat[]
-  /** Of a forwarded request. */
+  /** Set for a forwarded request. */
   readonly request?: ForwardRequest
 }
 
-/** A packet, and what becomes of it. */
+/** A packet with its delivery callbacks. */
 interface Sending extends Packet {
   readonly arrived: (at: Endpoint) => void
-  /** It did not arrive, and never will. */
+  /** Called if the packet will never arrive. */
   readonly lost: () => void
 }
 
@@ -61,55 +63,54 @@ export type Verdict = 'pass' | 'drop' | 'hold'
 /** How a network treats one packet. */
 export interface Treatment {
   readonly lost: boolean
-  /**
-   * A second copy arrives so much later; undefined = there is none. Only Raft frames are ever
-   * doubled.
-   */
+  /** Delay of a duplicate, or undefined for none. Only Raft frames are duplicated. */
   readonly copyAfterMs: number | undefined
-  /** It may overtake others of its link. */
+  /** Whether the packet may overtake earlier ones on its link. */
   readonly overtakes: boolean
 }
 
 const AS_IT_SHOULD: Treatment = { lost: false, copyAfterMs: undefined, overtakes: false }
 
-/** What can be reached: a node in one of its lives, or a client, which has no handlers. */
+/** A network endpoint: one boot of a node, or a client, which has no handlers. */
 export interface Endpoint {
   readonly handlers: NodeHandlers | undefined
   readonly time: NodeTime
-  /** Of a node. */
+  /** The listen address, for a node. */
   readonly address: string
-  /** Where other nodes were said to be. */
+  /** The addresses that this endpoint has learned for other nodes. */
   readonly peers: ReadonlyMap<NodeId, Set<string>>
 }
 
 const CALL_TIMEOUT_MS = 5_000
-/** Ids of nodes and clients are below. */
+/** Upper bound on node and client ids. */
 const NODES_MAX = 2 ** 16
-/** When a stream that lost a piece is given up. */
+/** Time until a stream that lost a packet breaks. */
 const BREAK_MS = 1_000
-/** What the gRPC transport hands to a peer that does not read: its HTTP/2 window and frames. */
+/**
+ * Bytes that the gRPC transport sends to a peer that does not read: its HTTP/2 window and frames.
+ */
 export const FORWARD_WINDOW_BYTES = 5 << 20
 
 export class RigNetwork {
-  /** Decides about each packet as it is sent. */
+  /** Decides the fate of each packet as it is sent. */
   tap: (packet: Packet) => Verdict = () => 'pass'
-  /** Milliseconds on the way. */
+  /** One-way latency of a packet. */
   latencyMs: (packet: Packet) => number = () => 1
-  /** What else happens to a packet that is on its way. */
+  /** Loss, duplication and reordering of a packet in flight. */
   behaviour: (packet: Packet) => Treatment = () => AS_IT_SHOULD
-  /** Told of every packet that arrives at a living node or client. */
+  /** Called for every packet that arrives at a live node or client. */
   arriving: (packet: Packet) => void = () => undefined
-  /** How long others believe in the streams to a node that went down, milliseconds. */
+  /** Time until peers notice that their streams to a downed node are broken. */
   noticeMs: (node: NodeId) => number = () => 1
   /** Bytes of forwarded requests that may be unread on one connection. */
   forwardWindowBytes = FORWARD_WINDOW_BYTES
   private readonly time: RigTime
   private readonly endpoints = new Map<NodeId, Endpoint>()
   private readonly cutLinks = new Set<number>()
-  /** When the last packet of a link arrives. */
+  /** Arrival time of the last packet on each link. */
   private readonly linkClearMs = new Map<number, number>()
   private held: Sending[] = []
-  /** Packets that are retransmitted when their link is mended, oldest first. */
+  /** Packets to retransmit when their link is restored, oldest first. */
   private stalled: Sending[] = []
   private readonly breaks = new Set<{
     readonly nodes: readonly NodeId[]
@@ -120,7 +121,7 @@ export class RigNetwork {
     this.time = time
   }
 
-  /** The node's door to the others, for one of its lives. */
+  /** Creates the transport for one boot of a node. */
   connect(
     self: NodeId,
     address: string,
@@ -133,17 +134,17 @@ export class RigNetwork {
     return transport
   }
 
-  /** A client joins. */
+  /** Attaches a client to the network. */
   connectClient(self: NodeId, time: NodeTime): void {
     this.endpoints.set(self, { handlers: undefined, time, address: '', peers: new Map() })
   }
 
-  /** A client is gone. */
+  /** Detaches a client. */
   clientDown(self: NodeId): void {
     this.endpoints.delete(self)
   }
 
-  /** The node is gone: streams to it break. */
+  /** Takes the node off the network, which breaks the streams to it. */
   down(node: NodeId): void {
     this.endpoints.delete(node)
     const noticeMs = this.noticeMs(node)
@@ -188,21 +189,21 @@ export class RigNetwork {
     return this.held
   }
 
-  /** Sends held packets on their way, those that are chosen. */
+  /** Sends the held packets that `choose` selects. */
   release(choose: (packet: Packet) => boolean = () => true): void {
     const released = this.held.filter(choose)
     this.held = this.held.filter((packet) => !choose(packet))
     for (const packet of released) this.travel(packet)
   }
 
-  /** A call of a process that is no node yet, to whichever node is at the address. */
+  /** A call from a process without a node id to whichever node listens at the address. */
   callAt<Answer>(
     address: string,
     time: NodeTime,
     run: (handlers: NodeHandlers) => Promise<Answer>,
   ): Promise<Answer> {
     return new Promise((resolve, reject) => {
-      const lost = (): void => reject(new RingKvError('NO_QUORUM', `nobody answers at ${address}`))
+      const lost = (): void => reject(new RingKvError('NO_QUORUM', `no node listens at ${address}`))
       time.after(CALL_TIMEOUT_MS, lost)
       time.after(1, () => {
         const endpoint = this.nodeAt(address)?.endpoint
@@ -258,7 +259,9 @@ export class RigNetwork {
     return this.finds(from, to) && !this.isCut({ from, to })
   }
 
-  /** Whether `to` is up and one of the two knows where the other is: it then says where it is. */
+  /**
+   * Whether `to` is up and either node knows the other's address, which suffices to connect them.
+   */
   finds(from: NodeId, to: NodeId): boolean {
     const [asking, asked] = [this.endpoints.get(from), this.endpoints.get(to)]
     if (asking?.handlers === undefined || asked?.handlers === undefined) return asked !== undefined
@@ -269,7 +272,7 @@ export class RigNetwork {
     return isFound
   }
 
-  /** Calls `run` if one of the nodes goes down; returns how to stop that. */
+  /** Calls `run` if one of the nodes goes down. Returns a function that unsubscribes. */
   onBreak(nodes: readonly NodeId[], run: () => void): () => void {
     const entry = { nodes, run }
     this.breaks.add(entry)
@@ -305,7 +308,7 @@ export class RigNetwork {
     }
   }
 
-  /** When the packets that are under way on all links have arrived. */
+  /** The time by which all packets now in flight have arrived. */
   get clearMs(): number {
     return [...this.linkClearMs.values()].reduce((a, b) => Math.max(a, b), 0)
   }
@@ -328,7 +331,7 @@ export class RigNetwork {
   }
 }
 
-/** Leaves at the end of the turn. */
+/** Messages for one peer, sent together at the end of the event loop turn. */
 interface RaftFrame {
   readonly envelopes: RaftEnvelope[]
   readonly beats: NodeBeat[]
@@ -341,7 +344,7 @@ class RigTransport implements Transport {
   private readonly clockReading: () => Timestamp
   readonly peers = new Map<NodeId, Set<string>>()
   private outbox = new Map<NodeId, RaftFrame>()
-  /** By the process at the other end. */
+  /** Keyed by the peer's process. */
   private readonly connections = new Map<NodeTime, RigForwardConnection>()
 
   constructor(network: RigNetwork, self: NodeId, time: NodeTime, clockReading: () => Timestamp) {
@@ -365,7 +368,7 @@ class RigTransport implements Transport {
 
   forward(to: NodeId, request: ForwardRequest, done: (answer: ForwardAnswer) => void): void {
     const process = this.network.processOf(to)
-    // A cut link is no reason to refuse: the connection looks healthy from here.
+    // A cut link does not fail the call: the connection looks healthy from this side.
     if (process === undefined || !this.network.finds(this.self, to)) {
       this.time.after(0, () =>
         done(localRefusal('NO_QUORUM', `node ${to} is not connected`, false)),
@@ -393,15 +396,15 @@ class RigTransport implements Transport {
 
   async meet(address: string, contacts: Contacts): Promise<Contacts> {
     const node = this.network.nodeAt(address)?.node
-    if (node === undefined) throw new RingKvError('NO_QUORUM', `nobody answers at ${address}`)
-    // Whoever answers there says who it is.
+    if (node === undefined) throw new RingKvError('NO_QUORUM', `no node listens at ${address}`)
+    // The node at that address identifies itself.
     this.setPeer(node, address)
     return this.call(node, 'call', (handlers) => Promise.resolve(handlers.meet(contacts)))
   }
 
   async probe(node: NodeId, address: string): Promise<void> {
     const found = this.network.nodeAt(address)?.node
-    if (found === undefined) throw new RingKvError('NO_QUORUM', `nobody answers at ${address}`)
+    if (found === undefined) throw new RingKvError('NO_QUORUM', `no node listens at ${address}`)
     if (found !== node) throw new Error(`this is node ${found}, not node ${node}`)
     this.setPeer(node, address)
     await this.call(node, 'call', () => Promise.resolve())
@@ -441,7 +444,7 @@ class RigTransport implements Transport {
       const stop = new AbortController()
       const end = (): void => {
         stop.abort()
-        // With the option `signal` instead, Node.js keeps the listener for ever.
+        // With the `signal` option instead, Node.js would leak the listener.
         cancelled.removeEventListener('abort', end)
         forgetBreak()
         reject(new RingKvError('NO_QUORUM', `the stream from node ${from} broke`))
@@ -457,7 +460,7 @@ class RigTransport implements Transport {
           const take = (update: MapUpdate): void => {
             if (!stop.signal.aborted) onUpdate(update)
           }
-          // A stream that loses a piece breaks.
+          // A stream that loses a packet breaks.
           const broken = (): void => void this.time.after(BREAK_MS, end)
           const push = (update: MapUpdate): void =>
             this.answer(at, from, 'map-update', () => take(update), broken)
@@ -469,7 +472,7 @@ class RigTransport implements Transport {
   }
 
   close(): void {
-    // Streams break when the network hears that the node is down.
+    // Streams break when the network learns that the node is down.
   }
 
   private connect(to: NodeId, process: NodeTime): RigForwardConnection {
@@ -544,7 +547,7 @@ class RigTransport implements Transport {
     }
   }
 
-  /** One request and its answer. Rejects when either is lost. */
+  /** A unary call. Rejects if the request or the response is lost. */
   private call<Answer>(
     to: NodeId,
     kind: PacketKind,
@@ -553,7 +556,7 @@ class RigTransport implements Transport {
     return new Promise((resolve, reject) => {
       const lost = (): void => {
         forgetBreak()
-        reject(new RingKvError('NO_QUORUM', `node ${to} does not answer`))
+        reject(new RingKvError('NO_QUORUM', `node ${to} does not respond`))
       }
       const forgetBreak = this.network.onBreak([to], () => this.time.after(0, lost))
       const timer = this.time.after(CALL_TIMEOUT_MS, lost)
@@ -584,9 +587,9 @@ class RigTransport implements Transport {
     kind: PacketKind,
     packet: Pick<Sending, 'arrived'> & Partial<Sending>,
   ): void {
-    // A process that died in the middle of a turn says nothing more.
+    // A process that died during a turn sends nothing more.
     if (!this.time.isAlive) return
-    // Only a timer notices what is lost, as on a cut wire.
+    // As on a cut wire, only a timeout detects the loss.
     this.network.send({
       from: this.self,
       to,
@@ -597,7 +600,7 @@ class RigTransport implements Transport {
     })
   }
 
-  /** Something comes back from `to`, in the life in which it was asked. */
+  /** Sends a response from the boot of `to` that received the request. */
   private answer(
     at: Endpoint,
     to: NodeId,
@@ -612,7 +615,7 @@ class RigTransport implements Transport {
       kind,
       envelopes: [],
       arrived: ({ time }) => {
-        // Not for a later life of this node.
+        // Do not deliver to a later boot of this node.
         if (time === this.time) arrived()
       },
       lost,
@@ -621,11 +624,11 @@ class RigTransport implements Transport {
 }
 
 function handlersOf({ handlers }: Endpoint): NodeHandlers {
-  assert(handlers !== undefined, 'a client serves nobody')
+  assert(handlers !== undefined, 'a client serves no requests')
   return handlers
 }
 
-/** One number for a link in one direction. */
+/** A unique number for a directed link. */
 export function linkBetween(from: NodeId, to: NodeId): number {
   return from * NODES_MAX + to
 }

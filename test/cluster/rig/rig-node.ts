@@ -1,6 +1,7 @@
 /**
- * One node of the rig: a disk and an engine's rows that outlive it, and its present life, if it has
- * one.
+ * One simulated machine of the rig: an in-memory disk and engine that survive crashes, and the real
+ * `Node` of the current boot, if it is up. Tests inject disk and engine faults through the hooks
+ * here.
  */
 import assert from 'node:assert/strict'
 import {
@@ -40,36 +41,39 @@ interface Life {
   readonly directory: DataDirectory
 }
 
-/** Milliseconds of simulated storage operations. */
+/** Default latency of simulated storage operations. */
 const DISK_LATENCY_MS = 0.2
 const ENGINE_LATENCY_MS = 0.3
-/** Of a disk that is large. */
+/** Default disk size, large enough never to fill. */
 const DISK_BYTES = 2 ** 41
 
 export class RigNode {
-  /** 0 until the cluster has given it one. */
+  /** 0 until the cluster has assigned an id. */
   id: NodeId
-  /** Of the present life, or of the last one. */
+  /** The clock and scheduler of the current or most recent boot. */
   time: NodeTime
-  /** Errors that the node called fatal. */
+  /** Fatal errors that the node reported. */
   readonly failures: unknown[] = []
-  /** Called with each operation of the disk: a code makes it fail; it may also crash the node. */
+  /** Called for each disk operation. May return an error code to fail it, or crash the node. */
   diskFault: (operation: DiskOperation, path: string) => string | undefined = () => undefined
   diskLatencyMs: (operation: DiskOperation, path: string) => number = () => DISK_LATENCY_MS
-  /** Called as each operation of the engine begins; it may crash the node. */
+  /** Called at the start of each engine operation. May crash the node. */
   engineTap: (operation: string) => void = () => undefined
-  /** Called after that: a text makes the operation fail, and every later one. */
+  /** Called after `engineTap`. Returning a message fails this operation and every later one. */
   engineFault: (operation: string) => string | undefined = () => undefined
   /** Size of the disk. */
   capacityBytes = Infinity
-  /** Told of every failure that ends a life. */
+  /** Called for every failure that ends the process. */
   died: (error: unknown) => void = () => undefined
   engineLatencyMs: (operation: string) => number = () => ENGINE_LATENCY_MS
-  /** As `AdmissionOptions.listen`. Undefined = it joins as earlier releases do, unchecked. */
+  /**
+   * See `AdmissionOptions.listen`. If undefined, the node joins without an address check, as
+   * earlier releases do.
+   */
   listen: (() => Promise<() => void>) | undefined
-  /** For the next life. */
+  /** Configuration for the next boot. */
   config: Config
-  /** The software of the next life. */
+  /** Release for the next boot. */
   release = RELEASE
   private readonly rigTime: RigTime
   private readonly network: RigNetwork
@@ -103,13 +107,13 @@ export class RigNode {
     return this.life.node
   }
 
-  /** The engine and the log of the present life. */
+  /** The engine and the log of the current boot. */
   get directory(): DataDirectory {
     assert(this.life !== undefined, `node ${this.id} is down`)
     return this.life.directory
   }
 
-  /** Needs time to pass. Never settles if the node crashes meanwhile. */
+  /** Needs simulated time to advance. Never settles if the node crashes meanwhile. */
   async start(): Promise<void> {
     assert(this.life === undefined, `node ${this.id} runs already`)
     const time = new NodeTime(this.rigTime)
@@ -167,7 +171,7 @@ export class RigNode {
     await node.start()
   }
 
-  /** The power fails. */
+  /** Simulates a power failure. */
   crash(): void {
     this.time.kill()
     this.life = undefined
@@ -176,7 +180,7 @@ export class RigNode {
     this.gone()
   }
 
-  /** The process ends in good order; the machine goes on. Needs time to pass. */
+  /** Shuts the process down gracefully, without power loss. Needs simulated time to advance. */
   async shutDown(): Promise<void> {
     const { node, directory } = this
     const { time } = this
@@ -189,7 +193,9 @@ export class RigNode {
     this.gone()
   }
 
-  /** As `kvd placement-recover` does it, only while the node is down. Needs time to pass. */
+  /**
+   * Does what `kvd placement-recover` does. The node must be down. Needs simulated time to advance.
+   */
   async recoverPlacement(apply: boolean): Promise<PlacementLeft> {
     assert(this.life === undefined, `node ${this.id} runs`)
     const time = new NodeTime(this.rigTime)
@@ -203,7 +209,7 @@ export class RigNode {
     }
   }
 
-  /** The disk is replaced by an empty one. Only while the node is down. */
+  /** Replaces the disk with an empty one. The node must be down. */
   wipe(): void {
     assert(this.life === undefined, `node ${this.id} runs`)
     this.disk = this.newDisk()
@@ -211,8 +217,8 @@ export class RigNode {
   }
 
   /**
-   * The data directory becomes a copy of that of another node, which runs and has no replicas: its
-   * engine is empty. Only while this one is down.
+   * Replaces the data directory with a copy of another node's, which must be running with no
+   * replicas, and so an empty engine. This node must be down.
    */
   async copyDisk(other: RigNode): Promise<void> {
     const [from, to] = [other.disk.mount(), this.disk.mount()]
@@ -226,23 +232,23 @@ export class RigNode {
     }
   }
 
-  /** Leaves so much room on the disk. */
+  /** Sets the free disk space to `bytes`. */
   leaveFree(bytes: number): void {
     this.capacityBytes = Number.MAX_SAFE_INTEGER
     this.capacityBytes += bytes - this.disk.freeBytes()
   }
 
-  /** The disk, for faults behind the process's back. */
+  /** The raw disk, for injecting corruption. */
   get media(): MemoryDisk {
     return this.disk
   }
 
-  /** Calls `lost` when the present life ends. */
+  /** Calls `lost` when the current process ends. */
   onDown(lost: () => void): void {
     this.downListeners.push(lost)
   }
 
-  /** The shard that owns a key of the default keyspace, as this node knows the map. */
+  /** The shard that owns a key of the default keyspace, according to this node's map. */
   shardOf(key: string): ShardId {
     const { shards } = this.node.cluster.view
     const rules = this.node.cluster.rules(DEFAULT_KEYSPACE)!
@@ -271,7 +277,7 @@ export class RigNode {
     return `${state}/${versions.value()}`
   }
 
-  /** As good as any on simulated time, where nobody guesses. */
+  /** Secrets need not be unpredictable in a simulation. */
   private get secrets(): Secrets {
     return {
       random: (bytes) =>
@@ -333,7 +339,7 @@ export class RigNode {
     })
   }
 
-  /** A real process ends here. */
+  /** A real process would exit here. */
   private fatal(error: unknown, life: NodeTime): void {
     if (!life.isAlive) return
     this.failures.push(error)

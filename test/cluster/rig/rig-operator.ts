@@ -57,7 +57,7 @@ export class RigOperator {
     })
   }
 
-  /** `kvd --join` on an empty directory, at the address of a node that is gone. */
+  /** `kvd --join` on an empty directory, at the address of a lost node. */
   async replace({ address }: RigNode): Promise<RigNode> {
     const { cluster } = this
     const node = cluster.newcomer(address, [cluster.running[0]!.address])

@@ -1,4 +1,4 @@
-/** Real SDK clients of a rig cluster, by name. */
+/** Real SDK clients for a rig cluster, identified by actor name. */
 import { SeededRandom } from '../../../src/base/random.ts'
 import type { RingKvError } from '../../../src/base/errors.ts'
 import type { Client } from '../../../src/client/api/client.ts'
@@ -20,12 +20,12 @@ export class RigSdk {
     return this.cluster.settled(this.dial(actor))
   }
 
-  /** As `connect`, but the caller lets the time pass. */
+  /** Like `connect`, but the caller advances simulated time. */
   async dial(actor: string): Promise<Client> {
     return (await this.factory.make(actor)).client
   }
 
-  /** What a write is refused with, which must be. */
+  /** Asserts that the write is rejected, and returns its conflicts. */
   async conflictsOf(write: Promise<unknown>): Promise<readonly Conflict[]> {
     const error = await this.errorOf(write)
     if (!isConflict(error)) throw error
@@ -38,7 +38,7 @@ export class RigSdk {
       (error: unknown) => error as RingKvError,
     )
     const error = await this.cluster.settled(settled)
-    if (error === undefined) throw new Error('the call was not refused')
+    if (error === undefined) throw new Error('the call was not rejected')
     return error
   }
 }

@@ -1,36 +1,32 @@
 /**
- * Time of a whole cluster in one process. One list of tasks in one order, by time and then by age:
- * a run depends on nothing but what is put in. Each life of a node sees it through a `NodeTime` of
- * its own, which dies with the node: what a crashed process had planned never happens.
+ * Simulated time: a discrete-event scheduler for a whole cluster in one process. All tasks run in
+ * one total order, by due time and then by creation, so a run depends only on its inputs. Each boot
+ * of a node uses the scheduler through its own `NodeTime`, which dies with the process, so the
+ * pending tasks of a crashed process never run.
  *
- * After each task all promises settle before the next one runs, so that continuations belong to the
- * task that caused them. That is done without a turn of the real event loop, which would cost more
- * than the tasks themselves: tasks run in slices inside one real turn, and Node's own tick callback
- * drains the microtasks in between.
+ * Microtasks are drained after each task, so promise continuations belong to the task that caused
+ * them. A turn of the real event loop per task would cost more than the tasks themselves. Tasks
+ * therefore run in slices within one real turn, and Node's own tick callback drains the microtasks
+ * between them.
  */
 import assert from 'node:assert/strict'
 import { FatalError } from '../../../src/base/errors.ts'
 import { TurnEnd, type Clock, type Scheduler, type Timer } from '../../../src/base/clock.ts'
 import { Task, TaskQueue } from './task-queue.ts'
 
-/** Where simulated wall clocks stand when the run begins, microseconds since 1970. */
+/** Initial value of the simulated wall clocks, in microseconds since 1970. */
 const WALL_START_MICROS = 1_700_000_000_000_000
-/**
- * Tasks of one instant; more can only be two parts of the program that wake each other for ever.
- */
+/** Maximum number of tasks at one instant. More indicates a livelock. */
 const TASKS_OF_INSTANT_MAX = 100_000
 /**
- * Time moves by so much at least. Less could be lost when it is added to a large number: whoever
- * waits for the rest of a time would find that it had not passed, for ever.
+ * Minimum time step. A smaller one could vanish in floating-point addition, and code that waits for
+ * the remainder of an interval would loop forever.
  */
 const STEP_MIN_MS = 0.001
-/**
- * After so many tasks the real event loop gets a turn, so that test runners can say that it takes
- * too long.
- */
+/** Tasks per slice. Between slices the real event loop runs, so that test timeouts can fire. */
 const TASKS_OF_SLICE = 20_000
 
-// Taken now: a test may put fake timers in their place.
+// Captured at load, because a test may install fake timers.
 const realImmediate = globalThis.setImmediate
 const { _tickCallback: drainMicrotasks } = process as unknown as { _tickCallback: () => void }
 
@@ -45,7 +41,7 @@ export class RigTime {
     return this.now
   }
 
-  /** @param life what the task belongs to and dies with; nothing without */
+  /** @param boot the process run that owns the task, if any; the task is dropped when it dies */
   after(delayMs: number, run: () => void, life?: NodeTime): Task {
     const waitMs = delayMs > 0 ? Math.max(STEP_MIN_MS, delayMs) : 0
     const task = new Task(this.now + waitMs, this.order++, run, life)
@@ -53,20 +49,20 @@ export class RigTime {
     return task
   }
 
-  /** Lets `ms` pass. */
+  /** Advances time by `ms`. */
   async pass(ms: number): Promise<void> {
     const end = this.now + ms
     await this.runTo(end, () => false)
     this.now = end
   }
 
-  /** Lets time pass until `condition` holds; fails if it does not within `withinMs`. */
+  /** Advances time until `condition` holds; fails if that takes longer than `withinMs`. */
   async until(condition: () => boolean, what: string, withinMs = 30_000): Promise<void> {
     const held = await this.runTo(this.now + withinMs, condition)
     assert(held, `${what}: not within ${withinMs} ms`)
   }
 
-  /** Lets time pass until the promise settles, and returns what it did. */
+  /** Advances time until the promise settles, and returns its value or throws its error. */
   async settled<Value>(promise: Promise<Value>, what: string, withinMs?: number): Promise<Value> {
     let over = false
     const end = (): void => {
@@ -88,12 +84,12 @@ export class RigTime {
           reject(error instanceof Error ? error : new Error(String(error)))
         }
       }
-      // Not from inside a promise's continuation: microtasks cannot be drained there.
+      // Leave the promise continuation first: microtasks cannot be drained from inside one.
       realImmediate(slice)
     })
   }
 
-  /** Whether the condition holds in the end; undefined = there is more to do. */
+  /** Returns whether the condition holds at the end, or undefined if tasks remain. */
   private runSlice(endMs: number, condition: () => boolean): boolean | undefined {
     let ofInstant = 0
     settlePromises()
@@ -115,12 +111,12 @@ export class RigTime {
   }
 }
 
-/** One life of one node. */
+/** The clocks and scheduler of one boot of one node. They can be skewed, paused and suspended. */
 export class NodeTime implements Clock, Scheduler {
-  /** How far this node's wall clock is wrong. */
+  /** Offset of this node's wall clock from true time. */
   wallOffsetMicros = 0
   private readonly time: RigTime
-  /** Told of what ends a process that does not catch it; not called for bugs. */
+  /** Called for an uncaught `FatalError`, which would end a real process; not called for bugs. */
   thrown: (error: FatalError) => void = (error) => {
     throw error
   }
@@ -130,12 +126,12 @@ export class NodeTime implements Clock, Scheduler {
   private suspendedAtMs: number | undefined
   /** Total time of earlier suspends, which only the wall clock has counted. */
   private sleptMs = 0
-  /** How fast the clocks of this node run. */
+  /** Speed of this node's clocks relative to true time. */
   private clockRate = 1
-  /** Since when they run so, and what the monotonic one showed then. */
+  /** True time of the last rate change, and the monotonic clock's value then. */
   private rateSinceMs: number
   private monotonicThenMs: number
-  /** What came due while the process was paused. */
+  /** Tasks that came due while the process was paused. */
   private readonly late: (() => void)[] = []
   /** Timers that came due by true time while the machine was suspended. */
   private readonly frozen: Task[] = []
@@ -146,7 +142,7 @@ export class NodeTime implements Clock, Scheduler {
     this.rateSinceMs = this.monotonicThenMs = time.nowMs
   }
 
-  /** 1 = like true time. */
+  /** Clock speed; 1 is true time. */
   get rate(): number {
     return this.clockRate
   }
@@ -204,14 +200,14 @@ export class NodeTime implements Clock, Scheduler {
     this.turnEnd.addFlush(run)
   }
 
-  /** Something comes in from outside: it happens now, or when the process goes on. */
+  /** Handles an external event now, or when the process resumes. */
   arrive(run: () => void): void {
     if (!this.alive) return
     if (this.paused || this.isSuspended) this.late.push(run)
     else this.run(run)
   }
 
-  /** A task of this life is due: as `arrive`, unless it is cancelled before the process goes on. */
+  /** Runs a due task like `arrive`, unless it is canceled before the process resumes. */
   due(task: Task): void {
     if (this.alive && this.isSuspended) this.frozen.push(task)
     else if (task.missedMs < this.sleptMs) this.postpone(task)
@@ -241,13 +237,13 @@ export class NodeTime implements Clock, Scheduler {
     }
   }
 
-  /** The process dies: nothing that it planned happens any more. */
+  /** Kills the process: none of its pending tasks runs. */
   kill(): void {
     this.alive = false
   }
 
   /**
-   * The process stands still (a long collection, a stopped virtual machine), and notices nothing.
+   * Pauses the process without its knowledge, like a long GC pause or a stopped virtual machine.
    */
   pause(): void {
     this.paused = true
@@ -259,8 +255,8 @@ export class NodeTime implements Clock, Scheduler {
   }
 
   /**
-   * The machine sleeps: the process, its timers and its monotonic clock stand still, and the wall
-   * clock goes on. What still arrives is buffered; cut the links to lose it.
+   * Suspends the machine: the process, its timers and its monotonic clock stop, while the wall
+   * clock advances. Incoming packets are buffered; cut the links to lose them.
    */
   suspend(): void {
     this.suspendedAtMs ??= this.time.nowMs

@@ -1,6 +1,6 @@
 /**
- * Splits a shard of a rig the way an operator does, and waits until every node's map has both
- * halves.
+ * Splits a shard of a rig cluster through a placement operator, and waits until every node's map
+ * has both halves.
  */
 import assert from 'node:assert/strict'
 import type { ShardId } from '../../../src/base/ids.ts'
@@ -9,7 +9,7 @@ import type { RigCluster } from './rig-cluster.ts'
 const TRIES = 60
 const TRY_AGAIN_MS = 1_000
 
-/** By default in the middle. Returns the child. */
+/** Splits in the middle by default. Returns the right-hand shard. */
 export async function splitShard(
   cluster: RigCluster,
   shard: ShardId,
@@ -24,7 +24,7 @@ export async function splitShard(
   return child
 }
 
-/** Records the operator only. */
+/** Creates the split operator without waiting for it. */
 export async function beginSplit(
   cluster: RigCluster,
   shard: ShardId,

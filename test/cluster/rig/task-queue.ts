@@ -1,18 +1,19 @@
 /**
- * Tasks in the order of their time, and of their age within one instant. Most tasks are for the
- * present instant (the ends of turns): those wait in a plain queue; the others in a binary heap.
+ * The priority queue of simulated tasks, ordered by due time and then by creation. Most tasks are
+ * due at the current instant (end-of-turn callbacks) and go in a FIFO queue; the others go in a
+ * binary heap.
  */
 import type { Timer } from '../../../src/base/clock.ts'
 import type { NodeTime } from './rig-time.ts'
 
 export class Task implements Timer {
   readonly atMs: number
-  /** Rises with every task. */
+  /** Creation sequence number. */
   readonly order: number
   readonly run: () => void
   readonly life: NodeTime | undefined
   cancelled = false
-  /** How long the machine of `life` had been suspended in all when the task was planned. */
+  /** Total time that the machine of `boot` had been suspended when the task was scheduled. */
   missedMs = 0
 
   constructor(atMs: number, order: number, run: () => void, life: NodeTime | undefined) {
@@ -33,7 +34,7 @@ export class TaskQueue {
   private present: Task[] = []
   private head = 0
 
-  /** @param nowMs the present: no task is for an earlier time */
+  /** @param nowMs the current time; no task is due earlier */
   add(task: Task, nowMs: number): void {
     if (task.atMs === nowMs) this.present.push(task)
     else this.push(task)
