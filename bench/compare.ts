@@ -35,13 +35,14 @@ interface Flags {
   readonly only?: string
   readonly against?: string
   readonly reads?: string
+  readonly pinLeaders?: true
   readonly html?: string
   readonly write?: true
 }
 
 const program = new Command('npm run bench:compare --')
   .description(
-    'Compares RingKV with etcd and Redis. Systems that are not installed are skipped:' +
+    'Compares RingKV with etcd and Redis. Systems that are not installed are skipped: ' +
       'apt-get install etcd-server redis-server',
   )
   .option('--rounds <count>', 'number of runs per system and workload', '6')
@@ -49,6 +50,7 @@ const program = new Command('npm run bench:compare --')
   .option('--only <words>', 'run only workloads with this name prefix, e.g. get or "put, 256"')
   .option('--against <checkout>', 'compare with another built checkout instead of etcd and Redis')
   .option('--reads <how>', '"read-index" disables lease reads, to match etcd')
+  .option('--pin-leaders', 'put all RingKV leaders on one node, as etcd has one leader')
   .option('--html <file>', 'also write a report with plots')
   .option('--write', 'also update the comparison in docs/performance.md')
 const values = program.parse().opts<Flags>()
@@ -71,14 +73,15 @@ const ALL: readonly Measure[] = [
   { workload: 'txn2', inFlight: 256 },
 ]
 const MEASURES = ALL.filter((measure) => titleOf(measure).startsWith(values.only ?? ''))
-const { against, only, reads } = values
+const { against, only, reads, pinLeaders = false } = values
 if (values.write && (against ?? only ?? reads) !== undefined) {
   program.error('--write requires a full run, without --against, --only or --reads')
 }
 if (MEASURES.length === 0) program.error(`--only matches none of: ${ALL.map(titleOf).join('; ')}`)
 if (!(ROUNDS >= 1 && BLOCK_MS > 0)) program.error('--rounds and --seconds must be above 0')
 const FLAGS = reads === undefined ? [] : ['--reads', reads]
-const OTHERS = against === undefined ? [startEtcd, startRedis] : [() => startOtherBuild(against)]
+const OTHERS =
+  against === undefined ? [startEtcd, startRedis] : [() => startOtherBuild(against, pinLeaders)]
 
 /** Warms up the client in this process, so that cold-start figures measure only the server. */
 async function warmUpClient(): Promise<void> {
@@ -92,7 +95,7 @@ async function main(): Promise<void> {
   const systems: System[] = []
   const cold = new Map<string, Block>()
   try {
-    for (const start of [() => startRingKv({ flags: FLAGS }), ...OTHERS]) {
+    for (const start of [() => startRingKv({ flags: FLAGS }, pinLeaders), ...OTHERS]) {
       const system = await start()
       if (system === undefined) continue
       systems.push(system)
@@ -134,7 +137,8 @@ function report(
   found: readonly Found[],
 ): void {
   const versions = systems.map(({ name, version }) => `${name} ${version}`).join(', ')
-  const about = `${versions}; ${machineText()}; ${ROUNDS} ${ROUNDS === 1 ? 'round' : 'rounds'} of ${BLOCK_MS / 1000} s each, ${new Date().toISOString().slice(0, 10)}`
+  const layout = pinLeaders ? 'leaders pinned on one node' : 'leaders spread'
+  const about = `${versions}; ${layout}; ${machineText()}; ${ROUNDS} ${ROUNDS === 1 ? 'round' : 'rounds'} of ${BLOCK_MS / 1000} s each, ${new Date().toISOString().slice(0, 10)}`
   const others = systems.map(({ name }) => name).filter((name) => name !== 'RingKV')
   const ratios = table(
     ['workload', 'against', 'rate', 'p50', 'p99'],

@@ -189,7 +189,7 @@ function heartbeatOf(id: number): Buffer {
     ...{ node: nodeId(id), identity: `disk-${id}`, address: addresses.rpc, httpAddress: '' },
     ...{ labels, capacity: weight, version, bootId: 'one', bootCounter: 1, protocol: PROTOCOL },
     ...{ diskFreeBytes: 1e12, diskTotalBytes: 2e12, diskReserveBytes: 1e9 },
-    ...{ memoryBytes: 1e9, processors: 8, memoryLimitBytes: 2e9, uptimeSeconds: 7, full: false },
+    ...{ memoryBytes: 1e9, memoryLimitBytes: 2e9, uptimeSeconds: 7, full: false },
     ...{ standing: WELL, alarms: [], shards: led, speaks: RELEASE.speaks },
   }
   return encodeMessage(wire.HeartbeatRequest, encodeHeartbeat('large', heartbeat))

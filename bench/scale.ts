@@ -113,13 +113,7 @@ async function crowd(hub: string): Promise<void> {
       full: false,
     },
     ...{ bootId: 'boot', bootCounter: 1, diskFreeBytes: 1e12, diskTotalBytes: 2e12 },
-    ...{
-      diskReserveBytes: 1e9,
-      memoryBytes: 1e9,
-      processors: 8,
-      memoryLimitBytes: 2e9,
-      uptimeSeconds: 7,
-    },
+    ...{ diskReserveBytes: 1e9, memoryBytes: 1e9, memoryLimitBytes: 2e9, uptimeSeconds: 7 },
     ...{ standing: WELL, alarms: [], shards: [] },
   }
   // Staggers the peers, as in a real cluster.

@@ -31,13 +31,31 @@ const PLAN: BenchPlan = {
 /**
  * Starts the nodes of another checkout, which must be built. The client comes from this checkout.
  */
-export async function startOtherBuild(checkout: string): Promise<System> {
-  const system = await startRingKv({ program: resolve(checkout, 'dist', 'cli', 'kvd.js') })
+export async function startOtherBuild(checkout: string, pinLeaders = false): Promise<System> {
+  const program = resolve(checkout, 'dist', 'cli', 'kvd.js')
+  const system = await startRingKv({ program }, pinLeaders)
   return { ...system, name: 'other build', version: `in ${checkout}` }
 }
 
-export async function startRingKv(options: ClusterOptions = {}): Promise<RingKvSystem> {
+/** Makes the first node lead every shard. Placement does not move leaders that were set this way. */
+async function pinLeadersOf(cluster: Cluster): Promise<void> {
+  const { admin, id } = cluster.nodes[0]!
+  for (const { shard } of await admin.listShards()) {
+    await admin.transferLeader({ shard: shard!, to: id })
+  }
+}
+
+export async function startRingKv(
+  options: ClusterOptions = {},
+  pinLeaders = false,
+): Promise<RingKvSystem> {
   const cluster = await Cluster.start({ shards: SHARDS, metrics: true, ...options })
+  if (pinLeaders) {
+    await pinLeadersOf(cluster).catch(async (error: unknown) => {
+      await cluster.destroy()
+      throw error
+    })
+  }
   const { dispatcher } = await cluster.connect()
   const random = new SeededRandom(1)
 

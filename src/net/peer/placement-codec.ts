@@ -52,7 +52,6 @@ export function decodeHeartbeat(request: wire.HeartbeatRequest): NodeHeartbeat {
     diskFreeBytes: request.diskFreeBytes,
     diskTotalBytes: request.diskTotalBytes,
     memoryBytes: request.memoryBytes,
-    processors: request.processors,
     uptimeSeconds: request.uptimeSeconds,
     shards: request.shards.map((report) => ({
       shard: shardId(report.shard ?? 0),

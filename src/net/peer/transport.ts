@@ -239,8 +239,6 @@ export interface NodeHeartbeat {
   readonly diskFreeBytes: number
   readonly diskTotalBytes: number
   readonly memoryBytes: number
-  /** Processor count of the node's machine; 0 = not reported. */
-  readonly processors: number
   readonly uptimeSeconds: number
   readonly shards: readonly ShardReport[]
   readonly full: boolean

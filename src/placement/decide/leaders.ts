@@ -27,11 +27,6 @@ const TOLERANCE = 1.1
  * without this margin a few busy shards would move back and forth indefinitely.
  */
 const CAUTION = 1.5
-/**
- * Fraction of its capacity that a crowded node counts with, so that it leads only what no other
- * node can.
- */
-const CROWDED_SHARE = 1e-6
 /** Maximum transfers of busy shards per round. Each delays clients by a few milliseconds. */
 const MOVES_MAX = 16
 /**
@@ -50,12 +45,10 @@ export interface LeadersInput {
    * blocked, and must not starve the others.
    */
   readonly asked?: ReadonlySet<ShardId>
-  /** Nodes that should hand their busy shards to other nodes (shared-machines.ts). */
-  readonly crowded?: ReadonlySet<NodeId>
 }
 
 /** The nodes that are eligible to lead. */
-export function ableToLead(hosts: Hosts, { nodes }: Observations): Hosts['list'] {
+function ableToLead(hosts: Hosts, { nodes }: Observations): Hosts['list'] {
   return hosts.list.filter(({ id }) => {
     return hosts.placeOf(id) !== undefined && hosts.isLive(id) && nodes.get(id)?.reluctant !== true
   })
@@ -66,8 +59,8 @@ export function ableToLead(hosts: Hosts, { nodes }: Observations): Hosts['list']
  * converges.
  */
 export function leaderMoves(input: LeadersInput): readonly LeaderMove[] {
-  const { shards, hosts, observations, asked = new Set(), crowded = new Set() } = input
-  const leading = new Leading(ableToLead(hosts, observations), crowded)
+  const { shards, hosts, observations, asked = new Set() } = input
+  const leading = new Leading(ableToLead(hosts, observations))
   const busy = new Set(
     input.operators.filter(({ state }) => state === 'running').map(({ shard }) => shard),
   )
@@ -110,7 +103,7 @@ export function leaderMoves(input: LeadersInput): readonly LeaderMove[] {
   }
   for (const node of leading.overloaded()) {
     for (const { shard, load } of leading.largestFirst(node)) {
-      if (!leading.isOverloaded(node) || (crowded.has(node) && kindOf(load) === 'idle')) break
+      if (!leading.isOverloaded(node)) break
       if (left[kindOf(load)] > 0 && !asked.has(shard)) move(shard, node, load, false)
     }
   }
@@ -148,10 +141,8 @@ class Leading {
   private readonly led = new Map<NodeId, Led[]>()
   private total = 0
 
-  constructor(nodes: Hosts['list'], crowded: ReadonlySet<NodeId>) {
-    this.capacities = new Map(
-      nodes.map(({ id, capacity }) => [id, crowded.has(id) ? capacity * CROWDED_SHARE : capacity]),
-    )
+  constructor(nodes: Hosts['list']) {
+    this.capacities = new Map(nodes.map(({ id, capacity }) => [id, capacity]))
     this.capacity = [...this.capacities.values()].reduce((sum, capacity) => sum + capacity, 0)
   }
 

@@ -29,8 +29,6 @@ export interface NodeReport {
    * under leader eviction.
    */
   readonly reluctant: boolean
-  /** CPU count of the node's machine, which other nodes may share; 0 = unknown. */
-  readonly processors: number
 }
 
 /** A maintenance window, which suspends replica repair during planned work. */

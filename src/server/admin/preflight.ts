@@ -113,10 +113,7 @@ function observationsOf(reports: ClusterReports, view: ClusterView): Observation
     ),
     nodes: new Map(
       reports.nodes.map(({ node, standing }) => {
-        return [
-          node,
-          { disk: standing.diskFull ? 'full' : 'good', reluctant: false, processors: 0 },
-        ]
+        return [node, { disk: standing.diskFull ? 'full' : 'good', reluctant: false }]
       }),
     ),
   }

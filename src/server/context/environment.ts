@@ -26,8 +26,6 @@ export interface Resources {
   readonly diskFreeBytes: number
   readonly diskTotalBytes: number
   readonly memoryBytes: number
-  /** Processors of the machine, which other nodes may share; 0 = unknown. */
-  readonly processors: number
 }
 
 /** A problem that needs an administrator's attention. `kvctl doctor` reports it. */

@@ -111,7 +111,7 @@ export class Decisions {
 
   /** A string that changes whenever the scheduler's inputs may have changed. */
   private newsOf({ appliedIndex }: PlacementReplica, { nodes, broken }: Observations): string {
-    const told = [...nodes].map(([node, report]) => `${node} ${Object.values(report).join(' ')}`)
+    const told = [...nodes].map(([node, { disk, reluctant }]) => `${node} ${disk} ${reluctant}`)
     return [appliedIndex, this.versionOfShards, ...told, 'broken', ...broken].join()
   }
 
@@ -162,9 +162,9 @@ export class Decisions {
     const { reports } = this.options
     const maintenance = machine.maintenance(this.options.clock.peek())
     const nodes = new Map<NodeId, NodeReport>()
-    for (const [node, { standing, processors }] of reports.nodes) {
+    for (const [node, { standing }] of reports.nodes) {
       const disk = standing.diskFull ? 'full' : 'good'
-      nodes.set(node, { disk, reluctant: !isWell(standing), processors })
+      nodes.set(node, { disk, reluctant: !isWell(standing) })
     }
     const alarms = [...reports.nodes].map(([node, told]) => [node, told.alarms] as const)
     const broken = brokenReplicas(machine.view, alarms)

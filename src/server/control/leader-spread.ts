@@ -6,9 +6,8 @@
 import type { NodeId, ShardId } from '../../base/ids.ts'
 import type { MembersAnswer, MembersRequest } from '../../net/peer/transport.ts'
 import { Hosts } from '../../placement/decide/hosts.ts'
-import { ableToLead, leaderMoves } from '../../placement/decide/leaders.ts'
+import { leaderMoves } from '../../placement/decide/leaders.ts'
 import type { Observations } from '../../placement/decide/observations.ts'
-import { SharedMachines } from '../../placement/decide/shared-machines.ts'
 import type { PlacementMachine } from '../../placement/machine.ts'
 
 /**
@@ -29,8 +28,6 @@ export class LeaderSpread {
   private lastMs: number | undefined
   /** When a transfer was last requested for each shard, in monotonic milliseconds. */
   private readonly asked = new Map<ShardId, number>()
-  private readonly machines = new SharedMachines()
-  private wasCrowded = false
 
   constructor(ask: AskLeader) {
     this.ask = ask
@@ -41,21 +38,17 @@ export class LeaderSpread {
     const { cluster, view } = machine
     this.isEven = false
     this.lastMs ??= nowMs
-    if (cluster === undefined) return
-    const hosts = new Hosts(view.nodes(), observations, cluster.replicas)
-    const crowded = this.machines.crowdedOut(ableToLead(hosts, observations), observations, nowMs)
-    const isNews = crowded.size > 0 && !this.wasCrowded
-    this.wasCrowded = crowded.size > 0
-    if (!isNews && nowMs - this.lastMs < EVERY_MS) return
+    if (cluster === undefined || nowMs - this.lastMs < EVERY_MS) return
     this.lastMs = nowMs
+    const hosts = new Hosts(view.nodes(), observations, cluster.replicas)
     const { shards } = view
     const operators = machine.operators()
     for (const [shard, atMs] of this.asked) {
-      if (isNews || atMs + ASKED_MS <= nowMs) this.asked.delete(shard)
+      if (atMs + ASKED_MS <= nowMs) this.asked.delete(shard)
     }
     const asked = new Set(this.asked.keys())
-    const moves = leaderMoves({ shards, hosts, operators, observations, asked, crowded })
-    this.isEven = moves.length === 0 && crowded.size === 0
+    const moves = leaderMoves({ shards, hosts, operators, observations, asked })
+    this.isEven = moves.length === 0
     for (const { shard, from, replica } of moves) {
       this.asked.set(shard, nowMs)
       const { epoch } = shards.byShard(shard)!

@@ -1,6 +1,5 @@
 /** Measures free disk space and resident memory once a second, and feeds the memory limiter. */
 import { statfs } from 'node:fs/promises'
-import { cpus } from 'node:os'
 import { systemScheduler, type Timer } from '../../base/clock.ts'
 import type { Resources } from '../context/environment.ts'
 import type { MemoryWatch } from './memory-limit.ts'
@@ -8,13 +7,7 @@ import type { MemoryWatch } from './memory-limit.ts'
 const INTERVAL_MS = 1_000
 
 export class MeasuredResources {
-  now: Resources = {
-    diskFreeBytes: 0,
-    diskTotalBytes: 0,
-    memoryBytes: 0,
-    // All processors of the machine, regardless of CPU affinity: other nodes may use the rest.
-    processors: cpus().length,
-  }
+  now: Resources = { diskFreeBytes: 0, diskTotalBytes: 0, memoryBytes: 0 }
   private readonly path: string
   private readonly timer: Timer
   private memory: MemoryWatch | undefined

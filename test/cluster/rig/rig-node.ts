@@ -163,7 +163,6 @@ export class RigNode {
         diskFreeBytes: Math.min(this.disk.freeBytes(), DISK_BYTES),
         diskTotalBytes: Math.min(this.capacityBytes, DISK_BYTES),
         memoryBytes: 2 ** 30,
-        processors: 0,
       }),
       fatal: (error) => this.fatal(error, time),
     })

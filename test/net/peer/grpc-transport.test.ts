@@ -104,7 +104,6 @@ const HEARTBEAT: NodeHeartbeat = {
   diskFreeBytes: 10,
   diskTotalBytes: 2 ** 50,
   memoryBytes: 3,
-  processors: 2,
   uptimeSeconds: 4,
   diskReserveBytes: 5,
   memoryLimitBytes: 6,

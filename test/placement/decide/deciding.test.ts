@@ -11,7 +11,7 @@ import type { Waiting } from '../../../src/placement/decide/waiting.ts'
 import type { PlacementMachine } from '../../../src/placement/machine.ts'
 import { bootstrapCommand, machineAfter, profile, registerCommand, send } from '../commands.ts'
 
-const WELL = { disk: 'good', reluctant: false, processors: 0 } as const
+const WELL = { disk: 'good', reluctant: false } as const
 
 /** Nodes 1 … `count`, each in its own zone, with eight shards. */
 function cluster(count: number, replicas = 3): PlacementMachine {
@@ -98,7 +98,7 @@ describe('the placement scheduler', () => {
   it('names the failure domain whose only free node is full', () => {
     const machine = cluster(4)
     send(machine, { kind: 'set-node-intent', node: nodeId(3), to: 'draining' })
-    const nodes = new Map([[nodeId(4), { disk: 'full', reluctant: false, processors: 0 } as const]])
+    const nodes = new Map([[nodeId(4), { disk: 'full', reluctant: false } as const]])
     const { codes } = decide(machine, 1, { nodes })
     assert.ok(codes.includes('NO_TARGET(zone=z4)'), codes.join(' '))
   })

@@ -95,7 +95,7 @@ describe('leaders', () => {
   it('move off nodes that are draining or have clock skew, and never onto them', () => {
     const machine = started()
     send(machine, { kind: 'set-node-intent', node: nodeId(1), to: 'draining' })
-    const skewed = new Map([[nodeId(2), { disk: 'good', reluctant: true, processors: 0 } as const]])
+    const skewed = new Map([[nodeId(2), { disk: 'good', reluctant: true } as const]])
     const moves = movesFor(machine, [1, 1, 1, 2, 2, 2, 3, 3].map(nodeId), all(10), skewed)
     assert.deepEqual([...new Set(moves.map(({ to }) => to))], [3])
     assert.equal(moves.length, 6)

@@ -35,7 +35,7 @@ export interface Change {
 
 const SIZE = 64 * 1024 * 1024
 
-const WELL: NodeReport = { disk: 'good', reluctant: false, processors: 0 }
+const WELL: NodeReport = { disk: 'good', reluctant: false }
 
 export class Model {
   readonly machine

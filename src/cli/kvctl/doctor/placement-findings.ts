@@ -108,9 +108,7 @@ function crowdedLeaders({ nodes, shards }: Cluster): Finding[] {
     return finding('note', 'leaders-crowded', {
       nodes: [id ?? 0],
       problem: `node ${id ?? 0} leads ${led} of ${shards.length} shards`,
-      advice:
-        'Leaders rebalance automatically within seconds of a restart. When nodes share too few ' +
-        'CPUs, one node deliberately leads all busy shards.',
+      advice: 'Leaders rebalance automatically within seconds of a restart.',
       next: 'kvctl placement show --watch',
     })
   })
