@@ -2,7 +2,7 @@
 // then bundles kvctl, kvd and the SDK into a few files each, because resolving hundreds of small
 // modules would take much of their startup time. kvctl starts once per command, so it is a single
 // file that includes its dependencies, except those that are rarely needed or not JavaScript.
-import { execFileSync, spawnSync } from 'node:child_process'
+import { execFileSync } from 'node:child_process'
 import { chmodSync, copyFileSync, existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { build } from 'esbuild'
@@ -42,7 +42,7 @@ await build({
   outdir: 'dist/client',
   chunkNames: 'index/[name]-[hash]',
 })
-// CommonJS, because Node.js 20 supports a code cache only for scripts, which cannot use `import`.
+// CommonJS, because the bundled packages call `require`.
 await build({
   ...BUNDLED,
   entryPoints: ['src/cli/kvctl/main.ts'],
@@ -55,9 +55,5 @@ await build({
     js: "'use strict';const importMeta={url:require('node:url').pathToFileURL(__filename).href};",
   },
 })
-// The command fails because no node listens there, but by then V8 has compiled most of the code
-// that any command needs.
-const SAMPLE = ['get', 'key', '--endpoints', '127.0.0.1:1', '--timeout', '200ms']
-spawnSync(process.execPath, ['scripts/keep-kvctl-code.mjs', ...SAMPLE], { env: {} })
 for (const name of ['kvd', 'kvctl', 'kvbench', 'ringkv-deploy'])
   chmodSync(`dist/cli/${name}.js`, 0o755)

@@ -56,8 +56,6 @@ try {
 function fill(root: string, withNode: boolean): void {
   mkdirSync(join(root, 'bin'), { recursive: true })
   for (const path of CONTENTS) cpSync(path, join(root, path), { recursive: true })
-  // The V8 code cache is not reproducible, and only works with this machine's Node.js.
-  rmSync(join(root, 'dist/cli/kvctl/main.cjs.v8'), { force: true })
   for (const program of PROGRAMS) copyFileSync(join(SHELL, 'run'), join(root, 'bin', program))
   copyFileSync(join(SHELL, 'verify'), join(root, 'bin', 'verify'))
   addModules(root)
