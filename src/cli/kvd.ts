@@ -1,14 +1,12 @@
 #!/usr/bin/env node
 /**
  * kvd: the RingKV server. This file does the setup that must precede loading other modules: it
- * configures V8 and enables the compile cache where Node.js has one (22.1 and later).
+ * enables the compile cache where Node.js has one (22.1 and later).
  */
 import * as module from 'node:module'
-import { setUpCollector } from '../server/process/collector.ts'
 
 // SIGHUP reloads or reopens files. Without a handler it would terminate the process.
 process.on('SIGHUP', () => undefined)
-setUpCollector()
 const { enableCompileCache } = module as { readonly enableCompileCache?: () => unknown }
 enableCompileCache?.()
 await import('./kvd/main.ts')

@@ -1,26 +1,14 @@
 /**
- * Tunes V8's garbage collector for a server. With the defaults, which suit a browser, a process
- * that is idle for a few seconds shrinks its heap and discards its optimized code. The next burst
- * of load then causes several full collections per second.
+ * Sizes V8's heap for a server. With the defaults, which suit a browser, a process that was idle for
+ * a few seconds has almost no headroom, and the next burst of load causes several full collections
+ * per second.
  *
- * V8 reads these flags on each use, so they can be set at run time.
+ * V8 reads the growth flag on each use, so it can be set at run time.
  */
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { measureMemory } from 'node:vm'
 import type { Scheduler } from '../../base/clock.ts'
 import { QuietHeap } from './quiet-heap.ts'
-
-const FLAGS = [
-  // On few cores, parallel scavenging costs more than it saves.
-  '--no-parallel-scavenge',
-  // Regrows the young generation to its full size in one collection.
-  '--semi-space-growth-factor=16',
-  // Retains hidden classes that have no live object: dropping them would deoptimize the code.
-  '--retain-maps-for-n-gc=1000000',
-  // V8's memory reducer drops hidden classes regardless. It cannot be disabled at run time, only
-  // delayed, by at most 24 days.
-  '--gc-memory-reducer-start-delay-ms=2147483647',
-]
 
 /**
  * Approximate fraction of the node's memory that old-generation garbage may take before a
@@ -31,11 +19,6 @@ const GARBAGE_SHARE = 0.2
 const PERCENT_MIN = 30
 const PERCENT_MAX = 200
 const LOOK_MS = 5_000
-
-/** Call once, before the heap has grown. */
-export function setUpCollector(): void {
-  for (const flag of FLAGS) setFlagsFromString(flag)
-}
 
 /**
  * Periodically adjusts the heap growth factor and shrinks an idle heap, until the process exits.

@@ -1,7 +1,6 @@
 /**
  * Returns the memory of an idle node's heap to the operating system after a burst of load. V8
- * collects only when the program allocates, and collector.ts delays the memory reducer that would
- * otherwise do this.
+ * collects mainly when the program allocates, so an idle process would otherwise keep it.
  *
  * The first collection frees the garbage, and later ones compact the half-empty pages. Collections
  * are repeated while they free enough memory, and then stop until the heap has grown again.

@@ -20,8 +20,7 @@ describe('an incremental collection', () => {
     this.timeout(60_000)
     const collector = new URL('../../../src/server/process/collector.ts', import.meta.url)
     const program = `
-      import { collectInSteps, setUpCollector } from '${collector.href}'
-      setUpCollector()
+      import { collectInSteps } from '${collector.href}'
       const alive = setInterval(() => {}, 1000)
       const garbage = new WeakRef({})
       await collectInSteps()
