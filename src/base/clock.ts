@@ -123,7 +123,8 @@ const systemTurnEnd = new TurnEnd((run) => void setImmediate(run))
 
 export const systemScheduler: Scheduler = {
   after(delayMs, run) {
-    const timer = setTimeout(run, delayMs)
+    // Newer Node.js versions print a warning for a negative delay, which would break the JSON log.
+    const timer = setTimeout(run, Math.max(0, delayMs))
     return { cancel: () => clearTimeout(timer) }
   },
   every(intervalMs, run) {

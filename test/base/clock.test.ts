@@ -71,6 +71,16 @@ describe('end-of-turn queue', () => {
   })
 })
 
+describe('a timer that is already overdue', () => {
+  afterEach(() => sinon.restore())
+
+  it('does not pass a negative delay to Node.js', () => {
+    const spy = sinon.spy(globalThis, 'setTimeout')
+    systemScheduler.after(-12, () => undefined).cancel()
+    assert.equal(spy.firstCall.args[1], 0)
+  })
+})
+
 describe('periodic timers', () => {
   let time: sinon.SinonFakeTimers
 
