@@ -259,7 +259,7 @@ const shape = {
     [10 * SECOND, 24 * HOUR],
   ),
   replicaCheckEvery: time(
-    "The interval between background consistency checks of each shard's replicas. 0ms disables them; kvctl shard check still works.",
+    "The interval between background consistency checks of each shard's replicas. 0ms disables them; `kvctl shard check` still works.",
     24 * HOUR,
     [0, 365 * 24 * HOUR],
   ),

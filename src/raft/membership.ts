@@ -29,7 +29,7 @@ export type NewProgress = (id: ReplicaId) => Progress
 
 export type MembershipResult =
   | { readonly kind: 'changed'; readonly membership: Membership }
-  | { readonly kind: 'refused'; readonly reason: string }
+  | { readonly kind: 'rejected'; readonly reason: string }
 
 /** Whether decisions need both an incoming and an outgoing majority now. */
 export function isJoint(conf: ConfState): boolean {
@@ -204,7 +204,7 @@ function changed(draft: Draft): MembershipResult {
 }
 
 function refused(reason: string): MembershipResult {
-  return { kind: 'refused', reason }
+  return { kind: 'rejected', reason }
 }
 
 function finish(draft: Draft): Membership {

@@ -230,7 +230,7 @@ export class RawNode {
     if (!state.config.disableConfChangeValidation) {
       if (confChangeRefusal(state, change) !== undefined) return 'not-applicable'
       const trial = changeMembership(state, change, (id) => state.newProgress(id))
-      if (trial.kind === 'refused') return 'not-applicable'
+      if (trial.kind === 'rejected') return 'not-applicable'
     }
     return this.proposeEntry('conf-change-v2', encodeConfChange(change))
   }

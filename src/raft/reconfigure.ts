@@ -21,7 +21,7 @@ import { abortTransfer } from './transfer.ts'
  */
 export function applyConfChange(state: RaftState, change: ConfChange): ConfState {
   const result = changeMembership(state, change, (id) => state.newProgress(id))
-  if (result.kind === 'refused') {
+  if (result.kind === 'rejected') {
     throw new AssertionError(`membership change cannot be applied: ${result.reason}`)
   }
   switchMembership(state, result.membership)

@@ -37,7 +37,7 @@ describe('the lock recipe', () => {
       new Promise<void>((resolve) => void cluster.time.after(ms, resolve))
     const printer = await settled(tellStory(first, second, pause, (line) => said.push(line)))
     assert.deepEqual(printer.accepted, ['first', 'second'])
-    assert.equal(said.filter((line) => line.startsWith('first   is refused')).length, 2)
+    assert.equal(said.filter((line) => line.startsWith('first   is rejected')).length, 2)
     assert.equal(said.at(-1), '        the report was written by the second')
   })
 

@@ -21,7 +21,7 @@ export class ConfChangeRunner {
     try {
       const result = this.change(directive)
       if (typeof result === 'string') return result
-      if (result.kind === 'refused') return result.reason
+      if (result.kind === 'rejected') return result.reason
       this.membership = result.membership
       return `${describeConf(this.membership.conf)}\n${describeMembers(this.membership.conf, this.membership.progress)}`
     } finally {

@@ -69,7 +69,7 @@ describe('raft memberships', () => {
           const before = structuredClone(membership.conf)
           const result = changeMembership(membership, next, newProgress)
           assert.deepEqual(membership.conf, before)
-          if (result.kind === 'refused') continue
+          if (result.kind === 'rejected') continue
           assert.ok(result.membership.conf.voters.length > 0)
           assert.deepEqual(
             [...result.membership.progress.keys()],

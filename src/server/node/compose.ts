@@ -132,7 +132,7 @@ export class ComposedNode implements Subsystems {
       case 'members-changed':
         descriptorReports.membersChanged(event.descriptor, event.isLed)
         break
-      case 'sealed':
+      case 'staged':
         this.maintenance.shardWritten(event.shard)
         break
       default:

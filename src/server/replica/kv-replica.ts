@@ -376,7 +376,7 @@ export class KvReplica implements Replica, ReplicatedState, LedReplica {
     if (largeBytes !== undefined) this.machine.storeLargeFrom(largeBytes)
     this.machine.seal(sequence, batch)
     for (const child of this.unborn.splice(0)) child.seal(sequence, batch)
-    this.environment.tell({ kind: 'sealed', shard: this.shard })
+    this.environment.tell({ kind: 'staged', shard: this.shard })
   }
 
   written(sequence: number): void {

@@ -32,4 +32,4 @@ export type ReplicaNews =
   /**
    * A replica's changes were staged in an engine write batch, or the replica is new on this node.
    */
-  | { readonly kind: 'sealed'; readonly shard: ShardId }
+  | { readonly kind: 'staged'; readonly shard: ShardId }

@@ -498,7 +498,7 @@ export class Births {
   private newReplica(core: RawNode, machine: ShardMachine): KvReplica {
     const replica = new KvReplica(core, machine, this.environment)
     this.replicas.set(replica)
-    this.environment.tell({ kind: 'sealed', shard: replica.shard })
+    this.environment.tell({ kind: 'staged', shard: replica.shard })
     return replica
   }
 

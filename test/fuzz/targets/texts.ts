@@ -117,7 +117,7 @@ export const TEXT_TARGETS: readonly Target[] = [
   },
   text('a line of kvctl load', 'json', LINES, (line) => parseLoadLine(line)),
   text('a transaction of kvctl', 'text', SCRIPTS, parseScript),
-  text('what look.sh prints', 'text', [LOOK], (printed) => readHostState(printed, HOST!)),
+  text('what inspect.sh prints', 'text', [LOOK], (printed) => readHostState(printed, HOST!)),
   text('a topology', 'text', [EXAMPLE.toString()], (yaml) => readTopology(yaml, 'cluster.yaml')),
   text('an exported offline session', 'json', [offlineSession()], (json) =>
     OfflineSession.import(json, systemClock),
