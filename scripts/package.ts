@@ -25,7 +25,7 @@ import { addNode } from './package/node-runtime.ts'
 
 const PLATFORM = 'linux-x64'
 /** Paths that are copied unchanged from the checkout. */
-const CONTENTS = ['dist', 'deploy', 'proto', 'package.json', 'LICENSE']
+const CONTENTS = ['dist', 'deploy', 'proto', 'package.json', 'LICENSE', 'NOTICE']
 const PROGRAMS = ['kvd', 'kvctl', 'kvbench', 'ringkv-deploy']
 const SHELL = 'scripts/package/bin'
 
