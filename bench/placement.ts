@@ -190,7 +190,7 @@ function heartbeatOf(id: number): Buffer {
     ...{ labels, capacity: weight, version, bootId: 'one', bootCounter: 1, protocol: PROTOCOL },
     ...{ diskFreeBytes: 1e12, diskTotalBytes: 2e12, diskReserveBytes: 1e9 },
     ...{ memoryBytes: 1e9, memoryLimitBytes: 2e9, uptimeSeconds: 7, full: false },
-    ...{ standing: WELL, alarms: [], shards: led, speaks: RELEASE.speaks },
+    ...{ standing: WELL, alarms: [], shards: led, speaks: RELEASE.supported },
   }
   return encodeMessage(wire.HeartbeatRequest, encodeHeartbeat('large', heartbeat))
 }
@@ -207,7 +207,7 @@ function heartbeatShare(): number {
     }
     send({ kind: 'register-node', at: AT, ...own, capacity: weight })
   }
-  const node = { term: 1, ledLately: () => true }
+  const node = { term: 1, hasRecentQuorum: () => true }
   const replica = { serving: true, machine, node, propose: () => Promise.resolve() }
   const controller = new PlacementController({
     replica: () => replica as unknown as PlacementReplica,

@@ -109,7 +109,7 @@ async function crowd(hub: string): Promise<void> {
       capacity: 1,
       version: '0.1.0',
       protocol: 1,
-      speaks: RELEASE.speaks,
+      speaks: RELEASE.supported,
       full: false,
     },
     ...{ bootId: 'boot', bootCounter: 1, diskFreeBytes: 1e12, diskTotalBytes: 2e12 },

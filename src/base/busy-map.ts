@@ -7,21 +7,21 @@
  * copy every request twice after it has completed. This class periodically replaces its `Map`,
  * which therefore stays in the young generation.
  */
-import { RareMap } from './rare-map.ts'
+import { LazyMap } from './rare-map.ts'
 
 /**
  * The map is replaced after `ADDITIONS_MIN` additions, plus `ADDITIONS_PER_ENTRY` for each entry
  * that has to be copied.
  */
 const ADDITIONS_MIN = 32
-const ADDITIONS_AN_ENTRY = 16
+const ADDITIONS_PER_ENTRY = 16
 
 /** During iteration, entries may be deleted but not added. */
-export class BusyMap<Key, Value> extends RareMap<Key, Value> {
+export class HighChurnMap<Key, Value> extends LazyMap<Key, Value> {
   private additions = 0
 
   override set(key: Key, value: Value): this {
-    if (++this.additions > ADDITIONS_MIN + ADDITIONS_AN_ENTRY * this.size) {
+    if (++this.additions > ADDITIONS_MIN + ADDITIONS_PER_ENTRY * this.size) {
       this.additions = 0
       this.map = new Map(this.map)
     }

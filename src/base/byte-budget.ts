@@ -43,7 +43,7 @@ export class ByteBudget {
     this.used += bytes
   }
 
-  giveBack(bytes: number): void {
+  release(bytes: number): void {
     this.used -= bytes
   }
 }

@@ -105,12 +105,12 @@ export class ByteWriter {
     checkInteger(value)
     this.reserve(8)
     const { buffer } = this
-    let rest = value
-    while (rest >= 0x80) {
-      buffer[this.end++] = (rest & 0x7f) | 0x80
-      rest = rest < 0x80000000 ? rest >>> 7 : Math.floor(rest / 128)
+    let remaining = value
+    while (remaining >= 0x80) {
+      buffer[this.end++] = (remaining & 0x7f) | 0x80
+      remaining = remaining < 0x80000000 ? remaining >>> 7 : Math.floor(remaining / 128)
     }
-    buffer[this.end++] = rest
+    buffer[this.end++] = remaining
     return this
   }
 

@@ -55,7 +55,7 @@ export interface Scheduler {
  *
  * If a callback throws, the remaining ones run in the next turn.
  */
-export class TurnEnd {
+export class EndOfTurnQueue {
   private readonly defer: (run: () => void) => void
   private readonly work: (() => void)[] = []
   private readonly flushes: (() => void)[] = []
@@ -72,16 +72,16 @@ export class TurnEnd {
   /** Implements `Scheduler.endOfTurn`. */
   addWork(run: () => void): void {
     this.work.push(run)
-    this.plan()
+    this.schedule()
   }
 
   /** Implements `Scheduler.afterTurn`. */
   addFlush(run: () => void): void {
     this.flushes.push(run)
-    this.plan()
+    this.schedule()
   }
 
-  private plan(): void {
+  private schedule(): void {
     if (this.deferred) return
     this.deferred = true
     this.defer(this.run)
@@ -94,7 +94,7 @@ export class TurnEnd {
       runDue(flushes)
     } finally {
       this.deferred = false
-      if (work.length + flushes.length > 0) this.plan()
+      if (work.length + flushes.length > 0) this.schedule()
     }
   }
 }
@@ -104,12 +104,12 @@ export class TurnEnd {
  */
 function runDue(queue: (() => void)[]): void {
   const due = queue.length
-  let begun = 0
+  let started = 0
   try {
-    while (begun < due) queue[begun++]!()
+    while (started < due) queue[started++]!()
   } finally {
-    if (queue.length === begun) queue.length = 0
-    else queue.splice(0, begun)
+    if (queue.length === started) queue.length = 0
+    else queue.splice(0, started)
   }
 }
 
@@ -119,7 +119,7 @@ export const systemClock: Clock = {
   wallMicros: () => Date.now() * 1000,
 }
 
-const systemTurnEnd = new TurnEnd((run) => void setImmediate(run))
+const systemQueue = new EndOfTurnQueue((run) => void setImmediate(run))
 
 export const systemScheduler: Scheduler = {
   after(delayMs, run) {
@@ -130,25 +130,25 @@ export const systemScheduler: Scheduler = {
   every(intervalMs, run) {
     // Fire at multiples of the interval, so that an idle process wakes only once for all timers
     // with that interval. A timer may fire slightly early: rounding keeps it from running twice.
-    const plan = (): NodeJS.Timeout => {
+    const schedule = (): NodeJS.Timeout => {
       const nowMs = performance.now()
       const next = Math.round(nowMs / intervalMs) + 1
       return setTimeout(
         () => {
-          timer = plan()
+          timer = schedule()
           run()
         },
         next * intervalMs - nowMs,
       )
     }
-    let timer = plan()
+    let timer = schedule()
     return { cancel: () => clearTimeout(timer) }
   },
   endOfTurn(run) {
-    systemTurnEnd.addWork(run)
+    systemQueue.addWork(run)
   },
   afterTurn(run) {
-    systemTurnEnd.addFlush(run)
+    systemQueue.addFlush(run)
   },
 }
 

@@ -285,7 +285,7 @@ export class RingKvError<Details = unknown> extends Error {
  * trace: the trace would not show the caller, and capturing it costs more than the rest of a
  * rejected request.
  */
-export function refusalError<Details = unknown>(
+export function rejectionError<Details = unknown>(
   code: ErrorCode,
   message: string,
   details?: Details,

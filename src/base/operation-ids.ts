@@ -71,11 +71,11 @@ export class OperationIds {
   mint(timeoutMs: number): SentId {
     if (++this.minted % IDS_PER_CHOICE === 0) this.current = this.choose()
     const { current } = this
-    const life = Math.max(EXPIRY_MICROS, timeoutMs * 1000 + RESOLVE_MICROS)
+    const lifetime = Math.max(EXPIRY_MICROS, timeoutMs * 1000 + RESOLVE_MICROS)
     return {
       client: current === this.first ? null : current.clientBytes,
       sequence: current.nextSequence(),
-      expiry: this.clusterTime() + Math.min(Math.floor(life), EXPIRY_MICROS_MAX),
+      expiry: this.clusterTime() + Math.min(Math.floor(lifetime), EXPIRY_MICROS_MAX),
     }
   }
 
@@ -87,18 +87,18 @@ export class OperationIds {
   }
 
   /** Records that the outcome was seen. Idempotent. */
-  settle(id: SentId): void {
-    this.seriesOf(id).settle(id.sequence)
+  acknowledge(id: SentId): void {
+    this.seriesOf(id).acknowledge(id.sequence)
   }
 
   /** Records that the outcome is unknown. The id stays open until it is resolved or expires. */
-  giveUp(id: SentId): void {
-    this.seriesOf(id).giveUp(this.operationId(id))
+  markUnknown(id: SentId): void {
+    this.seriesOf(id).markUnknown(this.operationId(id))
   }
 
   /** Records that an unknown outcome was resolved later. Ignores ids of other clients. */
   resolved({ client, sequence }: OperationId): void {
-    this.all.find((series) => series.client === client)?.settle(sequence)
+    this.all.find((series) => series.client === client)?.acknowledge(sequence)
   }
 
   operationId(id: SentId): OperationId {
@@ -118,7 +118,7 @@ export class OperationIds {
   private choose(): IdSeries {
     const { all } = this
     const nowMs = this.clock.monotonicMs()
-    const free = all.find((series) => !series.isHeldUp(nowMs))
+    const free = all.find((series) => !series.isStalled(nowMs))
     if (free !== undefined || all.length === SERIES_MAX) return free ?? this.current
     const client = Uint8Array.from(this.first.clientBytes)
     client[SERIES_BYTE]! ^= all.length

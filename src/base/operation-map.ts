@@ -3,11 +3,11 @@
  * for every command, and building the `operationKey` string costs ten times as much as the two
  * lookups.
  */
-import { BusyMap } from './busy-map.ts'
+import { HighChurnMap } from './busy-map.ts'
 import type { OperationId } from './ids.ts'
 
 export class OperationMap<Value> {
-  private readonly clients = new BusyMap<string, BusyMap<number, Value>>()
+  private readonly clients = new HighChurnMap<string, HighChurnMap<number, Value>>()
   private count = 0
 
   get size(): number {
@@ -24,7 +24,7 @@ export class OperationMap<Value> {
 
   set(id: OperationId, value: Value): void {
     let values = this.clients.get(id.client)
-    if (values === undefined) this.clients.set(id.client, (values = new BusyMap<number, Value>()))
+    if (values === undefined) this.clients.set(id.client, (values = new HighChurnMap<number, Value>()))
     const before = values.size
     values.set(id.sequence, value)
     this.count += values.size - before

@@ -45,8 +45,8 @@ export function sizeOf(text: string): number | undefined {
   return bytes === undefined ? undefined : Math.round(bytes)
 }
 
-function sumOf(given: string, units: Units, bare: number): number | undefined {
-  const text = given.trim().toLowerCase()
+function sumOf(input: string, units: Units, bare: number): number | undefined {
+  const text = input.trim().toLowerCase()
   if (NUMBER.test(text)) return Number(text) * bare
   let sum = 0
   let length = 0

@@ -5,7 +5,7 @@
  * that are used.
  */
 
-export class RareMap<Key, Value> implements Iterable<readonly [Key, Value]> {
+export class LazyMap<Key, Value> implements Iterable<readonly [Key, Value]> {
   protected map: Map<Key, Value> | undefined
 
   get size(): number {
@@ -43,11 +43,11 @@ export class RareMap<Key, Value> implements Iterable<readonly [Key, Value]> {
   }
 
   [Symbol.iterator](): Iterator<readonly [Key, Value]> {
-    return (this.map ?? NOTHING)[Symbol.iterator]() as Iterator<readonly [Key, Value]>
+    return (this.map ?? EMPTY)[Symbol.iterator]() as Iterator<readonly [Key, Value]>
   }
 }
 
-export class RareSet<Value> implements Iterable<Value> {
+export class LazySet<Value> implements Iterable<Value> {
   private set: Set<Value> | undefined
 
   get size(): number {
@@ -73,8 +73,8 @@ export class RareSet<Value> implements Iterable<Value> {
   }
 
   [Symbol.iterator](): Iterator<Value> {
-    return (this.set ?? NOTHING)[Symbol.iterator]() as Iterator<Value>
+    return (this.set ?? EMPTY)[Symbol.iterator]() as Iterator<Value>
   }
 }
 
-const NOTHING: readonly never[] = []
+const EMPTY: readonly never[] = []

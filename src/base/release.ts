@@ -33,7 +33,7 @@ export interface IdBinding {
   readonly final: boolean
 }
 
-interface Step {
+interface VersionFeatures {
   /** The first RingKV release that supports this cluster version. */
   readonly software: string
   /** The evaluation version that leaders put on their log entries. */
@@ -44,9 +44,9 @@ interface Step {
 
 /** The cluster versions that a build supports. The simulator also runs older and newer releases. */
 export interface Release {
-  readonly speaks: VersionRange
+  readonly supported: VersionRange
   /** One item per cluster version, starting with version 1. */
-  readonly steps: readonly Step[]
+  readonly versions: readonly VersionFeatures[]
 }
 
 /** The current release. Never change a row that has been released. */
@@ -65,38 +65,38 @@ export const RELEASE: Release = releaseOf([
  */
 export const FIRST_VERSION: ClusterVersion = {
   number: 1,
-  software: RELEASE.steps[0]!.software,
+  software: RELEASE.versions[0]!.software,
   held: true,
 }
 
 /** Creates a release with these versions that can join clusters from version `oldest` on. */
-export function releaseOf(steps: readonly Step[], oldest = 1): Release {
-  return { speaks: { oldest, newest: steps.length }, steps }
+export function releaseOf(versions: readonly VersionFeatures[], oldest = 1): Release {
+  return { supported: { oldest, newest: versions.length }, versions }
 }
 
 /** The features that every node supports in a cluster of this version. */
-export function stepAt({ steps }: Release, version: number): Step {
-  return steps[Math.min(version, steps.length) - 1]!
+export function featuresAt({ versions }: Release, version: number): VersionFeatures {
+  return versions[Math.min(version, versions.length) - 1]!
 }
 
 /**
  * The first RingKV release that supports a cluster version; undefined if this release does not know
  * the version.
  */
-export function softwareOf({ steps }: Release, version: number): string | undefined {
-  return steps[version - 1]?.software
+export function softwareOf({ versions }: Release, version: number): string | undefined {
+  return versions[version - 1]?.software
 }
 
-export function speaks({ oldest, newest }: VersionRange, version: number): boolean {
+export function supportsVersion({ oldest, newest }: VersionRange, version: number): boolean {
   return version >= oldest && version <= newest
 }
 
 /** The range assumed for software that predates cluster versions. */
-export const UNSAID: VersionRange = { oldest: 1, newest: 1 }
+export const LEGACY_RANGE: VersionRange = { oldest: 1, newest: 1 }
 
 /** The range that a node reported. `newest` is 0 if it reported none. */
 export function rangeOf(oldest: number, newest: number): VersionRange {
-  return newest === 0 ? UNSAID : { oldest, newest }
+  return newest === 0 ? LEGACY_RANGE : { oldest, newest }
 }
 
 /** Returns why software that supports `range` cannot join the cluster, or undefined if it can. */
@@ -104,10 +104,10 @@ export function rangeProblem(
   range: VersionRange,
   { number, software }: Pick<ClusterVersion, 'number' | 'software'>,
 ): string | undefined {
-  if (speaks(range, number)) return undefined
+  if (supportsVersion(range, number)) return undefined
   const { oldest, newest } = range
-  const spoken = oldest === newest ? `${newest}` : `${oldest} to ${newest}`
-  const problem = `the cluster has version ${number}, but this software supports ${spoken}`
+  const supportedText = oldest === newest ? `${newest}` : `${oldest} to ${newest}`
+  const problem = `the cluster has version ${number}, but this software supports ${supportedText}`
   return newest < number
     ? `${problem}: install RingKV ${software} or newer; the data is intact`
     : `${problem}: install RingKV ${software}, and upgrade further after the cluster version has been raised`

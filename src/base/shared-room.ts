@@ -3,7 +3,7 @@
  * peers decide how much data arrives. When the total exceeds the limit, the largest consumer is
  * evicted, so one greedy consumer never displaces the others.
  */
-export class SharedRoom<Holder> {
+export class EvictingBudget<Holder> {
   private readonly bytesMax: number
   private readonly evict: (holder: Holder) => void
   private readonly held = new Map<Holder, number>()
@@ -20,12 +20,12 @@ export class SharedRoom<Holder> {
   }
 
   /** Records that `holder` now uses `bytes`; 0 removes it. May evict this holder or another one. */
-  holds(holder: Holder, bytes: number): void {
+  setUsage(holder: Holder, bytes: number): void {
     this.set(holder, bytes)
     while (this.sum > this.bytesMax) {
-      const [greediest] = [...this.held].reduce((a, b) => (a[1] >= b[1] ? a : b))
-      this.set(greediest, 0)
-      this.evict(greediest)
+      const [largest] = [...this.held].reduce((a, b) => (a[1] >= b[1] ? a : b))
+      this.set(largest, 0)
+      this.evict(largest)
     }
   }
 

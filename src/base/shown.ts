@@ -6,7 +6,7 @@ import { truncated } from './text.ts'
  * are truncated), anything else by its kind. Never throws, unlike `String(value)` on an object
  * whose `toString` is not a function, which JSON input can contain.
  */
-export function shown(value: unknown): string {
+export function describeValue(value: unknown): string {
   switch (typeof value) {
     case 'string':
       return truncated(value, TEXT_MAX)

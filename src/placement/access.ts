@@ -8,7 +8,7 @@
  * field `right` holds a permission.
  */
 import { isRecord } from '../base/is-record.ts'
-import { shown } from '../base/shown.ts'
+import { describeValue } from '../base/shown.ts'
 import { userNameProblem } from '../base/user-name.ts'
 import {
   admissionProblem,
@@ -183,7 +183,7 @@ export function accessChangeProblem(change: unknown): string | undefined {
     case 'change-role':
       return roleProblem(name) ?? grantsProblem(change['grant']) ?? grantsProblem(change['revoke'])
     default:
-      return `unknown access control change ${shown(kind)}`
+      return `unknown access control change ${describeValue(kind)}`
   }
 }
 
@@ -195,7 +195,7 @@ function roleProblem(name: unknown): string | undefined {
   if (name === ROOT) return `the role ${ROOT} is built in and cannot be changed`
   return isRoleName(name)
     ? undefined
-    : `invalid role name ${shown(name)}: expected a letter, then up to 63 letters, digits, dots, dashes or underscores`
+    : `invalid role name ${describeValue(name)}: expected a letter, then up to 63 letters, digits, dots, dashes or underscores`
 }
 
 function isRoleName(name: unknown): boolean {
@@ -207,7 +207,7 @@ function rolesProblem(roles: unknown): string | undefined {
     return `a user can have at most ${ROLES_OF_USER_MAX} roles`
   }
   const wrong = roles.find((role) => !isRoleName(role)) as unknown
-  return wrong === undefined ? undefined : `invalid role name ${shown(wrong)}`
+  return wrong === undefined ? undefined : `invalid role name ${describeValue(wrong)}`
 }
 
 function passwordProblem({ password }: Record<string, unknown>): string | undefined {
@@ -233,10 +233,10 @@ function grantProblem(grant: unknown): string | undefined {
   if ((CLUSTER_RIGHTS as readonly unknown[]).includes(right)) return undefined
   if (!(KEY_RIGHTS as readonly unknown[]).includes(right)) {
     const known = [...KEY_RIGHTS, ...CLUSTER_RIGHTS].join(', ')
-    return `unknown permission ${shown(right)}: expected one of ${known}`
+    return `unknown permission ${describeValue(right)}: expected one of ${known}`
   }
   if (typeof keyspace !== 'string' || !KEYSPACE.test(keyspace)) {
-    return `invalid keyspace name ${shown(keyspace)}`
+    return `invalid keyspace name ${describeValue(keyspace)}`
   }
   const isPrefix = typeof prefix === 'string' && prefix.length <= PREFIX_MAX && BYTES.test(prefix)
   return isPrefix ? undefined : `a key prefix can have at most ${PREFIX_MAX} bytes`

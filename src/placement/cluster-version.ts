@@ -7,8 +7,8 @@
 import {
   rangeProblem,
   softwareOf,
-  speaks,
-  UNSAID,
+  supportsVersion,
+  LEGACY_RANGE,
   type ClusterVersion,
   type Release,
   type VersionRange,
@@ -66,10 +66,10 @@ export function versionOutlook(
   })
   const newest = (range: VersionRange | undefined): number => range?.newest ?? present
   // This node may run older software than others, and can propose only versions that it knows.
-  const known = release.speaks.newest
+  const known = release.supported.newest
   const goal = Math.max(present, known, ...holders.map((holder) => newest(holder.speaks)))
   const spoken = Math.min(known, ...holders.map((holder) => newest(holder.speaks)))
-  const isSpoken = holders.every((holder) => holder.speaks && speaks(holder.speaks, spoken))
+  const isSpoken = holders.every((holder) => holder.speaks && supportsVersion(holder.speaks, spoken))
   return {
     reachable: isSpoken && nodes.length > 0 ? Math.max(present, spoken) : present,
     holders: holders.filter((holder) => holder.speaks === undefined || holder.speaks.newest < goal),
@@ -85,7 +85,7 @@ export function versionCommand(
 ): SetVersion {
   const software = softwareOf(release, to) ?? view.clusterVersion.software
   const lives = reports
-    .filter((report) => speaks(report.speaks, to))
+    .filter((report) => supportsVersion(report.speaks, to))
     .map(({ node, bootCounter }) => ({ node, boot: bootCounter }))
   return { kind: 'set-cluster-version', to, software, held, lives }
 }
@@ -143,7 +143,7 @@ export function spokenProblem(
   range: VersionRange | undefined,
 ): string | undefined {
   if (clusterVersion.number === 1) return undefined
-  return rangeProblem(range ?? UNSAID, clusterVersion)
+  return rangeProblem(range ?? LEGACY_RANGE, clusterVersion)
 }
 
 function isMember({ intent }: NodeRecord): boolean {

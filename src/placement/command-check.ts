@@ -7,7 +7,7 @@
 import { isRecord } from '../base/is-record.ts'
 import { unreachable } from '../base/assert.ts'
 import { TOKEN_END } from '../base/ids.ts'
-import { shown } from '../base/shown.ts'
+import { describeValue } from '../base/shown.ts'
 import { descriptorProblem } from '../shard/descriptor.ts'
 import { accessChangeProblem } from './access.ts'
 import { MAINTENANCE_MS_MAX } from './apply-maintenance.ts'
@@ -87,7 +87,7 @@ export function commandProblem(command: PlacementCommand): string | undefined {
         idProblem('keyspace', command.keyspace, 1) ??
         (isInteger(command.usedBytes, 0, Number.MAX_SAFE_INTEGER)
           ? undefined
-          : `invalid byte count ${shown(command.usedBytes)}`)
+          : `invalid byte count ${describeValue(command.usedBytes)}`)
       )
     case 'set-settings':
       return isRecord(command.changes) ? undefined : 'settings must be name-value pairs'
@@ -122,7 +122,7 @@ export function commandProblem(command: PlacementCommand): string | undefined {
         textProblem('note', command.note) ??
         (TASK_ENDS.includes(command.state)
           ? undefined
-          : `invalid final task state ${shown(command.state)}`)
+          : `invalid final task state ${describeValue(command.state)}`)
       )
     case 'settle-placement':
       return isInteger(command.config, 1, ID_MAX)
@@ -178,8 +178,8 @@ function bootstrapProblem(
   for (const member of members as readonly unknown[]) {
     if (!isRecord(member)) return 'a member is not an object'
     const problem = idProblem('node', member['id'], 1) ?? profileProblem(member as never)
-    if (problem !== undefined) return `member ${shown(member['id'])}: ${problem}`
-    if (ids.has(member['id'])) return `member ${shown(member['id'])} appears twice`
+    if (problem !== undefined) return `member ${describeValue(member['id'])}: ${problem}`
+    if (ids.has(member['id'])) return `member ${describeValue(member['id'])} appears twice`
     ids.add(member['id'])
   }
   return timeProblem(at)
@@ -187,13 +187,13 @@ function bootstrapProblem(
 
 function livenessProblem({ from, to }: { from: unknown; to: unknown }): string | undefined {
   const isKnown = isNodeLiveness(from) && isNodeLiveness(to)
-  return isKnown ? undefined : `invalid liveness transition from ${shown(from)} to ${shown(to)}`
+  return isKnown ? undefined : `invalid liveness transition from ${describeValue(from)} to ${describeValue(to)}`
 }
 
 function intentProblem(to: unknown): string | undefined {
   return isNodeIntent(to)
     ? undefined
-    : `a node intent must be member, draining or removed, not ${shown(to)}`
+    : `a node intent must be member, draining or removed, not ${describeValue(to)}`
 }
 
 function requestShapeProblem(request: unknown): string | undefined {
@@ -204,9 +204,9 @@ function requestShapeProblem(request: unknown): string | undefined {
     case 'split':
       return isInteger(request['token'], 0, TOKEN_END - 1)
         ? undefined
-        : `invalid token ${shown(request['token'])}`
+        : `invalid token ${describeValue(request['token'])}`
     default:
-      return `unknown operator kind ${shown(request['kind'])}`
+      return `unknown operator kind ${describeValue(request['kind'])}`
   }
 }
 
@@ -232,7 +232,7 @@ function taskProblem(request: unknown): string | undefined {
       return textProblem('plan', plan) ?? problems.find((problem) => problem !== undefined)
     }
     default:
-      return `unknown task kind ${shown(request['kind'])}`
+      return `unknown task kind ${describeValue(request['kind'])}`
   }
 }
 
@@ -250,14 +250,14 @@ function maintenanceProblem({ labels, forMs }: { labels: unknown; forMs: unknown
 function windowProblem(what: string, forMs: unknown): string | undefined {
   return isInteger(forMs, 0, MAINTENANCE_MS_MAX)
     ? undefined
-    : `${what} must last 0 to ${MAINTENANCE_MS_MAX} ms, not ${shown(forMs)}`
+    : `${what} must last 0 to ${MAINTENANCE_MS_MAX} ms, not ${describeValue(forMs)}`
 }
 
 function reportProblem(report: unknown): string | undefined {
   if (!isRecord(report) || !isRecord(report['progress'])) return 'the report is not an object'
   const { step, result, note, progress } = report
   if (!isInteger(step, 0, Number.MAX_SAFE_INTEGER)) return 'the step is not a number'
-  if (!REPORT_RESULTS.includes(result)) return `invalid step result ${shown(result)}`
+  if (!REPORT_RESULTS.includes(result)) return `invalid step result ${describeValue(result)}`
   const { done, total } = progress
   if (
     !isInteger(done, 0, Number.MAX_SAFE_INTEGER) ||
@@ -283,7 +283,7 @@ export function descriptorsProblem(descriptors: unknown): string | undefined {
       return 'a descriptor is incomplete'
     }
     const problem = descriptorProblem(descriptor as never)
-    if (problem !== undefined) return `shard ${shown(descriptor['shard'])}: ${problem}`
+    if (problem !== undefined) return `shard ${describeValue(descriptor['shard'])}: ${problem}`
   }
   return undefined
 }
@@ -294,7 +294,7 @@ function versionProblem({
   held,
   lives,
 }: Unchecked<Extract<PlacementCommand, { kind: 'set-cluster-version' }>>): string | undefined {
-  if (!isInteger(to, 1, ID_MAX)) return `invalid cluster version ${shown(to)}`
+  if (!isInteger(to, 1, ID_MAX)) return `invalid cluster version ${describeValue(to)}`
   if (typeof held !== 'boolean') return 'the field "held" must be a boolean'
   if (!Array.isArray(lives) || !lives.every(isRecord))
     return 'the field "lives" must be a list of nodes with their boot counters'
@@ -308,13 +308,13 @@ function cutoffProblem({ cutoff, final }: { cutoff: unknown; final: unknown }): 
 function reasonProblem(reason: unknown): string | undefined {
   return (OPERATOR_REASONS as readonly unknown[]).includes(reason)
     ? undefined
-    : `invalid operator reason ${shown(reason)}`
+    : `invalid operator reason ${describeValue(reason)}`
 }
 
 function timeoutProblem(timeoutMs: unknown): string | undefined {
   return isInteger(timeoutMs, 0, OPERATOR_TIMEOUT_MS_MAX)
     ? undefined
-    : `a timeout must be 0 to ${OPERATOR_TIMEOUT_MS_MAX} ms, not ${shown(timeoutMs)}`
+    : `a timeout must be 0 to ${OPERATOR_TIMEOUT_MS_MAX} ms, not ${describeValue(timeoutMs)}`
 }
 
 function timeProblem(at: unknown): string | undefined {
@@ -322,7 +322,7 @@ function timeProblem(at: unknown): string | undefined {
 }
 
 function idProblem(what: string, id: unknown, least: number): string | undefined {
-  return isInteger(id, least, ID_MAX) ? undefined : `invalid ${what} id ${shown(id)}`
+  return isInteger(id, least, ID_MAX) ? undefined : `invalid ${what} id ${describeValue(id)}`
 }
 
 function textProblem(what: string, text: unknown): string | undefined {

@@ -17,7 +17,7 @@ import { isKnownTo } from './gates.ts'
 import type { AccessChange } from './access.ts'
 import type { Hold } from './holds.ts'
 import type { KeyspaceId, NodeId, ReplicaId, ShardId, Timestamp } from '../base/ids.ts'
-import { shown } from '../base/shown.ts'
+import { describeValue } from '../base/shown.ts'
 import type { Descriptor } from '../shard/descriptor.ts'
 import type { Keyspace, KeyspaceSpec } from './keyspaces.ts'
 import type { LostShard } from './lost-shards.ts'
@@ -280,7 +280,7 @@ export function encodeCommand(command: PlacementCommand): Buffer {
  * @throws FatalError `format-unsupported` if the format version or command kind is unknown
  * @throws MalformedBytes if the bytes were not written by `encodeCommand`
  */
-export function decodeCommand(bytes: Uint8Array, newest = RELEASE.speaks.newest): PlacementCommand {
+export function decodeCommand(bytes: Uint8Array, newest = RELEASE.supported.newest): PlacementCommand {
   const { version, command: stored } = parseRecord(bytes, 'placement command')
   if (version !== 1) requireVersion('placement command', version, COMMAND_VERSION)
   if (!isRecord(stored)) throw new MalformedBytes('placement command has no body')
@@ -289,7 +289,7 @@ export function decodeCommand(bytes: Uint8Array, newest = RELEASE.speaks.newest)
   if (typeof kind !== 'string' || !isKnownTo(newest, kind)) {
     throw new FatalError(
       'format-unsupported',
-      `unknown placement command ${shown(kind)}: install the newest RingKV that other nodes run; the data is intact`,
+      `unknown placement command ${describeValue(kind)}: install the newest RingKV that other nodes run; the data is intact`,
     )
   }
   return command as unknown as PlacementCommand
@@ -324,6 +324,6 @@ export function requireVersion(what: string, found: unknown, known: number): voi
   if (found === known) return
   throw new FatalError(
     'format-unsupported',
-    `${what} has format version ${shown(found)}, this software reads ${known}: run the version that wrote it`,
+    `${what} has format version ${describeValue(found)}, this software reads ${known}: run the version that wrote it`,
   )
 }

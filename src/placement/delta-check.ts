@@ -5,7 +5,7 @@
  */
 import { TOKEN_END } from '../base/ids.ts'
 import { isRecord } from '../base/is-record.ts'
-import { shown } from '../base/shown.ts'
+import { describeValue } from '../base/shown.ts'
 import { descriptorsProblem } from './command-check.ts'
 import { profileProblem } from './nodes.ts'
 
@@ -67,7 +67,7 @@ export function snapshotProblem(snapshot: Readonly<Record<string, unknown>>): st
 }
 
 function listProblem(name: string, list: unknown, check: Check): string | undefined {
-  if (!Array.isArray(list)) return `${name} is ${shown(list)}, not a list`
+  if (!Array.isArray(list)) return `${name} is ${describeValue(list)}, not a list`
   for (const each of list as readonly unknown[]) {
     const problem = isRecord(each) ? check(each) : `an element of ${name} is not an object`
     if (problem !== undefined) return problem

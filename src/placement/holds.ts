@@ -10,7 +10,7 @@
  * retention at that moment.
  */
 import type { KeyspaceId, Timestamp } from '../base/ids.ts'
-import { shown } from '../base/shown.ts'
+import { describeValue } from '../base/shown.ts'
 
 export interface Hold {
   readonly id: number
@@ -39,5 +39,5 @@ export function purposeProblem(purpose: unknown): string | undefined {
 export function lifeProblem(lifeMs: unknown): string | undefined {
   return Number.isSafeInteger(lifeMs) && Number(lifeMs) >= 1 && Number(lifeMs) <= HOLD_MS_MAX
     ? undefined
-    : `the lifetime of a protected timestamp must be 1 to ${HOLD_MS_MAX} ms, not ${shown(lifeMs)}`
+    : `the lifetime of a protected timestamp must be 1 to ${HOLD_MS_MAX} ms, not ${describeValue(lifeMs)}`
 }

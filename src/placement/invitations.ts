@@ -7,7 +7,7 @@
  */
 import { isRecord } from '../base/is-record.ts'
 import type { Timestamp } from '../base/ids.ts'
-import { shown } from '../base/shown.ts'
+import { describeValue } from '../base/shown.ts'
 
 export interface Invitation {
   /** SHA-256 of the join token's secret, hexadecimal. It does not reveal the secret. */
@@ -157,7 +157,7 @@ function revokedProblem(certificates: unknown): string | undefined {
   for (const each of certificates as readonly unknown[]) {
     if (!isRecord(each)) return 'a certificate is not an object'
     const { serial, fingerprint, name, until } = each
-    if (!isText(serial, SERIAL)) return `invalid certificate serial number ${shown(serial)}`
+    if (!isText(serial, SERIAL)) return `invalid certificate serial number ${describeValue(serial)}`
     if (fingerprint !== undefined && !isText(fingerprint, HASH)) {
       return 'the fingerprint of a certificate must have 64 lower-case hexadecimal digits'
     }

@@ -9,7 +9,7 @@
  */
 import type { KeyspaceId, Timestamp } from '../base/ids.ts'
 import type { PartitionRule } from '../base/token.ts'
-import { shown } from '../base/shown.ts'
+import { describeValue } from '../base/shown.ts'
 
 type KeyspacePolicy = 'auto' | 'lww' | 'abort' | 'text'
 
@@ -107,7 +107,7 @@ function partitionProblem(rule: PartitionRule | null | undefined): string | unde
   if (kind !== 'first') return "a partition rule must be 'key', 'first' or 'all'"
   const { parts, separator } = rule as Extract<PartitionRule, { kind: 'first' }>
   if (!Number.isSafeInteger(parts) || parts < 1 || parts > PARTS_MAX) {
-    return `a partition rule must use 1 to ${PARTS_MAX} parts, not ${shown(parts)}`
+    return `a partition rule must use 1 to ${PARTS_MAX} parts, not ${describeValue(parts)}`
   }
   if (typeof separator !== 'string' || !SEPARATOR.test(separator)) {
     return 'a separator must be 1 to 16 printable ASCII characters'
@@ -121,19 +121,19 @@ function partitionProblem(rule: PartitionRule | null | undefined): string | unde
 function policyProblem(policy: unknown): string | undefined {
   return POLICIES.includes(policy)
     ? undefined
-    : `a conflict policy must be one of ${POLICIES.join(', ')}, not ${shown(policy)}`
+    : `a conflict policy must be one of ${POLICIES.join(', ')}, not ${describeValue(policy)}`
 }
 
 function retentionProblem(retentionMs: unknown, least: number): string | undefined {
   return isWithin(retentionMs, least, RETENTION_MS_MAX)
     ? undefined
-    : `retention must be ${least} ms (the transaction lifetime) or more, not ${shown(retentionMs)}`
+    : `retention must be ${least} ms (the transaction lifetime) or more, not ${describeValue(retentionMs)}`
 }
 
 function quotaProblem(quotaBytes: unknown): string | undefined {
   return isWithin(quotaBytes, 0, Number.MAX_SAFE_INTEGER)
     ? undefined
-    : `a quota must be a number of bytes (0 for none), not ${shown(quotaBytes)}`
+    : `a quota must be a number of bytes (0 for none), not ${describeValue(quotaBytes)}`
 }
 
 function isWithin(value: unknown, least: number, greatest: number): boolean {

@@ -4,7 +4,7 @@
  * ids from the bootstrap command, and are bound to an identity when they first register.
  */
 import type { NodeId, Timestamp } from '../base/ids.ts'
-import { shown } from '../base/shown.ts'
+import { describeValue } from '../base/shown.ts'
 
 /**
  * A node's liveness, as determined by the placement leader's failure detector.
@@ -157,12 +157,12 @@ export function profileProblem(profile: NodeProfile): string | undefined {
     readonly [Field in keyof NodeProfile]: unknown
   }
   const { rpc, http } = (addresses ?? {}) as Record<keyof NodeAddresses, unknown>
-  if (!isAddress(rpc)) return `the address must be host:port, not ${shown(rpc)}`
+  if (!isAddress(rpc)) return `the address must be host:port, not ${describeValue(rpc)}`
   if (http !== '' && !isAddress(http)) {
-    return `the HTTP address must be host:port or empty, not ${shown(http)}`
+    return `the HTTP address must be host:port or empty, not ${describeValue(http)}`
   }
   if (typeof capacity !== 'number' || !(capacity >= CAPACITY_MIN && capacity <= CAPACITY_MAX)) {
-    return `capacity must be from ${CAPACITY_MIN} to ${CAPACITY_MAX}, not ${shown(capacity)}`
+    return `capacity must be from ${CAPACITY_MIN} to ${CAPACITY_MAX}, not ${describeValue(capacity)}`
   }
   if (typeof version !== 'string' || version.length > TEXT_MAX)
     return `the version must be a string of at most ${TEXT_MAX} characters`

@@ -3,7 +3,7 @@
  * leaders copy into the entries they propose, because deterministic apply must not read local
  * configuration. A change is validated and applied as a whole.
  */
-import { shown } from '../base/shown.ts'
+import { describeValue } from '../base/shown.ts'
 export interface Settings {
   /** Maximum key size, in bytes. */
   readonly keyBytes: number
@@ -68,7 +68,7 @@ export function settingsProblem(changes: Readonly<Record<string, unknown>>): str
     if (!isSetting(name)) return `there is no setting ${name}`
     const [least, greatest] = BOUNDS[name]
     if (!Number.isSafeInteger(value) || Number(value) < least || Number(value) > greatest) {
-      return `${name} must be an integer from ${least} to ${greatest}, not ${shown(value)}`
+      return `${name} must be an integer from ${least} to ${greatest}, not ${describeValue(value)}`
     }
   }
   return undefined

@@ -16,9 +16,9 @@ export function handleAppend(state: RaftState, incoming: Message): void {
     acknowledge(state, incoming, log.committed)
     return
   }
-  const agreed = log.appendFromLeader(index, logTerm, incoming.entries, incoming.commit)
-  if (agreed !== undefined) {
-    acknowledge(state, incoming, agreed)
+  const matchIndex = log.appendFromLeader(index, logTerm, incoming.entries, incoming.commit)
+  if (matchIndex !== undefined) {
+    acknowledge(state, incoming, matchIndex)
     return
   }
   state.debug(
@@ -44,12 +44,12 @@ export function handleAppend(state: RaftState, incoming: Message): void {
 
 export function handleHeartbeat(state: RaftState, incoming: Message): void {
   const { from, commit, context } = incoming
-  takeHeartbeat(state, commit)
+  acceptHeartbeat(state, commit)
   state.sendNow(heartbeatMessage('MsgHeartbeatResp', state.id, from, state.term, 0, context))
 }
 
 /** Processes a leader's heartbeat. The caller must send the response. */
-export function takeHeartbeat(state: RaftState, commit: number): void {
+export function acceptHeartbeat(state: RaftState, commit: number): void {
   state.log.commitTo(commit)
   if (state.config.readMode === 'lease') {
     // The sender may serve lease reads: do not elect another replica during its lease, even after
@@ -69,8 +69,8 @@ export function handleSnapshot(state: RaftState, incoming: Message): void {
     // A membership change is being applied. If the snapshot were restored now, the change would be
     // applied to the snapshot's membership, which already includes it. Defer the snapshot, and
     // release no more entries for application.
-    state.heldSnapshot = incoming
-    log.holdApply(true)
+    state.deferredSnapshot = incoming
+    log.blockApply(true)
     return
   }
   if (!restore(state, snapshot)) {

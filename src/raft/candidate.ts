@@ -4,7 +4,7 @@
  */
 import { campaign } from './election.ts'
 import { hexId } from './describe.ts'
-import { obey } from './follower.ts'
+import { handleLeaderMessage } from './follower.ts'
 import { becomeLeader } from './leader.ts'
 import { NONE, type Message } from './messages.ts'
 import { quorumVote, type VoteResult } from './quorum.ts'
@@ -23,7 +23,7 @@ export function stepCandidate(state: RaftState, incoming: Message): boolean {
     case 'MsgSnap':
       // Another replica has won this term.
       becomeFollower(state, incoming.term, incoming.from)
-      obey(state, incoming)
+      handleLeaderMessage(state, incoming)
       return true
     case 'MsgVoteResp':
     case 'MsgPreVoteResp':
@@ -66,10 +66,10 @@ function poll(state: RaftState, { from, type, reject }: Message): VoteResult {
   if (!state.votes.has(from)) state.votes.set(from, !reject)
   state.info(() => {
     const counted = state.peers.filter((peer) => !state.conf.learners.includes(peer.id))
-    const answers = counted.map((peer) => state.votes.get(peer.id))
-    const granted = answers.filter((answer) => answer === true).length
-    const refused = answers.filter((answer) => answer === false).length
-    return `${hexId(state.id)} has received ${granted} ${type} votes and ${refused} vote rejections`
+    const responses = counted.map((peer) => state.votes.get(peer.id))
+    const granted = responses.filter((response) => response === true).length
+    const rejected = responses.filter((response) => response === false).length
+    return `${hexId(state.id)} has received ${granted} ${type} votes and ${rejected} vote rejections`
   })
   return quorumVote(state.conf, (id) => state.votes.get(id))
 }

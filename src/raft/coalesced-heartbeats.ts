@@ -8,8 +8,8 @@
  * replica) the functions return false, and the caller passes the equivalent `Message` to `step`.
  */
 import type { ReplicaId } from '../base/ids.ts'
-import { takeHeartbeat } from './accept.ts'
-import { heartbeatAnswered } from './leader.ts'
+import { acceptHeartbeat } from './accept.ts'
+import { handleHeartbeatResponse } from './leader.ts'
 import { heartbeatCommit } from './replication.ts'
 import type { RaftState } from './state.ts'
 
@@ -38,12 +38,12 @@ export function receiveHeartbeat(
 ): boolean {
   if (term !== state.term || state.role !== 'follower' || state.lead !== from) return false
   state.electionElapsed = 0
-  takeHeartbeat(state, commit)
+  acceptHeartbeat(state, commit)
   return true
 }
 
 /** Processes a heartbeat response. Returns whether it was counted. */
-export function receiveHeartbeatAnswer(
+export function receiveHeartbeatResponse(
   state: RaftState,
   from: ReplicaId,
   term: number,
@@ -51,6 +51,6 @@ export function receiveHeartbeatAnswer(
 ): boolean {
   const peer = state.progress.get(from)
   if (term !== state.term || !state.isLeader || peer === undefined) return false
-  heartbeatAnswered(state, peer, round)
+  handleHeartbeatResponse(state, peer, round)
   return true
 }

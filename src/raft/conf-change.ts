@@ -71,17 +71,17 @@ export function decodeConfChange(data: Uint8Array): ConfChange {
   const reader = new ByteReader(data)
   const format = reader.u8()
   if (format !== FORMAT) throw new MalformedBytes(`unknown membership change format ${format}`)
-  const transition = named(TRANSITIONS, reader.u8())
+  const transition = nameOfCode(TRANSITIONS, reader.u8())
   const changes: ConfChangeSingle[] = []
-  for (let rest = reader.varint(); rest > 0; rest--) {
-    changes.push({ kind: named(KINDS, reader.u8()), id: replicaId(reader.varint()) })
+  for (let remaining = reader.varint(); remaining > 0; remaining--) {
+    changes.push({ kind: nameOfCode(KINDS, reader.u8()), id: replicaId(reader.varint()) })
   }
   const context = Uint8Array.from(reader.bytes())
   reader.expectEnd()
   return { transition, changes, context }
 }
 
-function named<Name extends string>(names: readonly Name[], code: number): Name {
+function nameOfCode<Name extends string>(names: readonly Name[], code: number): Name {
   const name = names[code]
   if (name === undefined) throw new MalformedBytes(`unknown code ${code} in a membership change`)
   return name

@@ -9,8 +9,8 @@
 import { stepCandidate } from './candidate.ts'
 import { describeConf, hexId } from './describe.ts'
 import {
-  answerOutdatedVoteRequest,
-  answerVoteRequest,
+  handleStaleVoteRequest,
+  handleVoteRequest,
   compareCommits,
   learnCommit,
   mustIgnoreVoteRequest,
@@ -57,8 +57,8 @@ export function campaignAfterTimeout(state: RaftState): void {
 }
 
 /** A low-priority replica waits longer, so that any other electable replica wins first. */
-function electionTicksOf({ reluctant, randomizedElectionTicks, config }: RaftState): number {
-  return reluctant ? randomizedElectionTicks + 2 * config.electionTicks : randomizedElectionTicks
+function electionTicksOf({ lowPriority, randomizedElectionTicks, config }: RaftState): number {
+  return lowPriority ? randomizedElectionTicks + 2 * config.electionTicks : randomizedElectionTicks
 }
 
 /** Handles one message. Returns false if a proposal was dropped. */
@@ -67,7 +67,7 @@ export function step(state: RaftState, incoming: Message): boolean {
   if (incoming.term > state.term) {
     followHigherTerm(state, incoming)
   } else if (incoming.term < state.term && incoming.term !== 0) {
-    answerLowerTerm(state, incoming)
+    handleLowerTerm(state, incoming)
     return true
   }
   switch (incoming.type) {
@@ -80,7 +80,7 @@ export function step(state: RaftState, incoming: Message): boolean {
       return true
     case 'MsgVote':
     case 'MsgPreVote':
-      answerVoteRequest(state, incoming)
+      handleVoteRequest(state, incoming)
       return true
     case 'MsgVoteResp':
     case 'MsgPreVoteResp':
@@ -127,7 +127,7 @@ function followHigherTerm(state: RaftState, incoming: Message): void {
   becomeFollower(state, term, fromLeader ? from : NONE)
 }
 
-function answerLowerTerm(state: RaftState, incoming: Message): void {
+function handleLowerTerm(state: RaftState, incoming: Message): void {
   const { type, from, term } = incoming
   const { checkQuorum, preVote } = state.config
   if ((checkQuorum || preVote) && (type === 'MsgHeartbeat' || type === 'MsgApp')) {
@@ -136,7 +136,7 @@ function answerLowerTerm(state: RaftState, incoming: Message): void {
     // brings all replicas to the same term.
     state.sendAfterAppend(appendAccepted(state.id, from, state.term, 0))
   } else if (isVoteRequest(incoming)) {
-    answerOutdatedVoteRequest(state, incoming)
+    handleStaleVoteRequest(state, incoming)
   } else if ((type === 'MsgVoteResp' || type === 'MsgPreVoteResp') && incoming.reject) {
     // The rejection is too late to affect an election, but its commit index is still valid.
     compareCommits(state, incoming)
@@ -179,9 +179,9 @@ function entriesApplied(state: RaftState, { entries }: Message): void {
  * changed.
  */
 function releaseSnapshot(state: RaftState): void {
-  const { heldSnapshot, log } = state
-  if (heldSnapshot === undefined || log.isApplyingConfChange) return
-  state.heldSnapshot = undefined
-  log.holdApply(false)
-  step(state, heldSnapshot)
+  const { deferredSnapshot, log } = state
+  if (deferredSnapshot === undefined || log.isApplyingConfChange) return
+  state.deferredSnapshot = undefined
+  log.blockApply(false)
+  step(state, deferredSnapshot)
 }

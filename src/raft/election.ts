@@ -25,7 +25,7 @@ import type { ReplicaId } from '../base/ids.ts'
 import { hexId } from './describe.ts'
 import { allVoters, isVoter } from './membership.ts'
 import { message, NONE, type Message, type MessageType } from './messages.ts'
-import { passOverHeir } from './rest.ts'
+import { stopWaitingForSuccessor } from './rest.ts'
 import { becomeCandidate, becomeFollower, becomePreCandidate } from './roles.ts'
 import type { RaftState } from './state.ts'
 
@@ -98,10 +98,10 @@ export function campaign(state: RaftState, kind: CampaignKind): void {
  */
 function shortenTimeout(state: RaftState): void {
   const { electionTicks, random } = state.config
-  const least = Math.ceil(0.4 * electionTicks)
+  const minTicks = Math.ceil(0.4 * electionTicks)
   state.randomizedElectionTicks = random.integer(
-    least,
-    Math.max(least, Math.ceil(0.8 * electionTicks) - 1),
+    minTicks,
+    Math.max(minTicks, Math.ceil(0.8 * electionTicks) - 1),
   )
 }
 
@@ -125,17 +125,17 @@ export function mustIgnoreVoteRequest(state: RaftState, request: Message): boole
 }
 
 /** Grants or rejects a vote or pre-vote request whose term is at least this replica's. */
-export function answerVoteRequest(state: RaftState, request: Message): void {
+export function handleVoteRequest(state: RaftState, request: Message): void {
   const isPreVote = request.type === 'MsgPreVote'
   // A replica has one vote per term (Raft, section 5.2), and none if it knows the term's leader. A
   // repeated request gets the same response.
-  const free =
+  const canVote =
     state.vote === request.from ||
     (state.vote === NONE && state.lead === NONE) ||
     (isPreVote && request.term > state.term)
-  if (!free || !state.log.isUpToDate(request.logTerm, request.index)) {
-    if (free) passOverHeir(state)
-    refuseVote(state, request)
+  if (!canVote || !state.log.isUpToDate(request.logTerm, request.index)) {
+    if (canVote) stopWaitingForSuccessor(state)
+    rejectVote(state, request)
     return
   }
   state.info(() => `${describeVoter(state)} cast ${describeCandidate(state, request, 'for')}`)
@@ -157,18 +157,18 @@ export function answerVoteRequest(state: RaftState, request: Message): void {
  * removed and stepped down before the candidate learned of the removal. The candidate then still
  * needs this vote, and because this replica has the longer log, neither could ever be elected.
  */
-function refuseVote(state: RaftState, request: Message): void {
+function rejectVote(state: RaftState, request: Message): void {
   state.info(() => `${describeVoter(state)} rejected ${describeCandidate(state, request, 'from')}`)
   const { log, id, term } = state
-  const tells = !isVoter(state.conf, id)
+  const includesCommit = !isVoter(state.conf, id)
   state.sendAfterAppend(
     message(responseType(request.type), {
       from: id,
       to: request.from,
       term,
       reject: true,
-      commit: tells ? log.committed : 0,
-      logTerm: tells ? (log.term(log.committed) ?? 0) : 0,
+      commit: includesCommit ? log.committed : 0,
+      logTerm: includesCommit ? (log.term(log.committed) ?? 0) : 0,
     }),
   )
 }
@@ -183,10 +183,10 @@ function refuseVote(state: RaftState, request: Message): void {
  * must respond. Otherwise the candidate never catches up with a term that another replica keeps
  * incrementing.
  */
-export function answerOutdatedVoteRequest(state: RaftState, request: Message): void {
-  const willAsk = isVoter(state.conf, state.id) && isVoter(state.conf, request.from)
-  if (request.type === 'MsgPreVote' || (state.config.compareCommits && !willAsk)) {
-    refuseVote(state, request)
+export function handleStaleVoteRequest(state: RaftState, request: Message): void {
+  const willRequestVote = isVoter(state.conf, state.id) && isVoter(state.conf, request.from)
+  if (request.type === 'MsgPreVote' || (state.config.compareCommits && !willRequestVote)) {
+    rejectVote(state, request)
   }
 }
 
@@ -200,15 +200,15 @@ export function answerOutdatedVoteRequest(state: RaftState, request: Message): v
  * would never campaign. A voter with the longer log does campaign, but may depend on the vote of a
  * replica whose removal it has not yet learned.
  */
-export function compareCommits(state: RaftState, refusal: Message): void {
-  learnCommit(state, refusal)
+export function compareCommits(state: RaftState, rejection: Message): void {
+  learnCommit(state, rejection)
   const { log, id, config } = state
-  if (!config.compareCommits || refusal.commit >= log.committed) return
+  if (!config.compareCommits || rejection.commit >= log.committed) return
   // The message carries no term: it is valid in every term, and must not change the receiver's.
   state.sendNow(
     message('MsgCommitted', {
       from: id,
-      to: refusal.from,
+      to: rejection.from,
       commit: log.committed,
       logTerm: log.term(log.committed) ?? 0,
     }),
@@ -260,14 +260,14 @@ function describeVoter(state: RaftState): string {
   )
 }
 
-function describeCandidate(state: RaftState, request: Message, word: 'for' | 'from'): string {
-  return `${describeRequest(request, word)} at term ${state.term}`
+function describeCandidate(state: RaftState, request: Message, preposition: 'for' | 'from'): string {
+  return `${describeRequest(request, preposition)} at term ${state.term}`
 }
 
-function describeRequest(request: Message, word: 'for' | 'from' = 'from'): string {
+function describeRequest(request: Message, preposition: 'for' | 'from' = 'from'): string {
   const candidate: ReplicaId = request.from
   return (
-    `${request.type} ${word} ${hexId(candidate)} ` +
+    `${request.type} ${preposition} ${hexId(candidate)} ` +
     `[logterm: ${request.logTerm}, index: ${request.index}]`
   )
 }

@@ -19,7 +19,7 @@ export function stepFollower(state: RaftState, incoming: Message): boolean {
       state.electionElapsed = 0
       state.lead = incoming.from
       state.campaigns = 0
-      obey(state, incoming)
+      handleLeaderMessage(state, incoming)
       return true
     case 'MsgTransferLeader':
       forwardTransfer(state, incoming)
@@ -42,7 +42,7 @@ export function stepFollower(state: RaftState, incoming: Message): boolean {
 }
 
 /** Handles an append, heartbeat or snapshot from the current leader. */
-export function obey(state: RaftState, incoming: Message): void {
+export function handleLeaderMessage(state: RaftState, incoming: Message): void {
   if (incoming.type === 'MsgApp') handleAppend(state, incoming)
   else if (incoming.type === 'MsgHeartbeat') handleHeartbeat(state, incoming)
   else handleSnapshot(state, incoming)

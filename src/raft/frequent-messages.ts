@@ -133,7 +133,7 @@ export function storageAppendMessage(
  * Reports that the log is durable up to `index`, whose entry has `logTerm`. `term` is the core's
  * term at the time of the request. `index` and `logTerm` are 0 if there were no entries.
  */
-export function storageAppendAnswer(
+export function storageAppendResponse(
   to: ReplicaId,
   term: number,
   logTerm: number,

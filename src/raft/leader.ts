@@ -4,7 +4,7 @@
  */
 import { assert } from '../base/assert.ts'
 import { hexId } from './describe.ts'
-import { beginRound, checkQuorum, countAnswers } from './liveness.ts'
+import { beginRound, checkQuorum, updateAckedRound } from './liveness.ts'
 import { NONE, type Message } from './messages.ts'
 import type { Progress } from './progress.ts'
 import { EMPTY_ENTRY, leaveJointIfDue } from './proposals.ts'
@@ -69,15 +69,15 @@ export function stepLeader(state: RaftState, incoming: Message): void {
   switch (incoming.type) {
     case 'MsgAppResp':
       peer.recentlyActive = true
-      if (incoming.reject) appendRefused(state, peer, incoming)
-      else appendAcknowledged(state, peer, incoming.index)
+      if (incoming.reject) handleAppendRejection(state, peer, incoming)
+      else handleAppendAck(state, peer, incoming.index)
       return
     case 'MsgHeartbeatResp': {
-      heartbeatAnswered(state, peer, incoming.context)
+      handleHeartbeatResponse(state, peer, incoming.context)
       return
     }
     case 'MsgSnapStatus': {
-      snapshotReported(state, peer, incoming.reject)
+      handleSnapshotStatus(state, peer, incoming.reject)
       return
     }
     case 'MsgUnreachable':
@@ -99,7 +99,7 @@ export function stepLeader(state: RaftState, incoming: Message): void {
   }
 }
 
-function appendRefused(state: RaftState, peer: Progress, incoming: Message): void {
+function handleAppendRejection(state: RaftState, peer: Progress, incoming: Message): void {
   const { index, rejectHint, logTerm } = incoming
   state.debug(
     () =>
@@ -119,9 +119,9 @@ function appendRefused(state: RaftState, peer: Progress, incoming: Message): voi
   sendAppend(state, peer, true)
 }
 
-function appendAcknowledged(state: RaftState, peer: Progress, index: number): void {
-  const news = peer.acknowledge(index)
-  if (!news && !(index === peer.match && peer.state === 'probe')) return
+function handleAppendAck(state: RaftState, peer: Progress, index: number): void {
+  const advanced = peer.acknowledge(index)
+  if (!advanced && !(index === peer.match && peer.state === 'probe')) return
   resumeReplication(state, peer, index)
   const isSelf = peer.id === state.id
   const committed = maybeCommit(state)
@@ -158,18 +158,18 @@ function resumeReplication(state: RaftState, peer: Progress, index: number): voi
  * Handles the peer's response to heartbeat `round` of this term. `round` is 0 if the response
  * carries none.
  */
-export function heartbeatAnswered(state: RaftState, peer: Progress, round: number): void {
+export function handleHeartbeatResponse(state: RaftState, peer: Progress, round: number): void {
   peer.recentlyActive = true
   peer.resume()
   // An append or its response may have been lost: send another append.
   if (peer.match < state.log.lastIndex || peer.state === 'probe') sendAppend(state, peer, true)
-  if (round > peer.answeredRound) {
-    peer.answeredRound = round
-    countAnswers(state)
+  if (round > peer.ackedRound) {
+    peer.ackedRound = round
+    updateAckedRound(state)
   }
 }
 
-function snapshotReported(state: RaftState, peer: Progress, failed: boolean): void {
+function handleSnapshotStatus(state: RaftState, peer: Progress, failed: boolean): void {
   if (peer.state !== 'snapshot') return
   // After a failure, probe from the entry after `match`; otherwise from the entry after the
   // snapshot.

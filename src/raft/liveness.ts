@@ -13,20 +13,20 @@ import type { RaftState } from './state.ts'
 export function beginRound(state: RaftState): void {
   const round = state.rounds.begin(state.nowMs)
   const own = state.ownProgress
-  if (own !== undefined) own.answeredRound = round
+  if (own !== undefined) own.ackedRound = round
   if (!state.config.coalescedHeartbeats) broadcastHeartbeat(state, round)
   state.roundQueued = true
   // A leader that is alone in its group is a quorum by itself.
-  countAnswers(state)
+  updateAckedRound(state)
 }
 
 /**
  * Recomputes the latest round that a quorum has acknowledged, and releases the reads that were
  * waiting for it.
  */
-export function countAnswers(state: RaftState): void {
-  state.rounds.setAnswered(state.quorumRound())
-  state.rounds.takeAnswered(state.readStates)
+export function updateAckedRound(state: RaftState): void {
+  state.rounds.setAcked(state.quorumRound())
+  state.rounds.takeAckedReads(state.readStates)
 }
 
 /** Steps down unless a quorum has been active since the last check. */

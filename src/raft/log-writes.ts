@@ -22,7 +22,7 @@ export type LogWrite =
 
 export class LogWrites {
   /** The core's most recent hard state. */
-  private named: HardState
+  private latest: HardState
   /** The most recently written hard state. It differs from `latest` only in the commit index. */
   private written: HardState
 
@@ -31,21 +31,21 @@ export class LogWrites {
    * all applied entries are committed.
    */
   constructor(stored: HardState, commit: number) {
-    this.named = { ...stored, commit }
+    this.latest = { ...stored, commit }
     this.written = stored
   }
 
   take(work: Message): LogWrite {
     const { term, vote, commit, entries, snapshot } = work
-    if (term !== 0 || vote !== 0 || commit !== 0) this.named = { term, vote, commit }
-    const { named, written } = this
-    const promised = named.term !== written.term || named.vote !== written.vote
-    if (entries.length === 0 && snapshot === undefined && !promised) return 'none'
+    if (term !== 0 || vote !== 0 || commit !== 0) this.latest = { term, vote, commit }
+    const { latest, written } = this
+    const termOrVoteChanged = latest.term !== written.term || latest.vote !== written.vote
+    if (entries.length === 0 && snapshot === undefined && !termOrVoteChanged) return 'none'
     // A snapshot replaces the log with its hard state, so the hard state is always written with it.
-    if (!promised && snapshot === undefined && named.commit === written.commit) {
+    if (!termOrVoteChanged && snapshot === undefined && latest.commit === written.commit) {
       return 'entries-alone'
     }
-    this.written = named
-    return named
+    this.written = latest
+    return latest
   }
 }

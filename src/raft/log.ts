@@ -36,7 +36,7 @@ export class RaftLog {
   /** Index of the last membership change released for application. */
   private applyingConfChange = 0
   /** While true, no entries are released for application. */
-  private applyHeld = false
+  private applyBlocked = false
 
   /**
    * `maxApplyingBytes` limits the entries that are released for application but not yet applied. At
@@ -112,16 +112,16 @@ export class RaftLog {
     if (this.term(prevIndex) !== prevTerm) return undefined
     // A stale or duplicate message must not truncate later entries, so replace entries only from
     // the first conflict on.
-    const differs = entries.findIndex((entry) => this.term(entry.index) !== entry.term)
-    if (differs >= 0) {
-      const first = entries[differs]!
+    const firstConflict = entries.findIndex((entry) => this.term(entry.index) !== entry.term)
+    if (firstConflict >= 0) {
+      const first = entries[firstConflict]!
       if (first.index <= this.lastIndex) this.traceConflict(first)
-      this.append(differs === 0 ? entries : entries.slice(differs))
+      this.append(firstConflict === 0 ? entries : entries.slice(firstConflict))
     }
-    const agreed = prevIndex + entries.length
+    const matchIndex = prevIndex + entries.length
     // Beyond `matchIndex` this log may still contain another leader's entries.
-    this.commitTo(Math.min(leaderCommit, agreed))
-    return agreed
+    this.commitTo(Math.min(leaderCommit, matchIndex))
+    return matchIndex
   }
 
   /**
@@ -181,7 +181,7 @@ export class RaftLog {
       this.applying < this.maxAppliable(durableOnly) &&
       !this.applyingPaused &&
       !this.applyFetching &&
-      !this.applyHeld &&
+      !this.applyBlocked &&
       this.unstable.snapshot === undefined
     )
   }
@@ -234,8 +234,8 @@ export class RaftLog {
   }
 
   /** Blocks or unblocks the release of entries for application. */
-  holdApply(held: boolean): void {
-    this.applyHeld = held
+  blockApply(blocked: boolean): void {
+    this.applyBlocked = blocked
   }
 
   /** Called when storage has loaded the entries for which it returned `fetching`. */

@@ -74,12 +74,12 @@ export function simpleChange(
   newProgress: NewProgress,
 ): MembershipResult {
   checkInvariants(before)
-  if (isJoint(before.conf)) return refused("can't apply simple config change in joint config")
+  if (isJoint(before.conf)) return rejected("can't apply simple config change in joint config")
   const draft = draftOf(before)
   for (const change of changes) applyChange(draft, change, newProgress)
-  if (draft.voters.size === 0) return refused('removed all voters')
+  if (draft.voters.size === 0) return rejected('removed all voters')
   if (votersChanged(before.conf.voters, draft.voters) > 1) {
-    return refused('more than one voter changed without entering joint config')
+    return rejected('more than one voter changed without entering joint config')
   }
   return changed(draft)
 }
@@ -95,12 +95,12 @@ export function enterJoint(
   newProgress: NewProgress,
 ): MembershipResult {
   checkInvariants(before)
-  if (isJoint(before.conf)) return refused('config is already joint')
-  if (before.conf.voters.length === 0) return refused("can't make a zero-voter config joint")
+  if (isJoint(before.conf)) return rejected('config is already joint')
+  if (before.conf.voters.length === 0) return rejected("can't make a zero-voter config joint")
   const draft = draftOf(before)
   for (const id of before.conf.voters) draft.votersOutgoing.add(id)
   for (const change of changes) applyChange(draft, change, newProgress)
-  if (draft.voters.size === 0) return refused('removed all voters')
+  if (draft.voters.size === 0) return rejected('removed all voters')
   draft.autoLeave = autoLeave
   return changed(draft)
 }
@@ -108,7 +108,7 @@ export function enterJoint(
 /** Drops the outgoing half. The replicas in `learnersNext` become learners. */
 export function leaveJoint(before: Membership): MembershipResult {
   checkInvariants(before)
-  if (!isJoint(before.conf)) return refused("can't leave a non-joint config")
+  if (!isJoint(before.conf)) return rejected("can't leave a non-joint config")
   const draft = draftOf(before)
   for (const id of draft.learnersNext) draft.learners.add(id)
   for (const id of draft.votersOutgoing) {
@@ -203,7 +203,7 @@ function changed(draft: Draft): MembershipResult {
   return { kind: 'changed', membership: finish(draft) }
 }
 
-function refused(reason: string): MembershipResult {
+function rejected(reason: string): MembershipResult {
   return { kind: 'rejected', reason }
 }
 

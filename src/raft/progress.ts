@@ -44,7 +44,7 @@ export class Progress implements ProgressView {
   pendingSnapshot = 0
   sentCommit = 0
   /** The latest heartbeat round of this term that the peer has acknowledged. */
-  answeredRound = 0
+  ackedRound = 0
   private flowPaused = false
 
   /** Progress of a new peer: `next` is the index to try first. */
@@ -65,7 +65,7 @@ export class Progress implements ProgressView {
     this.next = next
     this.recentlyActive = false
     this.sentCommit = 0
-    this.answeredRound = 0
+    this.ackedRound = 0
     this.enter('probe')
   }
 

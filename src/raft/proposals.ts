@@ -16,7 +16,7 @@ import { NONE } from './messages.ts'
 import { appendOwn, broadcastAppend, type Proposal } from './replication.ts'
 import type { RaftState } from './state.ts'
 
-export type ProposalRefusal = 'removed' | 'transferring' | 'uncommitted-limit'
+export type ProposalRejection = 'removed' | 'transferring' | 'uncommitted-limit'
 
 export const EMPTY_ENTRY: Proposal = { type: 'normal', data: new Uint8Array(0) }
 const LEAVE_JOINT_ENTRY: Proposal = {
@@ -28,7 +28,7 @@ const LEAVE_JOINT_ENTRY: Proposal = {
 export function proposeEntries(
   state: RaftState,
   proposals: readonly Proposal[],
-): ProposalRefusal | undefined {
+): ProposalRejection | undefined {
   assert(proposals.length > 0, 'an empty proposal')
   if (state.ownProgress === undefined) return 'removed'
   if (state.leadTransferee !== NONE) {
@@ -54,7 +54,7 @@ export function proposeEntries(
 }
 
 /** Returns why the membership change may not be appended now, or undefined if it may. */
-export function confChangeRefusal(state: RaftState, change: ConfChange): string | undefined {
+export function confChangeRejection(state: RaftState, change: ConfChange): string | undefined {
   const { applied } = state.log
   if (state.pendingConfIndex > applied) {
     return (
@@ -87,12 +87,12 @@ export function leaveJointIfDue(state: RaftState): void {
 function admitConfChange(state: RaftState, proposal: Proposal, position: number): Proposal {
   const change = decodeConfChange(proposal.data)
   if (!state.config.disableConfChangeValidation) {
-    const refusal = confChangeRefusal(state, change)
-    if (refusal !== undefined) {
+    const rejection = confChangeRejection(state, change)
+    if (rejection !== undefined) {
       state.info(
         () =>
           `${hexId(state.id)} ignoring conf change ${describeConfChange(change)} ` +
-          `at config ${describeConf(state.conf)}: ${refusal}`,
+          `at config ${describeConf(state.conf)}: ${rejection}`,
       )
       return EMPTY_ENTRY
     }

@@ -11,12 +11,12 @@ import { checkConfig, type RaftConfig } from './config.ts'
 import * as core from './core.ts'
 import {
   receiveHeartbeat,
-  receiveHeartbeatAnswer,
+  receiveHeartbeatResponse,
   takeHeartbeats,
   type HeartbeatSink,
 } from './coalesced-heartbeats.ts'
 import { startElection } from './election.ts'
-import { beginRound, countAnswers } from './liveness.ts'
+import { beginRound, updateAckedRound } from './liveness.ts'
 import type { LogStorage } from './log-storage.ts'
 import { changeMembership } from './membership.ts'
 import {
@@ -31,18 +31,18 @@ import {
 } from './messages.ts'
 import type { ProgressView } from './progress.ts'
 import {
-  confChangeRefusal,
+  confChangeRejection,
   leaveJointIfDue,
   proposeEntries,
-  type ProposalRefusal,
+  type ProposalRejection,
 } from './proposals.ts'
 import { applyConfChange } from './reconfigure.ts'
 import { ReadyAssembler, type Ready } from './ready.ts'
-import { fallAsleep, followerMayRest, leaderMayRest, succeed, wakeUp } from './rest.ts'
+import { hibernate, canFollowerHibernate, canLeaderHibernate, wakeForFailover, wakeUp } from './rest.ts'
 import { sendPending } from './replication.ts'
 import { becomeFollower } from './roles.ts'
 import { RaftState, type Role } from './state.ts'
-import { abortTransfer, askForSuccessor } from './transfer.ts'
+import { abortTransfer, forceTransfer } from './transfer.ts'
 
 /** Why `step` rejected a message. */
 export type StepError =
@@ -69,7 +69,7 @@ export const STEP_ERROR_TEXTS: Readonly<Record<StepError, string>> = {
  * Why a proposal was rejected. After `uncommitted-limit`, retry once some proposals have been
  * applied.
  */
-export type ProposeError = 'not-leader' | ProposalRefusal
+export type ProposeError = 'not-leader' | ProposalRejection
 
 /**
  * Why a membership change was not proposed. `term-not-started`: no entry of this term is committed
@@ -211,7 +211,7 @@ export class RawNode {
   /** Handles a message from another replica, or a response from this replica's own storage. */
   step(incoming: Message, nowMs: number): StepError | undefined {
     this.observe(nowMs)
-    const error = this.refusal(incoming)
+    const error = this.validate(incoming)
     if (error !== undefined) return error
     return core.step(this.state, incoming) ? undefined : 'proposal-dropped'
   }
@@ -228,7 +228,7 @@ export class RawNode {
     // Two uncommitted changes from different terms could have disjoint majorities.
     if (!state.committedInTerm) return 'term-not-started'
     if (!state.config.disableConfChangeValidation) {
-      if (confChangeRefusal(state, change) !== undefined) return 'not-applicable'
+      if (confChangeRejection(state, change) !== undefined) return 'not-applicable'
       const trial = changeMembership(state, change, (id) => state.newProgress(id))
       if (trial.kind === 'rejected') return 'not-applicable'
     }
@@ -273,16 +273,16 @@ export class RawNode {
    * For a leader that receives no responses from a quorum: tells another voter to campaign, and
    * forfeits the lease.
    */
-  askForSuccessor(): void {
-    if (this.state.isLeader) askForSuccessor(this.state)
+  forceTransfer(): void {
+    if (this.state.isLeader) forceTransfer(this.state)
   }
 
   /**
    * Sets a low election priority, for a replica that should lead only if no other can. It campaigns
    * two election timeouts later than the others, but votes as usual.
    */
-  setReluctant(reluctant: boolean): void {
-    this.state.reluctant = reluctant
+  setLowPriority(lowPriority: boolean): void {
+    this.state.lowPriority = lowPriority
   }
 
   /** Makes a follower forget its leader, so that it may vote (not with lease reads). */
@@ -319,7 +319,7 @@ export class RawNode {
     // A queued round is sufficient, because its heartbeats are sent after this call.
     if (!state.roundQueued) beginRound(state)
     state.rounds.addRead(context, state.log.committed)
-    countAnswers(state)
+    updateAckedRound(state)
     return true
   }
 
@@ -335,7 +335,7 @@ export class RawNode {
       readMode === 'lease' &&
       state.committedInTerm &&
       state.log.applied >= state.termStartIndex &&
-      state.rounds.leaseHolds(nowMs, electionTimeoutMs - leaseMarginMs, clockStepMs)
+      state.rounds.isLeaseValid(nowMs, electionTimeoutMs - leaseMarginMs, clockStepMs)
     )
   }
 
@@ -344,9 +344,9 @@ export class RawNode {
    * resumes from a pause briefly still considers itself leader, however long ago it was replaced.
    * @param clockStepMs as for `hasLease`
    */
-  ledLately(nowMs: number, clockStepMs: number): boolean {
+  hasRecentQuorum(nowMs: number, clockStepMs: number): boolean {
     const { isLeader, rounds, config } = this.state
-    return isLeader && rounds.isAnswered(nowMs, config.electionTimeoutMs, clockStepMs)
+    return isLeader && rounds.isAckedWithin(nowMs, config.electionTimeoutMs, clockStepMs)
   }
 
   // ---- coalesced heartbeats (coalesced-heartbeats.ts)
@@ -361,7 +361,7 @@ export class RawNode {
    * The round that `beginRound` or `readIndex` has started and `takeHeartbeats` has not yet taken;
    * 0 = none.
    */
-  get roundToTake(): number {
+  get queuedRound(): number {
     return this.state.roundQueued ? this.state.rounds.last : 0
   }
 
@@ -381,9 +381,9 @@ export class RawNode {
   /**
    * Handles a coalesced heartbeat response. If this returns false, pass it to `step` as a message.
    */
-  receiveHeartbeatAnswer(from: ReplicaId, term: number, round: number, nowMs: number): boolean {
+  receiveHeartbeatResponse(from: ReplicaId, term: number, round: number, nowMs: number): boolean {
     this.observe(nowMs)
-    return receiveHeartbeatAnswer(this.state, from, term, round)
+    return receiveHeartbeatResponse(this.state, from, term, round)
   }
 
   /**
@@ -425,24 +425,24 @@ export class RawNode {
    * Whether this replica is the leader and all members are caught up, except for a minority that is
    * `unreachable`. If so, the leader may ask its followers to hibernate, and then hibernate itself.
    */
-  leaderMayRest(away: readonly ReplicaId[] = []): boolean {
-    return leaderMayRest(this.state, away) && !this.assembler.hasReady
+  canLeaderHibernate(unreachable: readonly ReplicaId[] = []): boolean {
+    return canLeaderHibernate(this.state, unreachable) && !this.assembler.hasReady
   }
 
   /**
    * Whether this replica follows `leader` and has everything up to `commit`, the end of the
    * leader's log.
    */
-  followerMayRest(leader: ReplicaId, commit: number): boolean {
-    return followerMayRest(this.state, leader, commit)
+  canFollowerHibernate(leader: ReplicaId, commit: number): boolean {
+    return canFollowerHibernate(this.state, leader, commit)
   }
 
   /**
    * Declares that no ticks arrive until `wakeUp`. A leader loses its lease; everything else works
    * as usual.
    */
-  fallAsleep(): void {
-    fallAsleep(this.state)
+  hibernate(): void {
+    hibernate(this.state)
   }
 
   /** Declares that ticks resume. */
@@ -454,8 +454,8 @@ export class RawNode {
    * Wakes a follower whose leader's node is down. Exactly one replica should be the designated
    * successor, which campaigns before the others.
    */
-  succeed(isHeir: boolean): void {
-    succeed(this.state, isHeir)
+  wakeForFailover(isSuccessor: boolean): void {
+    wakeForFailover(this.state, isSuccessor)
   }
 
   // ----
@@ -484,7 +484,7 @@ export class RawNode {
 
   /** Signals that the last Ready has been processed. For synchronous storage only. */
   advance(): void {
-    for (const answer of this.assembler.takeAdvance()) core.step(this.state, answer)
+    for (const response of this.assembler.takeAdvance()) core.step(this.state, response)
   }
 
   /**
@@ -498,8 +498,8 @@ export class RawNode {
   private proposeEntry(type: EntryType, data: Uint8Array): Proposed | ProposeError {
     const { state } = this
     if (!state.isLeader) return 'not-leader'
-    const refusal = proposeEntries(state, [{ type, data }])
-    return refusal ?? { index: state.log.lastIndex, term: state.term }
+    const validate = proposeEntries(state, [{ type, data }])
+    return validate ?? { index: state.log.lastIndex, term: state.term }
   }
 
   private stepLocal(local: Message): void {
@@ -507,11 +507,11 @@ export class RawNode {
   }
 
   /** Returns why `step` must reject the message, or undefined if it is acceptable. */
-  private refusal({ type, from, to }: Message): StepError | undefined {
+  private validate({ type, from, to }: Message): StepError | undefined {
     const { state } = this
     if (to !== state.id) return 'wrong-replica'
     if (from === APPEND_THREAD || from === APPLY_THREAD) return undefined
-    if (this.retired || (this.passive && isOfElection(type))) return 'passive'
+    if (this.retired || (this.passive && isElectionMessage(type))) return 'passive'
     switch (type) {
       case 'MsgHup':
       case 'MsgBeat':
@@ -546,6 +546,6 @@ export class RawNode {
   }
 }
 
-function isOfElection(type: MessageType): boolean {
+function isElectionMessage(type: MessageType): boolean {
   return type === 'MsgVote' || type === 'MsgPreVote' || type === 'MsgTimeoutNow'
 }

@@ -40,17 +40,17 @@ export class HeartbeatRounds {
   /** Number of the newest round; 0 before the first of this term. */
   last = 0
   /** The latest round that a quorum has acknowledged. */
-  private answered = 0
+  private acked = 0
   private leaseForfeited = false
   /** Rounds before this one do not extend the lease. */
   private leaseFrom = 0
   private pending: PendingRead[] = []
-  private readonly beganMs: number[] = []
+  private readonly startedMs: number[] = []
 
   /** Forgets the rounds and pending reads of the old term. */
   reset(): void {
     this.last = 0
-    this.answered = 0
+    this.acked = 0
     this.leaseForfeited = false
     this.leaseFrom = 0
     if (this.pending.length > 0) this.pending = []
@@ -59,7 +59,7 @@ export class HeartbeatRounds {
   /** Starts a round. Its heartbeats must be sent after this call. */
   begin(nowMs: number): number {
     this.last++
-    this.beganMs[this.last % REMEMBERED_ROUNDS] = nowMs
+    this.startedMs[this.last % REMEMBERED_ROUNDS] = nowMs
     return this.last
   }
 
@@ -68,8 +68,8 @@ export class HeartbeatRounds {
    * decrease when the membership changes, because a lease granted by the old voters does not bind
    * the new ones.
    */
-  setAnswered(round: number): void {
-    this.answered = Math.min(round, this.last)
+  setAcked(round: number): void {
+    this.acked = Math.min(round, this.last)
   }
 
   /** Queues a read until the latest round is acknowledged. */
@@ -78,10 +78,10 @@ export class HeartbeatRounds {
   }
 
   /** Moves every read whose round is acknowledged to `into`, in arrival order. */
-  takeAnswered(into: ReadState[]): void {
+  takeAckedReads(into: ReadState[]): void {
     if (this.pending.length === 0) return
     let count = 0
-    while (count < this.pending.length && this.pending[count]!.round <= this.answered) count++
+    while (count < this.pending.length && this.pending[count]!.round <= this.acked) count++
     for (const { context, index } of this.pending.splice(0, count)) into.push({ context, index })
   }
 
@@ -104,19 +104,19 @@ export class HeartbeatRounds {
    * `nowMs`.
    * @param clockStepMs rounds that started at or before this time do not count
    */
-  leaseHolds(nowMs: number, durationMs: number, clockStepMs: number): boolean {
-    if (this.leaseForfeited || this.answered < this.leaseFrom) return false
-    return this.isAnswered(nowMs, durationMs, clockStepMs)
+  isLeaseValid(nowMs: number, durationMs: number, clockStepMs: number): boolean {
+    if (this.leaseForfeited || this.acked < this.leaseFrom) return false
+    return this.isAckedWithin(nowMs, durationMs, clockStepMs)
   }
 
   /**
    * Whether a quorum has acknowledged a round that started less than `withinMs` before `nowMs`, and
    * after `clockStepMs`.
    */
-  isAnswered(nowMs: number, withinMs: number, clockStepMs: number): boolean {
-    const round = this.answered
+  isAckedWithin(nowMs: number, withinMs: number, clockStepMs: number): boolean {
+    const round = this.acked
     if (round === 0 || this.last - round >= REMEMBERED_ROUNDS) return false
-    const beganMs = this.beganMs[round % REMEMBERED_ROUNDS]!
-    return beganMs > clockStepMs && nowMs < beganMs + withinMs
+    const startedMs = this.startedMs[round % REMEMBERED_ROUNDS]!
+    return startedMs > clockStepMs && nowMs < startedMs + withinMs
   }
 }

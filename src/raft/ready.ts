@@ -19,7 +19,7 @@
 import { assert } from '../base/assert.ts'
 import type { ReplicaId } from '../base/ids.ts'
 import {
-  storageAppendAnswer,
+  storageAppendResponse,
   storageAppendMessage,
   storageApplyMessage,
 } from './frequent-messages.ts'
@@ -89,10 +89,10 @@ export class ReadyAssembler {
     return (
       state.queueNow.length > 0 ||
       state.queueAfterAppend.length > 0 ||
-      state.log.unstable.hasEntriesToHandOut ||
+      state.log.unstable.hasNextEntries ||
       this.softStateChanged ||
       this.hardStateChanged ||
-      state.log.unstable.snapshotToHandOut !== undefined ||
+      state.log.unstable.nextSnapshot !== undefined ||
       state.log.hasEntriesToApply(this.isAsync) ||
       state.readStates.length > 0
     )
@@ -103,8 +103,8 @@ export class ReadyAssembler {
     assert(this.toAdvance === undefined, 'ready before the previous Ready was advanced')
     const { state } = this
     const { log } = state
-    const entries = log.unstable.entriesToHandOut()
-    const snapshot = log.unstable.snapshotToHandOut
+    const entries = log.unstable.nextEntries()
+    const snapshot = log.unstable.nextSnapshot
     const hardState = this.hardStateChanged ? this.hardState() : undefined
     const softState = this.softStateChanged ? { lead: state.lead, role: state.role } : undefined
     const mustSync =
@@ -152,11 +152,11 @@ export class ReadyAssembler {
       snapshot !== undefined ||
       queueAfterAppend.length > 0
     if (needsAppend) {
-      const stored = this.storageAnswer(snapshot)
+      const stored = this.appendResponse(snapshot)
       if (stored !== undefined) queueAfterAppend.push(stored)
       queueNow.push(storageAppendMessage(id, hardState, entries, snapshot, queueAfterAppend))
     }
-    const applied = this.applyAnswer(committedEntries)
+    const applied = this.applyResponse(committedEntries)
     if (applied !== undefined) {
       queueNow.push(
         storageApplyMessage('MsgStorageApply', id, APPLY_THREAD, committedEntries, [applied]),
@@ -179,9 +179,9 @@ export class ReadyAssembler {
       if (outgoing.to === id) own.push(outgoing)
       else queueNow.push(outgoing)
     }
-    const stored = this.storageAnswer(snapshot)
+    const stored = this.appendResponse(snapshot)
     if (stored !== undefined) own.push(stored)
-    const applied = this.applyAnswer(committedEntries)
+    const applied = this.applyResponse(committedEntries)
     if (applied !== undefined) own.push(applied)
     this.toAdvance = own
     return queueNow
@@ -209,13 +209,13 @@ export class ReadyAssembler {
    * Builds the acknowledgment that all storage work emitted so far, including this Ready's, is
    * durable.
    */
-  private storageAnswer(snapshot: Snapshot | undefined): Message | undefined {
+  private appendResponse(snapshot: Snapshot | undefined): Message | undefined {
     const { log, id, term } = this.state
     const hasEntries = log.unstable.length > 0
     if (!hasEntries && snapshot === undefined) return undefined
     // The term lets the core recognize a response that predates another leader's entries (the ABA
     // problem).
-    return storageAppendAnswer(
+    return storageAppendResponse(
       id,
       term,
       hasEntries ? log.lastTerm : 0,
@@ -224,7 +224,7 @@ export class ReadyAssembler {
     )
   }
 
-  private applyAnswer(committedEntries: readonly Entry[]): Message | undefined {
+  private applyResponse(committedEntries: readonly Entry[]): Message | undefined {
     if (committedEntries.length === 0) return undefined
     const { id } = this.state
     return storageApplyMessage('MsgStorageApplyResp', APPLY_THREAD, id, committedEntries, [])
@@ -242,7 +242,7 @@ export class ReadyAssembler {
     state.queueAfterAppend = []
     state.readStates = []
     if (!state.config.coalescedHeartbeats) state.roundQueued = false
-    state.log.unstable.markHandedOut()
+    state.log.unstable.acceptInProgress()
     if (committedEntries.length > 0) state.log.markApplying(committedEntries, this.isAsync)
   }
 }

@@ -6,7 +6,7 @@
 import { AssertionError } from '../base/assert.ts'
 import type { ConfChange } from './conf-change.ts'
 import { describeConf, hexId } from './describe.ts'
-import { countAnswers } from './liveness.ts'
+import { updateAckedRound } from './liveness.ts'
 import { changeMembership, isVoter, membershipOf, type Membership } from './membership.ts'
 import { NONE, type ConfState } from './messages.ts'
 import { leaveJointIfDue } from './proposals.ts'
@@ -52,7 +52,7 @@ function switchMembership(state: RaftState, membership: Membership): void {
   if (!state.isLeader) return
   // Recount the heartbeat responses: those of removed voters no longer count, and are no longer
   // needed.
-  countAnswers(state)
+  updateAckedRound(state)
   if (!isVoter(state.conf, state.id)) {
     // A leader that is no longer a voter may lead until the other replicas know of the change, but
     // no longer than necessary (thesis, section 4.2.2).

@@ -19,31 +19,31 @@ import type { RaftState } from './state.ts'
  * member, and no read or transfer is pending. An `unreachable` minority may lack entries; the
  * caller must wake the group when one of those replicas returns.
  */
-export function leaderMayRest(state: RaftState, away: readonly ReplicaId[]): boolean {
+export function canLeaderHibernate(state: RaftState, unreachable: readonly ReplicaId[]): boolean {
   const { log, id } = state
   if (!state.committedInTerm || state.leadTransferee !== NONE || isJoint(state.conf)) return false
   if (log.applied !== log.lastIndex || log.unstable.length > 0) return false
   if (state.rounds.hasPendingReads) return false
   for (const peer of state.peers) {
-    if (peer.id === id || away.includes(peer.id)) continue
-    if (!hasEverything(peer, log.lastIndex)) return false
+    if (peer.id === id || unreachable.includes(peer.id)) continue
+    if (!isCaughtUp(peer, log.lastIndex)) return false
   }
-  return away.length === 0 || quorumVote(state.conf, (voter) => !away.includes(voter)) === 'won'
+  return unreachable.length === 0 || quorumVote(state.conf, (voter) => !unreachable.includes(voter)) === 'won'
 }
 
 /** Whether a follower of `leader` may hibernate. `commit` is the last index of the leader's log. */
-export function followerMayRest(state: RaftState, leader: ReplicaId, commit: number): boolean {
+export function canFollowerHibernate(state: RaftState, leader: ReplicaId, commit: number): boolean {
   const { log } = state
   return (
     state.role === 'follower' &&
     state.lead === leader &&
     log.committed === commit &&
     log.unstable.snapshot === undefined &&
-    state.heldSnapshot === undefined
+    state.deferredSnapshot === undefined
   )
 }
 
-export function fallAsleep(state: RaftState): void {
+export function hibernate(state: RaftState): void {
   state.rounds.dropLease()
 }
 
@@ -63,11 +63,11 @@ export function wakeUp(state: RaftState): void {
  * successor campaigns on the next tick, and the others only if no leader is elected within an
  * election timeout.
  */
-export function succeed(state: RaftState, isHeir: boolean): void {
+export function wakeForFailover(state: RaftState, isSuccessor: boolean): void {
   const { electionTicks, random } = state.config
   // Treat the failed leader's timeout as elapsed, so that this replica may vote for another.
   state.electionElapsed = Math.max(state.electionElapsed, electionTicks)
-  state.randomizedElectionTicks = isHeir
+  state.randomizedElectionTicks = isSuccessor
     ? electionTicks
     : random.integer(2 * electionTicks, 3 * electionTicks - 1)
 }
@@ -76,13 +76,13 @@ export function succeed(state: RaftState, isHeir: boolean): void {
  * Called when a candidate's log is behind this replica's. If this replica was deferring to a
  * designated successor, it stops waiting: it may be the only electable one.
  */
-export function passOverHeir(state: RaftState): void {
+export function stopWaitingForSuccessor(state: RaftState): void {
   const { electionTicks } = state.config
   // Only `wakeForFailover` sets a timeout this long.
-  const waitsForHeir = state.randomizedElectionTicks >= 2 * electionTicks
-  if (waitsForHeir) state.randomizedElectionTicks = electionTicks
+  const waitsForSuccessor = state.randomizedElectionTicks >= 2 * electionTicks
+  if (waitsForSuccessor) state.randomizedElectionTicks = electionTicks
 }
 
-function hasEverything(peer: Progress, lastIndex: number): boolean {
+function isCaughtUp(peer: Progress, lastIndex: number): boolean {
   return peer.state === 'replicate' && peer.match === lastIndex && peer.inflights.count === 0
 }

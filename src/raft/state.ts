@@ -8,7 +8,7 @@
  * including those that a replica sends to itself (Raft, figure 2: "persistent state … updated on
  * stable storage before responding").
  */
-import { RareMap } from '../base/rare-map.ts'
+import { LazyMap } from '../base/rare-map.ts'
 import { assert } from '../base/assert.ts'
 import type { ReplicaId } from '../base/ids.ts'
 import type { RaftConfig } from './config.ts'
@@ -40,7 +40,7 @@ export class RaftState {
   lead: ReplicaId = NONE
   role: Role = 'follower'
   /** The vote responses that this candidate or pre-candidate has received. */
-  readonly votes = new RareMap<ReplicaId, boolean>()
+  readonly votes = new LazyMap<ReplicaId, boolean>()
 
   conf: ConfState
   progress: ReadonlyMap<ReplicaId, Progress>
@@ -53,7 +53,7 @@ export class RaftState {
   /** Number of campaigns since this replica last knew a leader. */
   campaigns = 0
   /** Whether this replica should lead only if no other can. */
-  reluctant = false
+  lowPriority = false
   /** Time of the newest event, in monotonic milliseconds. */
   nowMs = 0
   /**
@@ -71,7 +71,7 @@ export class RaftState {
   uncommittedBytes = 0
 
   /** A snapshot that waits until the membership changes released before it have been applied. */
-  heldSnapshot: Message | undefined = undefined
+  deferredSnapshot: Message | undefined = undefined
 
   queueNow: Message[] = []
   queueAfterAppend: Message[] = []
@@ -84,8 +84,8 @@ export class RaftState {
 
   // Bound once, so that quorum arithmetic allocates no closures.
   private readonly matchOf = (id: ReplicaId): number => this.progress.get(id)?.match ?? 0
-  private readonly answeredRoundOf = (id: ReplicaId): number =>
-    this.progress.get(id)?.answeredRound ?? 0
+  private readonly ackedRoundOf = (id: ReplicaId): number =>
+    this.progress.get(id)?.ackedRound ?? 0
 
   constructor(config: RaftConfig, storage: LogStorage) {
     this.config = config
@@ -132,7 +132,7 @@ export class RaftState {
 
   /** The latest heartbeat round that a quorum has acknowledged. */
   quorumRound(): number {
-    return quorumReached(this.conf, this.answeredRoundOf)
+    return quorumReached(this.conf, this.ackedRoundOf)
   }
 
   setMembership(membership: Membership): void {

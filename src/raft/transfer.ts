@@ -68,13 +68,13 @@ export function abortTransfer(state: RaftState): void {
  * it to catch up, because it is receiving no responses. If that voter's log is too short, it loses
  * the election.
  */
-export function askForSuccessor(state: RaftState): void {
-  let heir: Progress | undefined
+export function forceTransfer(state: RaftState): void {
+  let transferee: Progress | undefined
   for (const peer of state.peers) {
     if (peer.id === state.id || !isVoter(state.conf, peer.id)) continue
-    if (heir === undefined || peer.match > heir.match) heir = peer
+    if (transferee === undefined || peer.match > transferee.match) transferee = peer
   }
-  if (heir !== undefined) sendTimeoutNow(state, heir.id)
+  if (transferee !== undefined) sendTimeoutNow(state, transferee.id)
 }
 
 /** Tells a follower to campaign immediately. */

@@ -38,12 +38,12 @@ export class Unstable {
     return this.offset + this.entries.length
   }
 
-  get hasEntriesToHandOut(): boolean {
+  get hasNextEntries(): boolean {
     return this.end > this.inProgress
   }
 
   /** The snapshot that storage has not been asked to install yet. */
-  get snapshotToHandOut(): Snapshot | undefined {
+  get nextSnapshot(): Snapshot | undefined {
     return this.snapshotInProgress ? undefined : this.snapshot
   }
 
@@ -60,12 +60,12 @@ export class Unstable {
   }
 
   /** Entries that storage has not been asked to write yet. */
-  entriesToHandOut(): readonly Entry[] {
-    return this.hasEntriesToHandOut ? this.slice(this.inProgress, this.end) : NO_ENTRIES
+  nextEntries(): readonly Entry[] {
+    return this.hasNextEntries ? this.slice(this.inProgress, this.end) : NO_ENTRIES
   }
 
   /** Records that storage has been asked to write all current entries and the snapshot. */
-  markHandedOut(): void {
+  acceptInProgress(): void {
     this.inProgress = this.end
     this.snapshotInProgress = this.snapshot !== undefined
   }

@@ -14,7 +14,7 @@
 import { assert } from '../base/assert.ts'
 import type { NodeId, ReplicaId, ShardId, Token } from '../base/ids.ts'
 import { TOKEN_END } from '../base/ids.ts'
-import { shown } from '../base/shown.ts'
+import { describeValue } from '../base/shown.ts'
 
 /** Half-open token range `[start, end)`; `end` goes up to 2^32, so that ranges never wrap. */
 export interface TokenRange {
@@ -129,28 +129,28 @@ export function sameEpoch(a: Epoch, b: Epoch): boolean {
  */
 export function descriptorProblem(descriptor: Descriptor): string | undefined {
   const { shard, range, epoch, replicas, incarnation, nextReplica, settled } = descriptor
-  if (!isCount(shard)) return `shard id ${shown(shard)} is out of range`
+  if (!isCount(shard)) return `shard id ${describeValue(shard)} is out of range`
   if (!isTokenBound(range.start) || !isTokenBound(range.end)) {
-    return `range ${shown(range.start)}–${shown(range.end)} is not inside the ring`
+    return `range ${describeValue(range.start)}–${describeValue(range.end)} is not inside the ring`
   }
-  if (range.start >= range.end) return `range ${shown(range.start)}–${shown(range.end)} is empty`
+  if (range.start >= range.end) return `range ${describeValue(range.start)}–${describeValue(range.end)} is empty`
   if (!isCount(epoch.config) || !isCount(epoch.range)) return 'an epoch counter is out of range'
   if (typeof incarnation !== 'string' || incarnation === '') return 'the incarnation is empty'
   if (replicas.length === 0) return 'there are no replicas'
   if (replicas.length > REPLICAS_MAX) return `there are too many replicas (${replicas.length})`
   if (!isCount(nextReplica) || nextReplica > REPLICA_MAX) {
-    return `next replica id ${shown(nextReplica)} is out of range`
+    return `next replica id ${describeValue(nextReplica)} is out of range`
   }
   const replicaIds = new Set<ReplicaId>()
   const nodes = new Set<NodeId>()
   for (const { replica, node, role } of replicas) {
-    if (!isCount(replica) || replica < 1) return `replica id ${shown(replica)} is out of range`
+    if (!isCount(replica) || replica < 1) return `replica id ${describeValue(replica)} is out of range`
     if (replica >= nextReplica)
-      return `replica ${shown(replica)} is not below next id ${shown(nextReplica)}`
-    if (!isCount(node) || node < 1) return `node id ${shown(node)} is out of range`
-    if (replicaIds.has(replica)) return `replica ${shown(replica)} appears twice`
-    if (nodes.has(node)) return `node ${shown(node)} holds two replicas`
-    if (!REPLICA_ROLES.includes(role)) return `replica ${shown(replica)} has an unknown role`
+      return `replica ${describeValue(replica)} is not below next id ${describeValue(nextReplica)}`
+    if (!isCount(node) || node < 1) return `node id ${describeValue(node)} is out of range`
+    if (replicaIds.has(replica)) return `replica ${describeValue(replica)} appears twice`
+    if (nodes.has(node)) return `node ${describeValue(node)} holds two replicas`
+    if (!REPLICA_ROLES.includes(role)) return `replica ${describeValue(replica)} has an unknown role`
     replicaIds.add(replica)
     nodes.add(node)
   }

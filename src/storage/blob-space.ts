@@ -61,10 +61,10 @@ const STEP_BYTES = 256 * MIB
  * Maximum fraction of the free disk space that a pass may use. A compaction that runs out of space
  * stalls writes.
  */
-const ROOM_SHARE = 1 / 3
+const FREE_SPACE_SHARE = 1 / 3
 /** Length in bytes of the key prefixes that serve as slice boundaries. */
-const CUT_BYTES = 16
-const KEYS_END = 1n << BigInt(8 * CUT_BYTES)
+const BOUNDARY_BYTES = 16
+const KEYS_END = 1n << BigInt(8 * BOUNDARY_BYTES)
 
 /**
  * Runs passes while they are worthwhile and disk space allows, until every blob file has been
@@ -77,8 +77,8 @@ export async function freeBlobSpace(database: BlobDatabase): Promise<void> {
     if (!isWasteful(sizes)) return
     const files = await database.files()
     newest ??= files.at(-1)?.number
-    const room = (await database.freeBytes()) * ROOM_SHARE - Math.min(STEP_BYTES, sizes.tables)
-    const last = lastToMove(files, Math.min(room, Math.max(STEP_BYTES, sizes.tables)))
+    const usableBytes = (await database.freeBytes()) * FREE_SPACE_SHARE - Math.min(STEP_BYTES, sizes.tables)
+    const last = lastToMove(files, Math.min(usableBytes, Math.max(STEP_BYTES, sizes.tables)))
     if (last === undefined || last <= done) return
     await pass(database, last)
     done = last
@@ -128,7 +128,7 @@ async function sliceEnd(database: BlobDatabase, start: bigint): Promise<bigint> 
 }
 
 /** Both ends of the key space are represented by an empty key. */
-function keyAt(place: bigint): Buffer {
-  if (place === 0n || place === KEYS_END) return Buffer.alloc(0)
-  return Buffer.from(place.toString(16).padStart(2 * CUT_BYTES, '0'), 'hex')
+function keyAt(position: bigint): Buffer {
+  if (position === 0n || position === KEYS_END) return Buffer.alloc(0)
+  return Buffer.from(position.toString(16).padStart(2 * BOUNDARY_BYTES, '0'), 'hex')
 }

@@ -59,28 +59,28 @@ export interface NodeIdentity {
 }
 
 /** The settings that an initial member needs to bootstrap its cluster, even after a restart. */
-export interface Founding {
+export interface BootstrapConfig {
   readonly members: readonly { readonly node: number; readonly address: string }[]
   readonly replicas: number
   readonly initialShards: number
 }
 
-export interface Membership extends NodeIdentity {
+export interface NodeMembership extends NodeIdentity {
   /**
    * The bootstrap settings; undefined for a node that joined later. The name is a key of
    * `node.json`.
    */
-  readonly founding: Founding | undefined
+  readonly founding: BootstrapConfig | undefined
 }
 
-type KeptVersion = Pick<ClusterVersion, 'number' | 'software'>
+type StoredVersion = Pick<ClusterVersion, 'number' | 'software'>
 
-interface Stored {
+interface NodeFile {
   readonly directoryId: string
   readonly bootCounter: number
-  readonly membership: Membership | undefined
+  readonly membership: NodeMembership | undefined
   /** The latest cluster version known to this node. */
-  readonly clusterVersion: KeptVersion
+  readonly clusterVersion: StoredVersion
 }
 
 export interface DataDirectoryOptions {
@@ -92,7 +92,7 @@ export interface DataDirectoryOptions {
    * The bootstrap settings from the configuration, if any. A directory of format 1 does not store
    * them.
    */
-  readonly founding?: Founding | undefined
+  readonly bootstrap?: BootstrapConfig | undefined
   /** The cluster versions that this software supports. */
   readonly release: Release
   /** Generates the random id of a new directory. */
@@ -115,7 +115,7 @@ export interface DataDirectory {
    * The node and cluster that own the directory; undefined until the node has bootstrapped or
    * joined.
    */
-  readonly membership: Membership | undefined
+  readonly membership: NodeMembership | undefined
   /**
    * A random id generated with the directory. It changes when the disk is wiped, so a node cannot
    * continue as if it still had its data.
@@ -128,14 +128,14 @@ export interface DataDirectory {
   /** The most recently saved peer addresses. */
   readonly contacts: Contacts
   /** Durably assigns the directory to this node. The directory must be unassigned. */
-  belongTo(membership: Membership): Promise<void>
+  assign(membership: NodeMembership): Promise<void>
   /** Durably saves the peer addresses. Calls must not overlap. Rejects with a `FatalError`. */
-  keepContacts(contacts: Contacts): Promise<void>
+  saveContacts(contacts: Contacts): Promise<void>
   /**
    * Durably saves the cluster version, unless a newer one is stored. From then on, only software
    * that supports it can open the directory. A failed call may be retried.
    */
-  keepVersion(version: KeptVersion): Promise<void>
+  saveVersion(version: StoredVersion): Promise<void>
   /** Closes the log, then the engine, which releases the lock. */
   close(): Promise<void>
 }
@@ -148,32 +148,32 @@ export interface DataDirectory {
  */
 export async function openDataDirectory(options: DataDirectoryOptions): Promise<DataDirectory> {
   const { fileSystem, path } = options
-  const stored = await usable(path, async () => {
+  const stored = await withDirectoryErrors(path, async () => {
     await fileSystem.makeDirectory(path)
     return readStored(options)
   })
   checkIdentity(path, stored?.membership, options.expected)
   checkVersion(path, stored?.clusterVersion, options.release)
-  await checkParts(fileSystem, path, stored !== undefined)
-  if (stored === undefined) await usable(path, () => makeParts(fileSystem, path))
+  await checkSubdirectories(fileSystem, path, stored !== undefined)
+  if (stored === undefined) await withDirectoryErrors(path, () => createSubdirectories(fileSystem, path))
   const engine = await openEngine(options, stored === undefined)
   try {
-    await usable(path, () => writeLockFile(options))
+    await withDirectoryErrors(path, () => writeLockFile(options))
     const raftLog = await openLog(options, stored === undefined)
     const bootCounter = (stored?.bootCounter ?? 0) + 1
     const directoryId = stored?.directoryId ?? options.newDirectoryId()
     let membership = stored?.membership
     let clusterVersion = stored?.clusterVersion ?? FIRST_VERSION
     const write = (): Promise<void> =>
-      usable(path, () =>
+      withDirectoryErrors(path, () =>
         writeStored(fileSystem, path, { directoryId, bootCounter, membership, clusterVersion }),
       )
-    let keeping = Promise.resolve()
-    let keptVersion = clusterVersion.number
+    let saving = Promise.resolve()
+    let savedVersion = clusterVersion.number
     let isClosed = false
     await write()
     let contacts =
-      stored === undefined ? NO_CONTACTS : await usable(path, () => readContacts(fileSystem, path))
+      stored === undefined ? NO_CONTACTS : await withDirectoryErrors(path, () => readContacts(fileSystem, path))
     return {
       get membership() {
         return membership
@@ -185,31 +185,31 @@ export async function openDataDirectory(options: DataDirectoryOptions): Promise<
       get contacts() {
         return contacts
       },
-      async belongTo(joined) {
+      async assign(joined) {
         assert(membership === undefined, `${path} already belongs to a node`)
         membership = joined
         await write()
       },
-      keepContacts(found) {
+      saveContacts(found) {
         contacts = found
-        return usable(path, () => writeContacts(fileSystem, path, found))
+        return withDirectoryErrors(path, () => writeContacts(fileSystem, path, found))
       },
-      keepVersion(version) {
-        if (isClosed) return keeping
+      saveVersion(version) {
+        if (isClosed) return saving
         if (version.number > clusterVersion.number) clusterVersion = version
         // Writes are serialized, and each stores the newest version.
-        const kept = keeping.then(async () => {
+        const saved = saving.then(async () => {
           const { number } = clusterVersion
-          if (number === keptVersion) return
+          if (number === savedVersion) return
           await write()
-          keptVersion = number
+          savedVersion = number
         })
-        keeping = kept.catch(() => undefined)
-        return kept
+        saving = saved.catch(() => undefined)
+        return saved
       },
       async close() {
         isClosed = true
-        await keeping
+        await saving
         await raftLog.close()
         await engine.close()
       },
@@ -251,7 +251,7 @@ async function openLog(options: DataDirectoryOptions, create: boolean): Promise<
   )
 }
 
-async function makeParts(fileSystem: FileSystem, path: string): Promise<void> {
+async function createSubdirectories(fileSystem: FileSystem, path: string): Promise<void> {
   for (const name of [RAFT_DIRECTORY, ENGINE_DIRECTORY]) {
     await fileSystem.makeDirectory(joinPath(path, name))
   }
@@ -259,14 +259,14 @@ async function makeParts(fileSystem: FileSystem, path: string): Promise<void> {
   await fileSystem.syncDirectory(directoryOf(path))
 }
 
-async function readStored(options: DataDirectoryOptions): Promise<Stored | undefined> {
+async function readStored(options: DataDirectoryOptions): Promise<NodeFile | undefined> {
   const { fileSystem, path } = options
   const file = joinPath(path, IDENTITY_FILE)
-  const content = await usable(path, () => readSmallFile(fileSystem, file))
-  return content && parseStored(file, content.toString('utf8'), options.founding)
+  const content = await withDirectoryErrors(path, () => readSmallFile(fileSystem, file))
+  return content && parseStored(file, content.toString('utf8'), options.bootstrap)
 }
 
-function parseStored(file: string, text: string, configured: Founding | undefined): Stored {
+function parseStored(file: string, text: string, configured: BootstrapConfig | undefined): NodeFile {
   let fields: Record<string, unknown> | null = null
   try {
     fields = JSON.parse(text) as Record<string, unknown> | null
@@ -285,9 +285,9 @@ function parseStored(file: string, text: string, configured: Founding | undefine
         `run ${writer} wrote it, or a newer one`,
     )
   }
-  const isNamed = typeof clusterId === 'string' && isPositive(id)
-  const isUnnamed = clusterId === undefined && id === undefined
-  if (typeof directoryId !== 'string' || !isPositive(bootCounter) || !(isNamed || isUnnamed)) {
+  const isAssigned = typeof clusterId === 'string' && isPositive(id)
+  const isUnassigned = clusterId === undefined && id === undefined
+  if (typeof directoryId !== 'string' || !isPositive(bootCounter) || !(isAssigned || isUnassigned)) {
     throw unusable(
       `${file} lacks clusterId, nodeId, directoryId or bootCounter: ${RESTORE_OR_REBUILD}`,
     )
@@ -299,9 +299,9 @@ function parseStored(file: string, text: string, configured: Founding | undefine
       `${file} was written by RingKV 0.1.0: start this node once with the --members and --node-id that it used with that version`,
     )
   }
-  const founding = lacksMembers ? configured : (fields['founding'] as Founding | undefined)
-  const membership = isNamed ? { clusterId, nodeId: nodeId(id), founding } : undefined
-  const clusterVersion = (fields['clusterVersion'] as KeptVersion | undefined) ?? FIRST_VERSION
+  const bootstrap = lacksMembers ? configured : (fields['founding'] as BootstrapConfig | undefined)
+  const membership = isAssigned ? { clusterId, nodeId: nodeId(id), founding: bootstrap } : undefined
+  const clusterVersion = (fields['clusterVersion'] as StoredVersion | undefined) ?? FIRST_VERSION
   return { directoryId, bootCounter, membership, clusterVersion }
 }
 
@@ -309,7 +309,7 @@ function isPositive(value: unknown): value is number {
   return Number.isSafeInteger(value) && (value as number) > 0
 }
 
-function writeStored(fileSystem: FileSystem, path: string, stored: Stored): Promise<void> {
+function writeStored(fileSystem: FileSystem, path: string, stored: NodeFile): Promise<void> {
   const { directoryId, bootCounter, membership, clusterVersion } = stored
   const { number, software } = clusterVersion
   // Keep the old format while the cluster is at version 1, so that the node can be downgraded.
@@ -333,13 +333,13 @@ function writeLockFile(options: DataDirectoryOptions): Promise<void> {
 
 function checkIdentity(
   path: string,
-  found: Membership | undefined,
+  found: NodeMembership | undefined,
   { clusterId, nodeId: id }: DataDirectoryOptions['expected'],
 ): void {
   if (found === undefined) return
-  const isRight =
+  const matches =
     (clusterId ?? found.clusterId) === found.clusterId && (id ?? found.nodeId) === found.nodeId
-  if (isRight) return
+  if (matches) return
   throw new FatalError(
     'data-directory-foreign',
     `${path} belongs to node ${found.nodeId} of cluster ${found.clusterId}, not to node ${id ?? found.nodeId} of cluster ` +
@@ -350,25 +350,25 @@ function checkIdentity(
 /**
  * Rejects software that does not support the stored cluster version, before it modifies anything.
  */
-function checkVersion(path: string, found: KeptVersion | undefined, release: Release): void {
-  const problem = found && rangeProblem(release.speaks, found)
+function checkVersion(path: string, found: StoredVersion | undefined, release: Release): void {
+  const problem = found && rangeProblem(release.supported, found)
   if (problem !== undefined) throw new FatalError('version-refused', `${path}: ${problem}`)
 }
 
 /** Checks that a directory with an identity also has the log and the engine. */
-async function checkParts(
+async function checkSubdirectories(
   fileSystem: FileSystem,
   path: string,
   hasIdentity: boolean,
 ): Promise<void> {
   for (const name of [RAFT_DIRECTORY, ENGINE_DIRECTORY]) {
     const part = joinPath(path, name)
-    const isThere = await usable(path, () => fileSystem.exists(part))
-    if (hasIdentity && !isThere) throw unusable(`${part} is missing: ${RESTORE_OR_REBUILD}`)
+    const exists = await withDirectoryErrors(path, () => fileSystem.exists(part))
+    if (hasIdentity && !exists) throw unusable(`${part} is missing: ${RESTORE_OR_REBUILD}`)
   }
 }
 
-async function usable<Result>(path: string, run: () => Promise<Result>): Promise<Result> {
+async function withDirectoryErrors<Result>(path: string, run: () => Promise<Result>): Promise<Result> {
   try {
     return await run()
   } catch (error) {

@@ -13,28 +13,28 @@ import { assert } from '../base/assert.ts'
  * A string longer than the slab size divided by this gets a dedicated buffer, which limits wasted
  * space.
  */
-const ALONE_PART = 4
+const DEDICATED_DIVISOR = 4
 
 export interface Slab {
   readonly bytes: Uint8Array
   /** Number of strings in the slab that have not been released. */
-  held: number
+  refs: number
 }
 
 /** A copied string, and its slab. */
-export interface DenseCopy {
+export interface SlabCopy {
   readonly data: Uint8Array
   readonly slab: Slab
 }
 
 /** Whether the buffer behind `data` holds little else. */
 function ownsItsMemory(data: Uint8Array): boolean {
-  return data.buffer.byteLength - data.length <= data.length / ALONE_PART
+  return data.buffer.byteLength - data.length <= data.length / DEDICATED_DIVISOR
 }
 
-export class DenseBytes {
+export class SlabAllocator {
   private readonly slabBytes: number
-  private open: Slab = { bytes: Buffer.alloc(0), held: 0 }
+  private open: Slab = { bytes: Buffer.alloc(0), refs: 0 }
   private filled = 0
   private used = 0
 
@@ -50,36 +50,36 @@ export class DenseBytes {
   }
 
   /** Copies `data`. Call `release` with the slab when the copy is no longer needed. */
-  copy(data: Uint8Array): DenseCopy {
+  copy(data: Uint8Array): SlabCopy {
     const { length } = data
-    if (length * ALONE_PART > this.slabBytes) return this.alone(data)
+    if (length * DEDICATED_DIVISOR > this.slabBytes) return this.copyDedicated(data)
     if (this.filled + length > this.open.bytes.length) this.openNext()
     const slab = this.open
     const end = this.filled + length
     const copied = slab.bytes.subarray(this.filled, end)
     copied.set(data)
     this.filled = end
-    slab.held++
+    slab.refs++
     return { data: copied, slab }
   }
 
-  giveBack(slab: Slab): void {
-    assert(slab.held > 0, 'slab released more often than it was used')
-    slab.held--
-    if (slab.held === 0 && slab !== this.open) this.used -= slab.bytes.byteLength
+  release(slab: Slab): void {
+    assert(slab.refs > 0, 'slab released more often than it was used')
+    slab.refs--
+    if (slab.refs === 0 && slab !== this.open) this.used -= slab.bytes.byteLength
   }
 
   private openNext(): void {
-    if (this.open.held === 0) this.used -= this.open.bytes.byteLength
-    this.open = { bytes: Buffer.allocUnsafeSlow(this.slabBytes), held: 0 }
+    if (this.open.refs === 0) this.used -= this.open.bytes.byteLength
+    this.open = { bytes: Buffer.allocUnsafeSlow(this.slabBytes), refs: 0 }
     this.used += this.slabBytes
     this.filled = 0
   }
 
-  private alone(data: Uint8Array): DenseCopy {
+  private copyDedicated(data: Uint8Array): SlabCopy {
     const own = ownsItsMemory(data) ? data : Buffer.allocUnsafeSlow(data.length)
     if (own !== data) own.set(data)
     this.used += own.byteLength
-    return { data: own, slab: { bytes: own, held: 1 } }
+    return { data: own, slab: { bytes: own, refs: 1 } }
   }
 }

@@ -124,11 +124,11 @@ export async function* scanPages(
   reader: Pick<EngineReader, 'iterate'>,
   range: ScanRange,
 ): AsyncGenerator<Row[]> {
-  let rest = range
+  let remaining = range
   for (;;) {
-    const page = await reader.iterate(rest)
+    const page = await reader.iterate(remaining)
     if (page.length > 0) yield page
-    if (page.length === 0 || reachedEnd(rest, page)) return
-    rest = rangeAfter(rest, page[page.length - 1]!)
+    if (page.length === 0 || reachedEnd(remaining, page)) return
+    remaining = rangeAfter(remaining, page[page.length - 1]!)
   }
 }

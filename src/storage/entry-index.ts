@@ -10,11 +10,11 @@ const GENERATION = 0
 const OFFSET = 1
 const DATA_BYTES = 2
 const INITIAL_CAPACITY = 4
-const NOTHING = new Uint32Array(0)
+const NO_CELLS = new Uint32Array(0)
 
 /** Indexes the entries from `before + 1` to `last`. */
 export class EntryIndex {
-  private cells = NOTHING
+  private cells = NO_CELLS
   /** Row of the first live entry. */
   private head = 0
   private count = 0
@@ -44,7 +44,7 @@ export class EntryIndex {
 
   /** Appends an entry. `generation` must not decrease. */
   push(term: number, generation: number, offset: number, dataBytes: number): void {
-    if ((this.head + this.count + 1) * COLUMNS > this.cells.length) this.makeRoom()
+    if ((this.head + this.count + 1) * COLUMNS > this.cells.length) this.grow()
     const cell = (this.head + this.count) * COLUMNS
     this.cells[cell + GENERATION] = generation
     this.cells[cell + OFFSET] = offset
@@ -110,7 +110,7 @@ export class EntryIndex {
 
   /** Removes all entries; the next one will be `before + 1`. */
   resetTo(before: number): void {
-    this.cells = NOTHING
+    this.cells = NO_CELLS
     this.head = 0
     this.count = 0
     this.dataBytes = 0
@@ -124,7 +124,7 @@ export class EntryIndex {
     return this.cells[(this.head + index - this.before - 1) * COLUMNS + column]!
   }
 
-  private makeRoom(): void {
+  private grow(): void {
     const live = this.cells.subarray(this.head * COLUMNS, (this.head + this.count) * COLUMNS)
     const capacity = Math.max(INITIAL_CAPACITY, this.count * 2)
     const grown = new Uint32Array(capacity * COLUMNS)

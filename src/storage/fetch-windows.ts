@@ -7,7 +7,7 @@ import type { Entry } from '../raft/messages.ts'
 import { cachedBytes } from './tail-cache.ts'
 
 interface WindowOwner {
-  forgetWindow(): void
+  dropWindow(): void
 }
 
 export class FetchWindows {
@@ -24,20 +24,20 @@ export class FetchWindows {
    * Records that `owner`'s window now consists of these entries, and evicts older windows if
    * necessary.
    */
-  keep(owner: WindowOwner, entries: readonly Entry[]): void {
-    this.forget(owner)
+  track(owner: WindowOwner, entries: readonly Entry[]): void {
+    this.untrack(owner)
     let size = 0
     for (const entry of entries) size += cachedBytes(entry)
     this.owners.set(owner, size)
     this.bytes += size
     for (const other of this.owners.keys()) {
       if (this.bytes <= this.maxBytes || other === owner) break
-      other.forgetWindow()
+      other.dropWindow()
     }
   }
 
   /** Records that `owner` has dropped its window. */
-  forget(owner: WindowOwner): void {
+  untrack(owner: WindowOwner): void {
     this.bytes -= this.owners.get(owner) ?? 0
     this.owners.delete(owner)
   }

@@ -68,7 +68,7 @@ export class LogReader {
   }
 
   /** Resolves when no read of the file is in flight. */
-  async unread(generation: number): Promise<void> {
+  async waitForReads(generation: number): Promise<void> {
     if (!this.readers.has(generation)) return
     await new Promise<void>((resolve) => {
       this.waiting.set(generation, resolve)

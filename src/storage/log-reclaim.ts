@@ -25,15 +25,15 @@ import type { LogReader } from './log-reader.ts'
 import type { ShardLog } from './shard-log.ts'
 import type { DurableKinds, ShardRecords } from './shard-records.ts'
 import type { Wal } from './wal.ts'
-import { pagesOf } from './wal-format.ts'
+import { roundUpToPage } from './wal-format.ts'
 import { writeFilesFreed } from './wal-records.ts'
 
 /** Maximum bytes of entry data in a log that is relocated. */
 const MOVED_BYTES_MAX = 256 * 1024
 /** A relocated log must also be no larger than the normal file size divided by this. */
-const MOVED_FILE_PARTS = 8
+const MOVED_FILE_DIVISOR = 8
 /** Logs are relocated only while the full files exceed the size of all live logs by this factor. */
-const LIVE_PARTS_MAX = 2
+const SPACE_AMPLIFICATION_MAX = 2
 
 export interface ReclaimOptions {
   readonly wal: Wal
@@ -98,13 +98,13 @@ export class LogReclaim {
     if (oldest === undefined || second === undefined) return false
     const { generation } = oldest
     const pinning = this.pinningLogs(generation)
-    if (pinning.length > 0 && !this.movingPays()) return false
+    if (pinning.length > 0 && !this.isMoveWorthwhile()) return false
     for (const log of pinning) {
       if (!this.mayMove(log) || !(await this.move(log))) return false
     }
     assert(this.pinningLogs(generation).length === 0, 'a log that was moved still pins the file')
     await this.rewriteAndFree(generation)
-    await reader.unread(generation)
+    await reader.waitForReads(generation)
     if (this.stopped) return false
     await wal.freeOldest()
     return true
@@ -120,21 +120,21 @@ export class LogReclaim {
   }
 
   /** Whether the files take enough space, and would shrink enough, to justify relocating logs. */
-  private movingPays(): boolean {
+  private isMoveWorthwhile(): boolean {
     const { wal, maxBytes, shards } = this.options
     if (wal.totalBytes <= maxBytes / 2) return false
     let bytes = 0
     for (const { log } of shards.values()) {
       // Each log is written in a frame of its own.
-      if (log?.oldestGeneration() !== undefined) bytes += pagesOf(log.liveBytes())
+      if (log?.oldestGeneration() !== undefined) bytes += roundUpToPage(log.liveBytes())
     }
     const fullBytes = wal.totalBytes - wal.liveFiles.at(-1)!.bytes
-    return fullBytes > LIVE_PARTS_MAX * bytes
+    return fullBytes > SPACE_AMPLIFICATION_MAX * bytes
   }
 
   private mayMove(log: ShardLog): boolean {
     const { fileBytes } = this.options
-    return log.liveBytes() <= Math.min(MOVED_BYTES_MAX, fileBytes / MOVED_FILE_PARTS)
+    return log.liveBytes() <= Math.min(MOVED_BYTES_MAX, fileBytes / MOVED_FILE_DIVISOR)
   }
 
   /**
@@ -161,7 +161,7 @@ export class LogReclaim {
       (generation, offset) => {
         records.pending--
         if (records.log !== log) return
-        records.noteDurable(kinds, generation)
+        records.markDurable(kinds, generation)
         log.relocate(entries, generation, offset, offsets)
       },
     )
@@ -181,7 +181,7 @@ export class LogReclaim {
         writeFilesFreed(writer, freed)
       },
       (generation) => {
-        for (const { records, kinds } of rewritten) records.noteDurable(kinds, generation)
+        for (const { records, kinds } of rewritten) records.markDurable(kinds, generation)
       },
     )
   }

@@ -27,7 +27,7 @@ const UNKNOWN_TERM = -1
 
 class ReplayedShard {
   replica = NO_REPLICA
-  smallestAcceptable = NO_REPLICA
+  minReplicaId = NO_REPLICA
   /** The newest start record. */
   start: LogPosition | undefined
   /** The contiguous run of entries, if any. This log's start is the index before the run. */
@@ -72,7 +72,7 @@ export class LogReplay implements RecordVisitor {
     for (const [shard, found] of this.shards) {
       const records = new ShardRecords(shard)
       const log = found.replica === NO_REPLICA ? undefined : this.finishLog(shard, found)
-      records.recovered({ ...takenOver(found), log })
+      records.restore({ ...recoveredFields(found), log })
       result.set(shard, records)
     }
     return result
@@ -111,7 +111,7 @@ export class LogReplay implements RecordVisitor {
     const { run } = found
     if (run === undefined) return
     if (position.index >= run.lastIndex()) found.run = undefined
-    else if (position.index >= run.firstIndex()) run.startBehind(position)
+    else if (position.index >= run.firstIndex()) run.startAfter(position)
   }
 
   truncate(shard: ShardId, replica: ReplicaId, lastKept: number): void {
@@ -132,14 +132,14 @@ export class LogReplay implements RecordVisitor {
     }
   }
 
-  replicaRemoved(shard: ShardId, smallestAcceptable: ReplicaId): void {
+  replicaRemoved(shard: ShardId, minReplicaId: ReplicaId): void {
     const found = this.shardOf(shard)
     found.removalFile = this.generation
-    if (smallestAcceptable < found.smallestAcceptable) {
+    if (minReplicaId < found.minReplicaId) {
       throw new MalformedBytes(`the minimum replica id of shard ${shard} moves backward`)
     }
-    found.smallestAcceptable = smallestAcceptable
-    if (found.replica < smallestAcceptable) found.forgetReplica()
+    found.minReplicaId = minReplicaId
+    if (found.replica < minReplicaId) found.forgetReplica()
   }
 
   filesFreed(generation: number): void {
@@ -152,7 +152,7 @@ export class LogReplay implements RecordVisitor {
       throw new MalformedBytes(`the start of the log of shard ${shard} is missing`)
     }
     const log = run ?? this.makeLog(shard, found, start)
-    log.startBehind(start)
+    log.startAfter(start)
     const { commit } = hardState ?? EMPTY_HARD_STATE
     if (commit > log.lastIndex()) {
       throw new MalformedBytes(
@@ -179,7 +179,7 @@ export class LogReplay implements RecordVisitor {
 
   private replicaOf(shard: ShardId, replica: ReplicaId): ReplayedShard {
     const found = this.shardOf(shard)
-    if (found.replica === NO_REPLICA && replica >= found.smallestAcceptable) found.replica = replica
+    if (found.replica === NO_REPLICA && replica >= found.minReplicaId) found.replica = replica
     if (found.replica !== replica) {
       throw new MalformedBytes(
         `record of replica ${replica} of shard ${shard}, which has replica ${found.replica}`,
@@ -189,7 +189,7 @@ export class LogReplay implements RecordVisitor {
   }
 }
 
-function takenOver(found: ReplayedShard): Omit<RecoveredShard, 'log'> {
-  const { replica, smallestAcceptable, start, startFile, removalFile } = found
-  return { replica, smallestAcceptable, start, startFile, removalFile }
+function recoveredFields(found: ReplayedShard): Omit<RecoveredShard, 'log'> {
+  const { replica, minReplicaId, start, startFile, removalFile } = found
+  return { replica, minReplicaId, start, startFile, removalFile }
 }

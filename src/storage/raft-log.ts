@@ -35,7 +35,7 @@ import type { LogPosition, SnapshotMark } from './wal-records.ts'
 
 const NO_OWNER: LogOwner = { snapshotOf: () => 'fetching', entriesFetched: () => undefined }
 /** Entries fetched from disk may use the cache size divided by this. */
-const WINDOWS_PART = 4
+const WINDOWS_DIVISOR = 4
 
 export interface RaftLogOptions {
   readonly fileSystem: FileSystem
@@ -86,7 +86,7 @@ export interface LogItem {
 }
 
 /** The log space that one shard uses. */
-export interface Laggard {
+export interface LogUsage {
   readonly shard: ShardId
   /** Bytes of its entries' data. */
   readonly liveBytes: number
@@ -122,20 +122,20 @@ export class RaftLog {
         if (!options.createIfMissing) throw logMissing(options.directory)
         const first = await files.takeNext(1)
         const begin = () => Promise.resolve(beginningOf(first))
-        return await RaftLog.over(options, files, [first], begin)
+        return await RaftLog.fromFiles(options, files, [first], begin)
       }
     } catch (error) {
       throw logWriteFailed(options.directory, error)
     }
     try {
-      return await RaftLog.over(options, files, found, (replay) => recoverWal(found, replay))
+      return await RaftLog.fromFiles(options, files, found, (replay) => recoverWal(found, replay))
     } catch (error) {
       for (const { file } of found) await file.close()
       throw error
     }
   }
 
-  private static async over(
+  private static async fromFiles(
     options: RaftLogOptions,
     files: WalFiles,
     found: readonly WalFile[],
@@ -144,7 +144,7 @@ export class RaftLog {
     const holder: { log?: RaftLog } = {}
     const context: ShardLogContext = {
       cache: new TailCache(options.cacheBytes),
-      windows: new FetchWindows(Math.ceil(options.cacheBytes / WINDOWS_PART)),
+      windows: new FetchWindows(Math.ceil(options.cacheBytes / WINDOWS_DIVISOR)),
       reader: new LogReader((generation) => holder.log!.fileOf(generation)),
       owner: NO_OWNER,
       onFatal: options.onFatal,
@@ -181,7 +181,7 @@ export class RaftLog {
   }
 
   /** Sets the owner's callbacks. Call it once, before replicas use the log. */
-  ownedBy(owner: LogOwner): void {
+  setOwner(owner: LogOwner): void {
     this.context.owner = owner
   }
 
@@ -211,8 +211,8 @@ export class RaftLog {
    * The lowest replica id of the shard that this node still accepts. Lower ids have been
    * permanently removed; 0 if none has.
    */
-  smallestAcceptable(shard: ShardId): ReplicaId {
-    return this.shards.get(shard)?.smallestAcceptable ?? NO_REPLICA
+  minReplicaId(shard: ShardId): ReplicaId {
+    return this.shards.get(shard)?.minReplicaId ?? NO_REPLICA
   }
 
   /** Writes the items. They are durable when the promise resolves; see the contract above. */
@@ -233,7 +233,7 @@ export class RaftLog {
       }
       this.wal.submit({
         durable: (generation, offset) => {
-          for (const effect of effects) this.takeEffect(effect, generation, offset)
+          for (const effect of effects) this.applyEffect(effect, generation, offset)
           resolve()
         },
         failed: reject,
@@ -246,17 +246,17 @@ export class RaftLog {
    * `minReplicaId`. The removal is durable when the promise resolves. The shard's next item must
    * have a new `start`.
    */
-  drop(shard: ShardId, smallestAcceptable: ReplicaId): Promise<void> {
+  drop(shard: ShardId, minReplicaId: ReplicaId): Promise<void> {
     return new Promise((resolve, reject) => {
       const records = this.recordsOf(shard)
-      records.encodeRemoval(this.wal.openFrame(), smallestAcceptable)
+      records.encodeRemoval(this.wal.openFrame(), minReplicaId)
       records.pending++
       this.wal.submit({
         durable: (generation) => {
           records.pending--
           records.log?.clear()
           records.log = undefined
-          records.noteDurable({ removal: true }, generation)
+          records.markDurable({ removal: true }, generation)
           this.reclaim.kick()
           resolve()
         },
@@ -274,7 +274,7 @@ export class RaftLog {
     if (index < log.firstIndex()) return
     const term = log.term(index)
     assert(typeof term === 'number', () => `compaction of shard ${shard} to ${index}: ${term}`)
-    log.startBehind({ index, term })
+    log.startAfter({ index, term })
     const records = this.recordsOf(shard)
     // If the replica is being dropped, the records may already be those of its successor.
     if (records.replica === log.replica) records.compactTo({ index, term })
@@ -285,12 +285,12 @@ export class RaftLog {
    * Discards the mark of the snapshot at `index`, which is no longer needed once the engine has
    * flushed the snapshot's `meta` row.
    */
-  forgetSnapshotMark(shard: ShardId, index: number): void {
+  clearSnapshotMark(shard: ShardId, index: number): void {
     const log = this.shard(shard)
     const mark = log.snapshotMark()
     if (mark !== undefined && mark.index <= index) log.setMark(undefined)
     const records = this.recordsOf(shard)
-    if (records.replica === log.replica) records.forgetMark(index)
+    if (records.replica === log.replica) records.clearMark(index)
   }
 
   /** Bytes of data of a shard's entries; 0 without a log. */
@@ -311,7 +311,7 @@ export class RaftLog {
    * Creates the error to throw when the owner detects that durable data is missing from the end of
    * the log.
    */
-  damaged(what: string): FatalError {
+  corruptionError(what: string): FatalError {
     const { path, offset } = this.wal.end
     return logCorrupt(path, offset, what)
   }
@@ -330,22 +330,22 @@ export class RaftLog {
    * The shards with the largest logs, largest first. They have to compact when the budget is
    * exceeded.
    */
-  largestLaggards(count: number): Laggard[] {
+  largestLogs(count: number): LogUsage[] {
     const oldestFile = this.wal.liveFiles[0]!.generation
-    const laggards: Laggard[] = []
+    const usages: LogUsage[] = []
     for (const log of this.shardLogs()) {
       const oldest = log.oldestGeneration()
       if (oldest === undefined) continue
       const pinsOldest = oldest <= oldestFile
-      laggards.push({ shard: log.shard, liveBytes: log.liveBytes(), pinsOldest })
+      usages.push({ shard: log.shard, liveBytes: log.liveBytes(), pinsOldest })
     }
-    return laggards.sort((a, b) => b.liveBytes - a.liveBytes).slice(0, count)
+    return usages.sort((a, b) => b.liveBytes - a.liveBytes).slice(0, count)
   }
 
   /** Writes all pending appends, then closes the files. No method may be called afterwards. */
   async close(): Promise<void> {
     await this.reclaim.stop()
-    for (const { generation } of this.wal.liveFiles) await this.context.reader.unread(generation)
+    for (const { generation } of this.wal.liveFiles) await this.context.reader.waitForReads(generation)
     await this.wal.close()
   }
 
@@ -365,7 +365,7 @@ export class RaftLog {
     return records
   }
 
-  private takeEffect(effect: Effect, generation: number, frameOffset: number): void {
+  private applyEffect(effect: Effect, generation: number, frameOffset: number): void {
     const { item, records, offsets } = effect
     const { start, snapshotMark, entries, hardState } = item
     records.pending--
@@ -377,7 +377,7 @@ export class RaftLog {
     const log = records.log!
     if (snapshotMark !== undefined) {
       log.truncateTo(log.firstIndex() - 1)
-      log.startBehind({ index: snapshotMark.index, term: snapshotMark.term })
+      log.startAfter({ index: snapshotMark.index, term: snapshotMark.term })
       log.setMark(snapshotMark)
     }
     if (entries !== undefined && entries.length > 0) {
@@ -386,7 +386,7 @@ export class RaftLog {
     }
     if (hardState !== undefined) log.setHardState(hardState)
     if (start !== undefined || snapshotMark !== undefined) {
-      records.noteDurable({ start: true, removal: start?.replaces === true }, generation)
+      records.markDurable({ start: true, removal: start?.replaces === true }, generation)
     }
   }
 }

@@ -59,7 +59,7 @@ export class CallGate {
   }
 
   /** Rejects new calls, and resolves when none is in flight. */
-  async shut(): Promise<void> {
+  async drain(): Promise<void> {
     this.closing = true
     if (this.inFlight === 0) return
     await new Promise<void>((resolve) => {

@@ -36,10 +36,10 @@ export async function compactRange(
  * background error, a range is therefore compacted only if its input is certain to fit.
  */
 async function mayCompact(database: RocksDB, gte: Buffer, lt: Buffer): Promise<boolean> {
-  const figure = async (name: string): Promise<number> =>
+  const numericProperty = async (name: string): Promise<number> =>
     Number(await database.getProperty(`rocksdb.${name}`))
-  if ((await figure('background-errors')) === 0) return true
-  const all = await figure('live-sst-files-size')
+  if ((await numericProperty('background-errors')) === 0) return true
+  const all = await numericProperty('live-sst-files-size')
   const inRange = lt.length === 0 ? all : await database.approximateSize(gte, lt)
   // Doubled, because a background compaction may have reserved the same amount.
   const input = 2 * Math.min(all, inRange + COMPACTION_OVERLAP_BYTES)
@@ -48,14 +48,14 @@ async function mayCompact(database: RocksDB, gte: Buffer, lt: Buffer): Promise<b
 
 export function blobsOf(database: RocksDB, gate: CallGate): BlobDatabase {
   const { garbageCollectionPolicy, bottommostLevelCompaction } = RocksDB.constants
-  const figure = async (name: string): Promise<number> =>
+  const numericProperty = async (name: string): Promise<number> =>
     Number(await gate.run('property', () => database.getProperty(`rocksdb.${name}`)))
   return {
     sizes: async () => ({
-      tables: await figure('live-sst-files-size'),
-      blobs: await figure('live-blob-file-size'),
-      dead: await figure('live-blob-file-garbage-size'),
-      blobFiles: await figure('num-blob-files'),
+      tables: await numericProperty('live-sst-files-size'),
+      blobs: await numericProperty('live-blob-file-size'),
+      dead: await numericProperty('live-blob-file-garbage-size'),
+      blobFiles: await numericProperty('num-blob-files'),
     }),
     files: () => blobFilesIn(database.path),
     freeBytes: () => nodeFileSystem.freeBytes(database.path),

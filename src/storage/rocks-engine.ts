@@ -39,17 +39,17 @@ const UNUSED_KEY = Buffer.alloc(0)
  * Rows that a scan reads per round trip to the thread pool. With more, large values would be loaded
  * only to be dropped because of `maxBytes`.
  */
-const ROWS_PER_TRIP = 32
+const ROWS_PER_SCAN_BATCH = 32
 /**
  * Number of keys at which a read batch is submitted. Several threads utilize a disk better than
  * one.
  */
-const KEYS_PER_TRIP = 64
+const KEYS_PER_READ_BATCH = 64
 /**
  * A write batch with more rows than this yields to the event loop before it is passed to the
  * binding.
  */
-const ROWS_AT_ONCE = 256
+const YIELD_AFTER_ROWS = 256
 
 interface RocksEngineOptions {
   /** Directory of the database. */
@@ -133,7 +133,7 @@ function openError(path: string, error: unknown): FatalError {
  * five keys. The batch is submitted in a microtask, by which time all requests of one network frame
  * have added their keys.
  */
-class SharedTrips {
+class ReadBatcher {
   private readonly database: RocksDB
   private open: ReturnType<RocksDB['read']> | undefined
   private keys = 0
@@ -145,19 +145,19 @@ class SharedTrips {
   /** The keys of one call stay together, so they are read from one state. */
   add(keys: readonly Buffer[]): Promise<Buffer | null>[] {
     if (keys.length === 0) return []
-    const trip = (this.open ??= this.begin())
-    const values = keys.map((key) => trip.get(key))
+    const batch = (this.open ??= this.begin())
+    const values = keys.map((key) => batch.get(key))
     this.keys += keys.length
-    if (this.keys >= KEYS_PER_TRIP) this.leave()
+    if (this.keys >= KEYS_PER_READ_BATCH) this.submit()
     return values
   }
 
   private begin(): ReturnType<RocksDB['read']> {
-    queueMicrotask(() => this.leave())
-    return this.database.read({ capacity: KEYS_PER_TRIP, autoDestroy: true })
+    queueMicrotask(() => this.submit())
+    return this.database.read({ capacity: KEYS_PER_READ_BATCH, autoDestroy: true })
   }
 
-  private leave(): void {
+  private submit(): void {
     // A failure also rejects the gets that it concerns.
     this.open?.flush().catch(() => undefined)
     this.open = undefined
@@ -168,12 +168,12 @@ class SharedTrips {
 class RocksReader {
   protected readonly database: RocksDB
   protected readonly gate: CallGate
-  private readonly gets: SharedTrips
+  private readonly gets: ReadBatcher
 
   constructor(database: RocksDB, gate: CallGate) {
     this.database = database
     this.gate = gate
-    this.gets = new SharedTrips(database)
+    this.gets = new ReadBatcher(database)
   }
 
   async get(key: Buffer): Promise<Buffer | undefined> {
@@ -212,7 +212,7 @@ function collectRows(database: RocksDB, range: ScanRange): Promise<Row[]> {
       limit,
       // One more than the limit, so that the round trip that reaches the limit also sees the end of
       // the scan.
-      capacity: Math.min(limit + 1, ROWS_PER_TRIP),
+      capacity: Math.min(limit + 1, ROWS_PER_SCAN_BATCH),
     })
     iterator.on('data', (row) => {
       if (rows.length > 0 && bytes >= maxBytes) return
@@ -242,7 +242,7 @@ class RocksEngine extends RocksReader implements Engine {
     return this.gate.runWithSpace('write', async () => {
       if (batch.size === 0) return
       // Passing the rows to the binding takes as long as building them did, so yield in between.
-      if (batch.size > ROWS_AT_ONCE) await nextTurn()
+      if (batch.size > YIELD_AFTER_ROWS) await nextTurn()
       const native = this.database.write({ capacity: batch.size, autoDestroy: true })
       batch.forEach({
         put: (key, value) => native.tryPut(key, value),
@@ -303,7 +303,7 @@ class RocksEngine extends RocksReader implements Engine {
   }
 
   close(): Promise<void> {
-    this.closed ??= this.gate.shut().then(() => this.database.close())
+    this.closed ??= this.gate.drain().then(() => this.database.close())
     return this.closed
   }
 }

@@ -46,8 +46,8 @@ export async function scanRecords(file: File, visit: (head: Buffer) => boolean):
         if (!visit(head.subarray(0, headBytes))) return accepted
         accepted = position + at
       }
-      const blockRest = BLOCK_BYTES - (at % BLOCK_BYTES)
-      if (blockRest < HEADER_BYTES) at += blockRest
+      const blockRemaining = BLOCK_BYTES - (at % BLOCK_BYTES)
+      if (blockRemaining < HEADER_BYTES) at += blockRemaining
     }
   }
 }

@@ -36,7 +36,7 @@ interface Flushed {
   lastSequence: number
 }
 
-interface Cut {
+interface Truncation {
   readonly path: string
   /** The size to which the file must be truncated. */
   readonly bytes: number
@@ -53,14 +53,14 @@ export async function repairWriteAheadFiles(
 ): Promise<void> {
   // The scan runs without the lock, so it is repeated in case the files changed during it.
   for (;;) {
-    const cuts = await findCuts(directory)
-    if (cuts.length === 0) return
+    const truncations = await findTruncations(directory)
+    if (truncations.length === 0) return
     await assertUnlocked()
-    for (const cut of cuts) await truncateDurably(cut)
+    for (const truncation of truncations) await truncateDurably(truncation)
   }
 }
 
-async function findCuts(directory: string): Promise<Cut[]> {
+async function findTruncations(directory: string): Promise<Truncation[]> {
   const flushed = await readFlushed(directory)
   // The database is new, or RocksDB will report what is wrong with it.
   if (flushed === undefined) return []
@@ -71,14 +71,14 @@ async function findCuts(directory: string): Promise<Cut[]> {
   const follows = (head: Buffer): boolean =>
     head.length >= BATCH_HEADER_BYTES &&
     sequence.accept(Number(head.readBigUInt64LE(0)), head.readUInt32LE(8))
-  const cuts: Cut[] = []
+  const truncations: Truncation[] = []
   for (const name of names) {
     await withFile(join(directory, name), async (file) => {
       const bytes = await scanRecords(file, follows)
-      if (bytes < (await file.size())) cuts.push({ path: file.path, bytes })
+      if (bytes < (await file.size())) truncations.push({ path: file.path, bytes })
     })
   }
-  return cuts
+  return truncations
 }
 
 async function readFlushed(directory: string): Promise<Flushed | undefined> {
@@ -127,7 +127,7 @@ async function withFile<Result>(
   }
 }
 
-async function truncateDurably({ path, bytes }: Cut): Promise<void> {
+async function truncateDurably({ path, bytes }: Truncation): Promise<void> {
   const file = await open(path, 'r+')
   try {
     await file.truncate(bytes)

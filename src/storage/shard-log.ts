@@ -205,11 +205,11 @@ export class ShardLog implements LogStorage {
     this.truncations++
     this.index.truncateTo(lastKept)
     this.tail.truncateTo(lastKept)
-    this.forgetWindow()
+    this.dropWindow()
   }
 
   /** Moves the log's start to `position`. Later entries are kept. */
-  startBehind(position: LogPosition): void {
+  startAfter(position: LogPosition): void {
     if (position.index >= this.index.last) {
       this.truncations++
       this.index.resetTo(position.index)
@@ -220,7 +220,7 @@ export class ShardLog implements LogStorage {
     }
     this.start = position
     const last = this.window[this.window.length - 1]
-    if (last !== undefined && last.index <= position.index) this.forgetWindow()
+    if (last !== undefined && last.index <= position.index) this.dropWindow()
   }
 
   /**
@@ -245,13 +245,13 @@ export class ShardLog implements LogStorage {
     this.truncations++
     this.index.resetTo(this.start.index)
     this.tail.clear()
-    this.forgetWindow()
+    this.dropWindow()
   }
 
   /** Discards the fetched entries. */
-  forgetWindow(): void {
+  dropWindow(): void {
     this.window = []
-    this.context.windows.forget(this)
+    this.context.windows.untrack(this)
   }
 
   private fetchedEntry(index: number): Entry | undefined {
@@ -268,7 +268,7 @@ export class ShardLog implements LogStorage {
         this.fetching = undefined
         if (this.truncations === truncations) {
           this.window = entries
-          context.windows.keep(this, entries)
+          context.windows.track(this, entries)
         }
         context.owner.entriesFetched(this.shard)
       },

@@ -35,7 +35,7 @@ export class ShardRecords {
   /** The replica that the log belongs to; `NO_REPLICA` if there is no log. */
   replica = NO_REPLICA
   /** The lowest replica id that may still get a log on this node. */
-  smallestAcceptable = NO_REPLICA
+  minReplicaId = NO_REPLICA
   private start: LogPosition = { index: 0, term: 0 }
   private last = 0
   private hardState: HardState = EMPTY_HARD_STATE
@@ -59,7 +59,7 @@ export class ShardRecords {
   encodeStart(writer: ByteWriter, replica: ReplicaId, position: LogPosition): void {
     assert(this.replica === NO_REPLICA, () => `shard ${this.shard} already has a log`)
     assert(
-      replica > NO_REPLICA && replica >= this.smallestAcceptable,
+      replica > NO_REPLICA && replica >= this.minReplicaId,
       () => `replica ${replica} of shard ${this.shard} was permanently removed`,
     )
     this.replica = replica
@@ -122,16 +122,16 @@ export class ShardRecords {
     writeHardState(writer, this.shard, this.replica, state)
   }
 
-  encodeRemoval(writer: ByteWriter, smallestAcceptable: ReplicaId): void {
+  encodeRemoval(writer: ByteWriter, minReplicaId: ReplicaId): void {
     assert(
-      smallestAcceptable > this.replica && smallestAcceptable >= this.smallestAcceptable,
+      minReplicaId > this.replica && minReplicaId >= this.minReplicaId,
       () =>
-        `removal of replicas below ${smallestAcceptable} of shard ${this.shard}: has ${this.replica}`,
+        `removal of replicas below ${minReplicaId} of shard ${this.shard}: has ${this.replica}`,
     )
-    this.smallestAcceptable = smallestAcceptable
+    this.minReplicaId = minReplicaId
     this.replica = NO_REPLICA
     this.mark = undefined
-    writeReplicaRemoved(writer, this.shard, smallestAcceptable)
+    writeReplicaRemoved(writer, this.shard, minReplicaId)
   }
 
   // Changes that write no record.
@@ -140,7 +140,7 @@ export class ShardRecords {
     if (position.index > this.start.index) this.start = position
   }
 
-  forgetMark(index: number): void {
+  clearMark(index: number): void {
     if (this.mark !== undefined && this.mark.index <= index) this.mark = undefined
   }
 
@@ -149,7 +149,7 @@ export class ShardRecords {
   /**
    * Records that the newest records of these kinds are durable in the file with this generation.
    */
-  noteDurable(kinds: DurableKinds, generation: number): void {
+  markDurable(kinds: DurableKinds, generation: number): void {
     if (kinds.start === true) this.startFile = generation
     if (kinds.removal === true) this.removalFile = generation
   }
@@ -159,7 +159,7 @@ export class ShardRecords {
    * are freed.
    */
   needsRewrite(generation: number): boolean {
-    if (this.smallestAcceptable !== NO_REPLICA && this.removalFile <= generation) return true
+    if (this.minReplicaId !== NO_REPLICA && this.removalFile <= generation) return true
     if (this.replica === NO_REPLICA) return false
     // The newest hard state and mark are never in an older file than the start, because they are
     // written with it or after it.
@@ -168,8 +168,8 @@ export class ShardRecords {
 
   /** Rewrites all records except entries. */
   encodeRewrite(writer: ByteWriter): DurableKinds {
-    const removal = this.smallestAcceptable !== NO_REPLICA
-    if (removal) writeReplicaRemoved(writer, this.shard, this.smallestAcceptable)
+    const removal = this.minReplicaId !== NO_REPLICA
+    if (removal) writeReplicaRemoved(writer, this.shard, this.minReplicaId)
     if (this.replica === NO_REPLICA) return { removal }
     if (this.mark !== undefined) {
       writeSnapshotMark(writer, this.shard, this.replica, this.mark)
@@ -200,10 +200,10 @@ export class ShardRecords {
   // Recovery.
 
   /** Initializes this state from the result of replay. */
-  recovered(found: RecoveredShard): void {
+  restore(found: RecoveredShard): void {
     this.log = found.log
     this.replica = found.replica
-    this.smallestAcceptable = found.smallestAcceptable
+    this.minReplicaId = found.minReplicaId
     if (found.start !== undefined) this.start = found.start
     this.recordedStart = this.start.index
     this.last = found.log?.lastIndex() ?? 0
@@ -224,7 +224,7 @@ export interface DurableKinds {
 export interface RecoveredShard {
   readonly log: ShardLog | undefined
   readonly replica: ReplicaId
-  readonly smallestAcceptable: ReplicaId
+  readonly minReplicaId: ReplicaId
   readonly start: LogPosition | undefined
   readonly startFile: number
   readonly removalFile: number

@@ -9,7 +9,7 @@
  */
 import { assert } from '../base/assert.ts'
 import type { Entry } from '../raft/messages.ts'
-import { DenseBytes, type Slab } from './dense-bytes.ts'
+import { SlabAllocator, type Slab } from './dense-bytes.ts'
 
 /** Estimated bytes per entry in addition to its data: its objects and its array slots. */
 const ENTRY_OVERHEAD_BYTES = 256
@@ -20,7 +20,7 @@ const ENTRY_OVERHEAD_BYTES = 256
 const SWEEP_SLACK = 1024
 const SLAB_BYTES_MAX = 64 * 1024
 /** A slab is at most the cache size divided by this, so that a half-empty slab wastes little. */
-const SLAB_PART = 64
+const SLAB_DIVISOR = 64
 
 /** Estimated memory of an entry. */
 export function cachedBytes(entry: Entry): number {
@@ -38,7 +38,7 @@ interface CachedEntry {
 export class TailCache {
   private readonly maxBytes: number
   private limitBytes: number
-  private readonly dense: DenseBytes
+  private readonly slabs: SlabAllocator
   private count = 0
   /** Entries in arrival order. Those before `queueHead` have been evicted. */
   private queue: CachedEntry[] = []
@@ -47,22 +47,22 @@ export class TailCache {
   constructor(maxBytes: number) {
     this.maxBytes = maxBytes
     this.limitBytes = maxBytes
-    this.dense = new DenseBytes(slabBytesOf(maxBytes))
+    this.slabs = new SlabAllocator(slabBytesOf(maxBytes))
   }
 
   get bytes(): number {
-    return this.dense.usedBytes + this.count * ENTRY_OVERHEAD_BYTES
+    return this.slabs.usedBytes + this.count * ENTRY_OVERHEAD_BYTES
   }
 
   /** For `CachedTail` only: copies an entry for the cache. */
   copyOf(tail: CachedTail, entry: Entry): CachedEntry {
-    const { data, slab } = this.dense.copy(entry.data)
+    const { data, slab } = this.slabs.copy(entry.data)
     const { term, index, type } = entry
     return { tail, index, entry: { term, index, type, data }, slab }
   }
 
   /** For `CachedTail` only. */
-  arrived(cached: CachedEntry): void {
+  onAdded(cached: CachedEntry): void {
     this.count++
     this.queue.push(cached)
     this.enforce()
@@ -70,8 +70,8 @@ export class TailCache {
   }
 
   /** For `CachedTail` only. */
-  left(cached: CachedEntry): void {
-    this.dense.giveBack(cached.slab!)
+  onRemoved(cached: CachedEntry): void {
+    this.slabs.release(cached.slab!)
     cached.entry = cached.slab = undefined
     this.count--
   }
@@ -103,7 +103,7 @@ export class TailCache {
 }
 
 function slabBytesOf(maxBytes: number): number {
-  return Math.max(1, Math.min(SLAB_BYTES_MAX, Math.floor(maxBytes / SLAB_PART)))
+  return Math.max(1, Math.min(SLAB_BYTES_MAX, Math.floor(maxBytes / SLAB_DIVISOR)))
 }
 
 function isCached({ entry }: CachedEntry): boolean {
@@ -136,7 +136,7 @@ export class CachedTail {
     )
     const cached = this.cache.copyOf(this, entry)
     this.entries.push(cached)
-    this.cache.arrived(cached)
+    this.cache.onAdded(cached)
   }
 
   truncateTo(lastKept: number): void {
@@ -144,17 +144,17 @@ export class CachedTail {
       const last = this.entries[this.entries.length - 1]!
       if (last.index <= lastKept) return
       this.entries.pop()
-      this.cache.left(last)
+      this.cache.onRemoved(last)
     }
-    this.forgetPassed()
+    this.trimEvicted()
   }
 
   compactTo(index: number): void {
     while (this.head < this.entries.length && this.entries[this.head]!.index <= index) {
-      this.cache.left(this.entries[this.head]!)
+      this.cache.onRemoved(this.entries[this.head]!)
       this.head++
     }
-    this.forgetPassed()
+    this.trimEvicted()
   }
 
   clear(): void {
@@ -162,7 +162,7 @@ export class CachedTail {
   }
 
   /** Shrinks the array once half of its entries have been evicted. */
-  private forgetPassed(): void {
+  private trimEvicted(): void {
     if (this.head * 2 < this.entries.length && this.head < SWEEP_SLACK) return
     this.entries = this.entries.slice(this.head)
     this.head = 0

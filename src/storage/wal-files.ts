@@ -25,18 +25,18 @@ import {
   FIRST_FRAME_OFFSET,
   frameSeed,
   PAGE_BYTES,
-  pagesOf,
+  roundUpToPage,
 } from './wal-format.ts'
 
 const WAL_SUFFIX = '.wal'
 const IDLE_SUFFIX = '.idle'
-const DRAFT_SUFFIX = '.tmp'
+const TEMP_SUFFIX = '.tmp'
 const GENERATION_DIGITS = 10
 /**
  * A new file is zero-filled in chunks of this size, with a pause after each. Otherwise the log's
  * small concurrent writes would queue behind all of the zeros.
  */
-const PART_BYTES = 1024 * 1024
+const CHUNK_BYTES = 1024 * 1024
 const PAUSE_MS = 20
 
 /** A live write-ahead log file. */
@@ -94,7 +94,7 @@ export class WalFiles {
     for (const name of await fileSystem.list(directory)) {
       const path = joinPath(directory, name)
       if (name.endsWith(WAL_SUFFIX)) files.push(await this.openExisting(name, path))
-      else if (name.endsWith(DRAFT_SUFFIX)) await fileSystem.unlink(path)
+      else if (name.endsWith(TEMP_SUFFIX)) await fileSystem.unlink(path)
       else if (name.endsWith(IDLE_SUFFIX)) {
         const bytes = await this.sizeOf(path)
         if (this.idle === undefined && bytes === fileBytes) this.idle = path
@@ -107,7 +107,7 @@ export class WalFiles {
   /** Starts creating the file of this generation, unless a next file is ready or in progress. */
   prepare(generation: number): void {
     if (this.ready.length > 0) return
-    const file = this.make(generation, this.options.fileBytes)
+    const file = this.create(generation, this.options.fileBytes)
     // `takeNext` reports the failure.
     file.catch(() => undefined)
     this.ready.push(file)
@@ -123,7 +123,7 @@ export class WalFiles {
    */
   async takeNext(generation: number): Promise<WalFile> {
     this.prepare(generation)
-    const file = await this.hurry(this.ready.shift()!)
+    const file = await this.awaitUnthrottled(this.ready.shift()!)
     assert(file.generation === generation, `log file ${file.generation}, expected ${generation}`)
     return file
   }
@@ -132,9 +132,9 @@ export class WalFiles {
    * Creates a file for one frame that is too large for a normal file. Returns undefined if a
    * prepared file must be used first.
    */
-  async makeLarge(generation: number, frameBytes: number): Promise<WalFile | undefined> {
+  async createLarge(generation: number, frameBytes: number): Promise<WalFile | undefined> {
     if (this.ready.length > 0) return undefined
-    return this.hurry(this.make(generation, FIRST_FRAME_OFFSET + pagesOf(frameBytes)))
+    return this.awaitUnthrottled(this.create(generation, FIRST_FRAME_OFFSET + roundUpToPage(frameBytes)))
   }
 
   /** Frees the oldest file. No read of it may be in flight. */
@@ -162,7 +162,7 @@ export class WalFiles {
   }
 
   /** Waits for the file, and disables the pauses in its preallocation. */
-  private async hurry(file: Promise<WalFile>): Promise<WalFile> {
+  private async awaitUnthrottled(file: Promise<WalFile>): Promise<WalFile> {
     this.isAwaited = true
     try {
       return await file
@@ -193,10 +193,10 @@ export class WalFiles {
     return bytes
   }
 
-  private async make(generation: number, bytes: number): Promise<WalFile> {
+  private async create(generation: number, bytes: number): Promise<WalFile> {
     for (;;) {
       try {
-        return await this.tryMake(generation, bytes)
+        return await this.tryCreate(generation, bytes)
       } catch (error) {
         // Waiting is safe: appends wait too, and the store rejects writes long before the disk is
         // full.
@@ -218,7 +218,7 @@ export class WalFiles {
     } while ((await fileSystem.freeBytes(directory)) < bytes)
   }
 
-  private async tryMake(generation: number, bytes: number): Promise<WalFile> {
+  private async tryCreate(generation: number, bytes: number): Promise<WalFile> {
     const { fileSystem, directory } = this.options
     const path = this.pathOf(generation, WAL_SUFFIX)
     let source = bytes === this.options.fileBytes ? this.idle : undefined
@@ -241,7 +241,7 @@ export class WalFiles {
 
   private async allocate(generation: number, bytes: number): Promise<string> {
     const { fileSystem } = this.options
-    const path = this.pathOf(generation, DRAFT_SUFFIX)
+    const path = this.pathOf(generation, TEMP_SUFFIX)
     const file = await fileSystem.open(path, { create: true })
     try {
       await this.fill(file, bytes)
@@ -259,10 +259,10 @@ export class WalFiles {
     for (let left = bytes; left > 0;) {
       if (left < bytes && !this.isAwaited) await this.sleep(PAUSE_MS)
       if (this.closing) throw new Error('the log is closed')
-      const part = this.isAwaited ? left : Math.min(PART_BYTES, left)
-      await file.addZeros(part)
+      const chunk = this.isAwaited ? left : Math.min(CHUNK_BYTES, left)
+      await file.addZeros(chunk)
       await file.sync()
-      left -= part
+      left -= chunk
     }
   }
 

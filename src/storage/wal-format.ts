@@ -28,11 +28,11 @@ const GENERATION_AT = 16
 const SALT_AT = 24
 const HEADER_END = 28
 /** Where the first frame of a file begins. */
-export const FIRST_FRAME_OFFSET = pagesOf(HEADER_END)
+export const FIRST_FRAME_OFFSET = roundUpToPage(HEADER_END)
 const ZEROS = Buffer.alloc(PAGE_BYTES)
 
 /** Rounds up to whole pages. */
-export function pagesOf(bytes: number): number {
+export function roundUpToPage(bytes: number): number {
   return Math.ceil(bytes / PAGE_BYTES) * PAGE_BYTES
 }
 
@@ -85,10 +85,10 @@ export function beginFrame(writer: ByteWriter): void {
  * Pads the frame to whole pages and fills in its header. Returns the writer's own bytes, not a
  * copy.
  */
-export function sealFrame(writer: ByteWriter, sequence: number, seed: number): Buffer {
+export function finishFrame(writer: ByteWriter, sequence: number, seed: number): Buffer {
   const length = writer.size
   assert(length <= FRAME_BYTES_MAX, `a log frame of ${length} bytes`)
-  writer.raw(ZEROS.subarray(0, pagesOf(length) - length))
+  writer.raw(ZEROS.subarray(0, roundUpToPage(length) - length))
   const frame = writer.view()
   frame.writeUInt32BE(length, 0)
   frame.writeUInt32BE(Math.floor(sequence / 2 ** 32), 8)

@@ -137,9 +137,9 @@ export function writeSnapshotMark(
 export function writeReplicaRemoved(
   writer: ByteWriter,
   shard: ShardId,
-  smallestAcceptable: ReplicaId,
+  minReplicaId: ReplicaId,
 ): void {
-  begin(writer, REPLICA_REMOVED, shard, smallestAcceptable)
+  begin(writer, REPLICA_REMOVED, shard, minReplicaId)
 }
 
 /** Records that files up to this generation may be missing, because nothing in them is needed. */
@@ -157,7 +157,7 @@ export interface RecordVisitor {
   logStart(shard: ShardId, replica: ReplicaId, position: LogPosition): void
   truncate(shard: ShardId, replica: ReplicaId, lastKept: number): void
   snapshotMark(shard: ShardId, replica: ReplicaId, mark: SnapshotMark): void
-  replicaRemoved(shard: ShardId, smallestAcceptable: ReplicaId): void
+  replicaRemoved(shard: ShardId, minReplicaId: ReplicaId): void
   filesFreed(generation: number): void
 }
 
@@ -251,7 +251,7 @@ export function encodedEntryBytes(term: number, dataBytes: number): number {
 
 function varintBytes(value: number): number {
   let size = 1
-  for (let rest = value; rest >= 0x80; rest = Math.floor(rest / 128)) size++
+  for (let remaining = value; remaining >= 0x80; remaining = Math.floor(remaining / 128)) size++
   return size
 }
 

@@ -11,7 +11,7 @@ import { ByteReader, MalformedBytes } from '../base/bytes.ts'
 import { fileErrorText } from './file-system.ts'
 import { logCorrupt } from './log-errors.ts'
 import type { WalFile } from './wal-files.ts'
-import { FIRST_FRAME_OFFSET, findFrame, frameAt, pagesOf } from './wal-format.ts'
+import { FIRST_FRAME_OFFSET, findFrame, frameAt, roundUpToPage } from './wal-format.ts'
 
 /**
  * Receives the records of each frame, in order. The reader's offsets are file offsets. Throws
@@ -104,7 +104,7 @@ class RecoveryReader {
       if (frame === undefined || !(isFirst || frame.sequence === this.sequence + 1)) break
       this.replayFrame(file, content, offset, frame.start, frame.end)
       this.sequence = frame.sequence
-      offset += pagesOf(frame.end - offset)
+      offset += roundUpToPage(frame.end - offset)
     }
     const later = findFrame(content, offset, seed, this.sequence + 1)
     if (later === undefined) return offset

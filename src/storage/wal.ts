@@ -15,8 +15,8 @@ import {
   beginFrame,
   FIRST_FRAME_OFFSET,
   FRAME_HEADER_BYTES,
-  pagesOf,
-  sealFrame,
+  roundUpToPage,
+  finishFrame,
 } from './wal-format.ts'
 import type { RecoveredEnd } from './wal-recovery.ts'
 
@@ -39,7 +39,7 @@ const FRAME_FULL_BYTES = 4 * 1024 * 1024
 const BUFFER_KEPT_BYTES = 8 * 1024 * 1024
 const BUFFERS_KEPT = 3
 
-interface FramePlace {
+interface FrameLocation {
   readonly generation: number
   readonly offset: number
 }
@@ -63,14 +63,14 @@ export class Wal {
   private closing = false
   private onIdle: (() => void) | undefined
   /** Called after each rotation to a new file. */
-  private readonly rolled: () => void
+  private readonly onRotate: () => void
 
-  constructor(files: WalFiles, end: RecoveredEnd, rolled: () => void) {
+  constructor(files: WalFiles, end: RecoveredEnd, onRotate: () => void) {
     this.files = files
     this.live = end.live
     this.offset = end.offset
     this.sequence = end.sequence
-    this.rolled = rolled
+    this.onRotate = onRotate
     files.adopt(end.ready)
     files.prepare(this.current.generation + 1)
   }
@@ -157,9 +157,9 @@ export class Wal {
     this.writing = true
     while (this.queue.length > 0 && this.failure === undefined) {
       const frame = this.queue.shift()!
-      let place: FramePlace
+      let location: FrameLocation
       try {
-        place = await this.write(frame.writer)
+        location = await this.write(frame.writer)
       } catch (error) {
         this.queue.unshift(frame)
         this.fail(logWriteFailed(this.current.path, error))
@@ -170,17 +170,17 @@ export class Wal {
       if (this.spareFrames.length < BUFFERS_KEPT && writer.size <= BUFFER_KEPT_BYTES) {
         this.spareFrames.push(frame)
       }
-      for (const listener of listeners) listener.durable(place.generation, place.offset)
+      for (const listener of listeners) listener.durable(location.generation, location.offset)
     }
     this.writing = false
     this.onIdle?.()
   }
 
-  private async write(writer: ByteWriter): Promise<FramePlace> {
-    if (this.offset + pagesOf(writer.size) > this.current.bytes) await this.roll(writer.size)
+  private async write(writer: ByteWriter): Promise<FrameLocation> {
+    if (this.offset + roundUpToPage(writer.size) > this.current.bytes) await this.rotate(writer.size)
     const { file, generation, seed } = this.current
     const { offset } = this
-    const bytes = sealFrame(writer, this.sequence + 1, seed)
+    const bytes = finishFrame(writer, this.sequence + 1, seed)
     await file.write(bytes, offset)
     this.sequence++
     this.offset += bytes.length
@@ -188,26 +188,26 @@ export class Wal {
   }
 
   /** Rotates to a new file with space for a frame of `frameBytes`. */
-  private async roll(frameBytes: number): Promise<void> {
+  private async rotate(frameBytes: number): Promise<void> {
     do {
       // Every file before the current one must contain a frame. Otherwise recovery could not
       // distinguish a file whose only frame is corrupt from one without frames.
       if (this.offset === FIRST_FRAME_OFFSET) await this.writeEmptyFrame()
       const generation = this.current.generation + 1
-      const isLarge = FIRST_FRAME_OFFSET + pagesOf(frameBytes) > this.files.fileBytes
-      const large = isLarge ? await this.files.makeLarge(generation, frameBytes) : undefined
+      const isLarge = FIRST_FRAME_OFFSET + roundUpToPage(frameBytes) > this.files.fileBytes
+      const large = isLarge ? await this.files.createLarge(generation, frameBytes) : undefined
       this.live.push(large ?? (await this.files.takeNext(generation)))
       this.offset = FIRST_FRAME_OFFSET
-    } while (this.offset + pagesOf(frameBytes) > this.current.bytes)
+    } while (this.offset + roundUpToPage(frameBytes) > this.current.bytes)
     this.files.prepare(this.current.generation + 1)
-    this.rolled()
+    this.onRotate()
   }
 
   private async writeEmptyFrame(): Promise<void> {
     const writer = new ByteWriter(FRAME_HEADER_BYTES)
     beginFrame(writer)
     const { file, seed } = this.current
-    const bytes = sealFrame(writer, this.sequence + 1, seed)
+    const bytes = finishFrame(writer, this.sequence + 1, seed)
     await file.write(bytes, this.offset)
     this.sequence++
     this.offset += bytes.length

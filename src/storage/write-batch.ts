@@ -20,7 +20,7 @@ export class WriteBatch {
   private readonly kinds: number[] = []
   private readonly keys: Buffer[] = []
   /** The value of a put, or the end key of a range deletion. */
-  private readonly seconds: Buffer[] = []
+  private readonly operands: Buffer[] = []
   private bytes = 0
 
   /** Number of operations. */
@@ -54,17 +54,17 @@ export class WriteBatch {
     for (let i = 0; i < this.kinds.length; i++) {
       const kind = this.kinds[i]
       const key = this.keys[i]!
-      if (kind === PUT) visitor.put(key, this.seconds[i]!)
+      if (kind === PUT) visitor.put(key, this.operands[i]!)
       else if (kind === DELETE) visitor.delete(key)
-      else visitor.deleteRange(key, this.seconds[i]!)
+      else visitor.deleteRange(key, this.operands[i]!)
     }
   }
 
-  private add(kind: number, key: Buffer, second: Buffer): this {
+  private add(kind: number, key: Buffer, operand: Buffer): this {
     this.kinds.push(kind)
     this.keys.push(key)
-    this.seconds.push(second)
-    this.bytes += key.length + second.length
+    this.operands.push(operand)
+    this.bytes += key.length + operand.length
     return this
   }
 }

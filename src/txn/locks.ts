@@ -11,8 +11,8 @@
  * applied. The locks in one table never conflict, because apply accepts a prepare only if no lock
  * blocks it.
  */
-import { BusyMap } from '../base/busy-map.ts'
-import { RareMap } from '../base/rare-map.ts'
+import { HighChurnMap } from '../base/busy-map.ts'
+import { LazyMap } from '../base/rare-map.ts'
 import { assert } from '../base/assert.ts'
 import {
   operationKey,
@@ -88,7 +88,7 @@ interface Held {
 const NOBODY: LockHolder[] = []
 
 export class LockTable {
-  private readonly keys = new RareMap<KeyspaceId, BusyMap<Key, KeyLock>>()
+  private readonly keys = new LazyMap<KeyspaceId, HighChurnMap<Key, KeyLock>>()
   private readonly ranges: RangeLock[] = []
   private readonly held = new OperationMap<Held>()
 
@@ -208,7 +208,7 @@ export class LockTable {
 
   private lockOf({ keyspace, key }: LockKey, point: LockPoint | undefined): KeyLock {
     let locks = this.keys.get(keyspace)
-    if (locks === undefined) this.keys.set(keyspace, (locks = new BusyMap<Key, KeyLock>()))
+    if (locks === undefined) this.keys.set(keyspace, (locks = new HighChurnMap<Key, KeyLock>()))
     let lock = locks.get(key)
     if (lock === undefined) locks.set(key, (lock = { point, exclusive: undefined, shared: NOBODY }))
     return lock

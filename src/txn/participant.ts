@@ -3,7 +3,7 @@
  * their locks. A record is a durable yes vote. It never expires and is kept until the outcome is
  * known, because the client may already have been told that the transaction committed.
  */
-import { BusyMap } from '../base/busy-map.ts'
+import { HighChurnMap } from '../base/busy-map.ts'
 import { assert } from '../base/assert.ts'
 import { operationKey, type OperationId, type Timestamp } from '../base/ids.ts'
 import { OperationMap } from '../base/operation-map.ts'
@@ -17,7 +17,7 @@ export class PreparedTransactions {
   /**
    * Records that have no row yet. Most are released before the next write batch and never need one.
    */
-  private readonly unwritten = new BusyMap<PrepareRecord, true>()
+  private readonly unwritten = new HighChurnMap<PrepareRecord, true>()
   /** Ids whose rows must be deleted. */
   private voided: OperationId[] = []
 

@@ -23,7 +23,7 @@
  *
  * There are no callbacks. The owner collects commands with `takeReady`, `takeDead` and `expire`.
  */
-import { RareMap } from '../base/rare-map.ts'
+import { LazyMap } from '../base/rare-map.ts'
 import { assert } from '../base/assert.ts'
 import { keyspaceId, type Key, type KeyspaceId, type Timestamp } from '../base/ids.ts'
 
@@ -100,8 +100,8 @@ interface Line<Command> {
 
 export class WaitQueues<Command> {
   private readonly limits: WaitLimits
-  private readonly lines = new RareMap<KeyspaceId, Map<Key, Line<Command>>>()
-  private readonly linesOf = new RareMap<string, Set<Line<Command>>>()
+  private readonly lines = new LazyMap<KeyspaceId, Map<Key, Line<Command>>>()
+  private readonly linesOf = new LazyMap<string, Set<Line<Command>>>()
   private ready: Waiter<Command>[] = []
   private dead: Waiter<Command>[] = []
   private arrivals = 0

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
-import { BusyMap } from '../../src/base/busy-map.ts'
+import { HighChurnMap } from '../../src/base/busy-map.ts'
 import { SeededRandom } from '../../src/base/random.ts'
 
 describe('HighChurnMap', () => {
   it('has the contents and order of a Map across many reallocations', () => {
     const random = new SeededRandom(1)
-    const [busy, model] = [new BusyMap<number, number>(), new Map<number, number>()]
+    const [busy, model] = [new HighChurnMap<number, number>(), new Map<number, number>()]
     for (let step = 0; step < 5000; step++) {
       const key = random.integer(0, 15)
       if (random.float() < 0.5) assert.equal(busy.delete(key), model.delete(key))
@@ -15,7 +15,7 @@ describe('HighChurnMap', () => {
   })
 
   it('skips entries that are deleted during iteration', () => {
-    const map = new BusyMap<number, true>()
+    const map = new HighChurnMap<number, true>()
     for (let key = 0; key < 1000; key++) map.set(key, true)
     for (const key of map.keys()) map.delete(key + 1)
     assert.equal(map.size, 500)

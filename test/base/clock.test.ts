@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
-import { systemScheduler, TurnEnd } from '../../src/base/clock.ts'
+import { systemScheduler, EndOfTurnQueue } from '../../src/base/clock.ts'
 
 describe('end-of-turn queue', () => {
   let turns: (() => void)[]
-  let end: TurnEnd
+  let end: EndOfTurnQueue
   let ran: string[]
 
   beforeEach(() => {
     turns = []
     ran = []
-    end = new TurnEnd((run) => turns.push(run))
+    end = new EndOfTurnQueue((run) => turns.push(run))
   })
 
   const note = (name: string) => () => void ran.push(name)

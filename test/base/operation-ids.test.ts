@@ -28,8 +28,8 @@ describe('operation ids', () => {
           } else {
             const id = [...open.values()][choice % open.size]!
             open.delete(id.sequence)
-            ids.settle(id)
-            ids.settle(id)
+            ids.acknowledge(id)
+            ids.acknowledge(id)
           }
           assert.equal(ids.lowWater(last!), open.size === 0 ? next : Math.min(...open.keys()))
         }
@@ -49,14 +49,14 @@ describe('series of operation ids', () => {
   /** Generates and acknowledges `count` ids. Returns the last one. */
   function write(ids: OperationIds, count: number): SentId {
     const id = ids.mint(1000)
-    ids.settle(id)
+    ids.acknowledge(id)
     return count === 1 ? id : write(ids, count - 1)
   }
 
   it('switch after an unknown outcome, and switch back when it is resolved', () => {
     const { ids } = make()
     const doubtful = ids.mint(1000)
-    ids.giveUp(doubtful)
+    ids.markUnknown(doubtful)
     const later = write(ids, 100)
     assert.notEqual(ids.operationId(later).client, ids.operationId(doubtful).client)
     assert.equal(Buffer.from(later.client!).toString('hex'), ids.operationId(later).client)
@@ -70,7 +70,7 @@ describe('series of operation ids', () => {
 
   it('switch back only once the id with the unknown outcome has expired', async () => {
     const { ids, time } = make()
-    ids.giveUp(ids.mint(1000))
+    ids.markUnknown(ids.mint(1000))
     await time.pass(59_000)
     assert.notEqual(write(ids, 100).client, null)
     await time.pass(2_000)
@@ -85,7 +85,7 @@ describe('series of operation ids', () => {
     assert.equal(write(ids, 100).client, null)
     await time.pass(600)
     assert.notEqual(write(ids, 100).client, null)
-    ids.settle(stuck)
+    ids.acknowledge(stuck)
     assert.equal(write(ids, 100).client, null)
   })
 
@@ -97,9 +97,9 @@ describe('series of operation ids', () => {
       const id = ids.mint(1000)
       const { client, sequence } = ids.operationId(id)
       seen.add(`${client}/${sequence}`)
-      if (i % 50 > 0) ids.settle(id)
+      if (i % 50 > 0) ids.acknowledge(id)
       else {
-        ids.giveUp(id)
+        ids.markUnknown(id)
         open.push(id)
       }
     }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
-import { RareMap, RareSet } from '../../src/base/rare-map.ts'
+import { LazyMap, LazySet } from '../../src/base/rare-map.ts'
 
 const anyChanges = fc.array(
   fc.record({
@@ -14,8 +14,8 @@ describe('LazyMap and LazySet', () => {
   it('behave like Map and Set', () => {
     fc.assert(
       fc.property(anyChanges, (changes) => {
-        const maps = [new Map<number, number>(), new RareMap<number, number>()] as const
-        const sets = [new Set<number>(), new RareSet<number>()] as const
+        const maps = [new Map<number, number>(), new LazyMap<number, number>()] as const
+        const sets = [new Set<number>(), new LazySet<number>()] as const
         for (const { kind, key, value } of changes) {
           for (const map of maps) {
             if (kind === 'set') map.set(key, value)
@@ -36,7 +36,7 @@ describe('LazyMap and LazySet', () => {
   })
 })
 
-function contents(map: RareMap<number, number> | Map<number, number>) {
+function contents(map: LazyMap<number, number> | Map<number, number>) {
   const keys = [...map.keys()]
   const found = keys.map((key) => [map.has(key), map.get(key)])
   return [map.size, [...map], keys, [...map.values()], found]

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict'
-import { stepAt, RELEASE, rangeOf } from '../../src/base/release.ts'
+import { featuresAt, RELEASE, rangeOf } from '../../src/base/release.ts'
 import { VERSION } from '../../src/base/version.ts'
 import { EVALUATION_VERSION } from '../../src/shard/messages/command.ts'
 
 describe('the release', () => {
   it('has a cluster version for its newest evaluation version, and never goes back to an older one', () => {
-    const { steps, speaks } = RELEASE
-    assert.equal(stepAt(RELEASE, speaks.newest).evaluation, EVALUATION_VERSION)
-    steps.slice(1).forEach(({ evaluation }, at) => assert(evaluation >= steps[at]!.evaluation))
+    const { versions, supported } = RELEASE
+    assert.equal(featuresAt(RELEASE, supported.newest).evaluation, EVALUATION_VERSION)
+    versions.slice(1).forEach(({ evaluation }, at) => assert(evaluation >= versions[at]!.evaluation))
   })
 
   it('does not attribute its newest cluster version to software newer than itself', () => {
@@ -15,7 +15,7 @@ describe('the release', () => {
       const [major = 0, minor = 0, patch = 0] = version.split('.').map(Number)
       return (major * 1000 + minor) * 1000 + patch
     }
-    assert(numbers(RELEASE.steps.at(-1)!.software) <= numbers(VERSION))
+    assert(numbers(RELEASE.versions.at(-1)!.software) <= numbers(VERSION))
   })
 
   it('assumes version 1 for a node that reports no version range', () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
-import { shown } from '../../src/base/shown.ts'
+import { describeValue } from '../../src/base/shown.ts'
 
 describe('describeValue', () => {
   it('describes primitives by value and anything else by kind', () => {
@@ -15,11 +15,11 @@ describe('describeValue', () => {
       [[1, 2], 'a list'],
       [{ a: 1 }, 'an object'],
     ]
-    for (const [value, expected] of cases) assert.equal(shown(value), expected)
+    for (const [value, expected] of cases) assert.equal(describeValue(value), expected)
   })
 
   it('truncates long strings', () => {
-    assert.equal(shown('x'.repeat(81)), `${'x'.repeat(80)}…`)
+    assert.equal(describeValue('x'.repeat(81)), `${'x'.repeat(80)}…`)
   })
 
   it('never throws, even if the value cannot be converted to a string', () => {
@@ -27,7 +27,7 @@ describe('describeValue', () => {
     fc.assert(
       fc.property(
         fc.oneof(fc.anything(), fc.dictionary(fc.constantFrom(...traps), fc.jsonValue())),
-        (value) => assert.equal(typeof shown(value), 'string'),
+        (value) => assert.equal(typeof describeValue(value), 'string'),
       ),
     )
   })

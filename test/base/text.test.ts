@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { redacted } from '../../src/base/redacted.ts'
-import { shown } from '../../src/base/shown.ts'
+import { describeValue } from '../../src/base/shown.ts'
 import { textPrefix, truncated, wellFormed } from '../../src/base/text.ts'
 import { userNameProblem } from '../../src/base/user-name.ts'
 
@@ -26,7 +26,7 @@ describe('shortened text', () => {
 
   it('has no unpaired surrogate in error messages or audit entries', () => {
     for (const text of ['😀'.repeat(600), `a${'😀'.repeat(600)}`]) {
-      assert.doesNotMatch(shown(text), UNPAIRED)
+      assert.doesNotMatch(describeValue(text), UNPAIRED)
       assert.doesNotMatch(userNameProblem(text)!, UNPAIRED)
       assert.doesNotMatch(redacted(text) as string, UNPAIRED)
     }

@@ -2,7 +2,7 @@
  * Pairs recorded events into requests. A request starts with `invoke`, and completes with a known
  * outcome (`ok`, `fail`) or an unknown one (`info`).
  */
-import { shown } from '../../src/base/shown.ts'
+import { describeValue } from '../../src/base/shown.ts'
 import { HistoryError, type Process } from './history.ts'
 
 export const EVENT_TYPES = ['invoke', 'ok', 'fail', 'info'] as const
@@ -86,5 +86,5 @@ export function badEvent(event: HistoryEvent, message: string): never {
 export function keyOf(event: HistoryEvent): string {
   const { key } = event
   if (typeof key === 'string' || typeof key === 'number') return String(key)
-  return badEvent(event, `the key of a ${event.f} must be text or a number, not ${shown(key)}`)
+  return badEvent(event, `the key of a ${event.f} must be text or a number, not ${describeValue(key)}`)
 }

@@ -1,5 +1,5 @@
 /** Converts recorded requests into the operations of each single-key model. */
-import { shown } from '../../src/base/shown.ts'
+import { describeValue } from '../../src/base/shown.ts'
 import { badEvent, keyOf, type HistoryEvent, type Request } from './events.ts'
 import type { Operation, Outcome } from './history.ts'
 import type { RegisterAnswer, RegisterCall, RegisterValue } from './register-model.ts'
@@ -96,7 +96,7 @@ function registerCall(event: HistoryEvent): RegisterCall {
 function registerValue(event: HistoryEvent, value: unknown): RegisterValue {
   if (value === undefined) return null
   if (value === null || typeof value === 'number' || typeof value === 'string') return value
-  return badEvent(event, `a register holds numbers and text, not ${shown(value)}`)
+  return badEvent(event, `a register holds numbers and text, not ${describeValue(value)}`)
 }
 
 // ---- text ---------------------------------------------------------------------------------------
@@ -124,7 +124,7 @@ function textCall(event: HistoryEvent): TextCall {
 
 function text(event: HistoryEvent, value: unknown): string {
   if (typeof value === 'string') return value
-  return badEvent(event, `the value must be text, not ${shown(value)}`)
+  return badEvent(event, `the value must be text, not ${describeValue(value)}`)
 }
 
 // ---- store --------------------------------------------------------------------------------------
@@ -151,7 +151,7 @@ function storeCall(event: HistoryEvent): StoreCall {
       return { f: 'delete', ...storeCondition(event) }
     case 'increment':
       if (!Number.isSafeInteger(event.value)) {
-        badEvent(event, `an increment needs an integer, not ${shown(event.value)}`)
+        badEvent(event, `an increment needs an integer, not ${describeValue(event.value)}`)
       }
       return { f: 'increment', by: event.value as number }
     case 'append': {
@@ -168,18 +168,18 @@ function storeCondition(event: HistoryEvent): { readonly condition?: StoreCondit
   const condition = event.extra['condition']
   if (condition === undefined || condition === null) return {}
   if (condition === 'absent' || typeof condition === 'number') return { condition }
-  return badEvent(event, `a condition is "absent" or a version, not ${shown(condition)}`)
+  return badEvent(event, `a condition is "absent" or a version, not ${describeValue(condition)}`)
 }
 
 function storeAnswer(event: HistoryEvent, call: StoreCall): StoreAnswer {
   const { refused, version } = event.extra
   if (version !== undefined && typeof version !== 'number') {
-    return badEvent(event, `a version is a number, not ${shown(version)}`)
+    return badEvent(event, `a version is a number, not ${describeValue(version)}`)
   }
   if (refused === 'conflict') return { type: 'conflict', version }
   if (refused === 'type') return { type: 'refused' }
   if (refused !== undefined) {
-    return badEvent(event, `refused must be "conflict" or "type", not ${shown(refused)}`)
+    return badEvent(event, `refused must be "conflict" or "type", not ${describeValue(refused)}`)
   }
   const value = event.value ?? undefined
   const answered = value === undefined ? undefined : storeValue(event, value)
@@ -191,7 +191,7 @@ function storeAnswer(event: HistoryEvent, call: StoreCall): StoreAnswer {
 function storeValue(event: HistoryEvent, value: unknown): StoreValue {
   if (isStoreScalar(value)) return value
   if (Array.isArray(value) && value.every(isStoreScalar)) return value
-  return badEvent(event, `a value is an integer, text or a list of those, not ${shown(value)}`)
+  return badEvent(event, `a value is an integer, text or a list of those, not ${describeValue(value)}`)
 }
 
 function isStoreScalar(value: unknown): value is StoreScalar {

@@ -4,7 +4,7 @@
  * invocation; in a completion, `null` is the empty list.
  */
 import { z } from 'zod'
-import { shown } from '../../src/base/shown.ts'
+import { describeValue } from '../../src/base/shown.ts'
 import { badEvent, type HistoryEvent, type Request } from './events.ts'
 import { HistoryError, type Element, type ListStep, type ListTransaction } from './history.ts'
 
@@ -45,15 +45,15 @@ function stepsOf(value: unknown, isAnswered: boolean, fail: Fail): readonly List
     }
     const [f, key, operand] = step as readonly unknown[]
     if (typeof key !== 'string' && typeof key !== 'number') {
-      return fail(`a key must be text or a number, not ${shown(key)}`)
+      return fail(`a key must be text or a number, not ${describeValue(key)}`)
     }
     if (f === 'append') {
       if (!isElement(operand)) {
-        return fail(`an element must be text or a number, not ${shown(operand)}`)
+        return fail(`an element must be text or a number, not ${describeValue(operand)}`)
       }
       return { f, key: String(key), element: operand }
     }
-    if (f !== 'r') return fail(`a step must append or r, not ${shown(f)}`)
+    if (f !== 'r') return fail(`a step must append or r, not ${describeValue(f)}`)
     return { f: 'read', key: String(key), elements: elementsOf(operand ?? null, isAnswered, fail) }
   })
 }
@@ -65,7 +65,7 @@ function elementsOf(
 ): readonly Element[] | undefined {
   if (value === null) return isAnswered ? [] : undefined
   if (Array.isArray(value) && value.every(isElement)) return value
-  return fail(`what was read must be a list of numbers and text, not ${shown(value)}`)
+  return fail(`what was read must be a list of numbers and text, not ${describeValue(value)}`)
 }
 
 function isElement(value: unknown): value is Element {

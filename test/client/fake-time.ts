@@ -1,5 +1,5 @@
 /** Simulated time that only tests advance: a clock and a scheduler that implement base/clock.ts. */
-import { TurnEnd, type Clock, type Scheduler, type Timer } from '../../src/base/clock.ts'
+import { EndOfTurnQueue, type Clock, type Scheduler, type Timer } from '../../src/base/clock.ts'
 
 interface Task {
   at: number
@@ -12,7 +12,7 @@ export class FakeTime implements Clock, Scheduler {
   private nowMs = 1_000
   private tasks: Task[] = []
   private turn: (() => void)[] = []
-  private readonly turnEnd = new TurnEnd((run) => this.turn.push(run))
+  private readonly turnEnd = new EndOfTurnQueue((run) => this.turn.push(run))
 
   monotonicMs(): number {
     return this.nowMs

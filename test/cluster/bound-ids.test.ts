@@ -15,7 +15,7 @@ import { keysOfShards, RigCluster } from './rig/rig-cluster.ts'
 const SETTINGS = { tlsCa: 'ca.crt', tlsCert: 'node.crt', tlsKey: 'node.key' }
 const PASSWORD = 'correct horse'
 /** The last release that does not bind ids. */
-const UNBOUND = releaseOf(RELEASE.steps.slice(0, 3))
+const UNBOUND = releaseOf(RELEASE.versions.slice(0, 3))
 /** All sessions of these tests claim this client id. */
 const CLIENT = 7
 const LONGEST_LIFE_MICROS = 599_000_000

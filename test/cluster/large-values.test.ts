@@ -6,7 +6,7 @@ import { RigCluster } from './rig/rig-cluster.ts'
 
 describe('large values in a cluster that is upgraded', () => {
   it('get rows of their own only when every node can read those', async () => {
-    const withoutLargeRows = releaseOf(RELEASE.steps.slice(0, 2))
+    const withoutLargeRows = releaseOf(RELEASE.versions.slice(0, 2))
     const cluster = await RigCluster.started({ nodes: 3, release: withoutLargeRows })
     const largeRowsAfterPuts = async (): Promise<number> => {
       await cluster.time.pass(60_000)

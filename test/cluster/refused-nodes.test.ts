@@ -99,7 +99,7 @@ describe('the problem list of a cluster', () => {
   const report: NodeReport = {
     node: nodeId(2),
     bootCounter: 1,
-    speaks: RELEASE.speaks,
+    speaks: RELEASE.supported,
     diskFreeBytes: 2 ** 30,
     diskTotalBytes: 2 ** 31,
     diskReserveBytes: 2 ** 28,

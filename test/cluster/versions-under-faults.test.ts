@@ -18,8 +18,8 @@ const STEPS = 40
 const NODES = 3
 const SECURE = { tlsCa: 'ca.crt', tlsCert: 'node.crt', tlsKey: 'node.key', initialShards: 2 }
 /** Entry i is the release whose newest cluster version is i + 1. */
-const UPGRADES = NEXT.steps.map((_, index) => releaseOf(NEXT.steps.slice(0, index + 1)))
-const PRESENT = RELEASE.speaks.newest - 1
+const UPGRADES = NEXT.versions.map((_, index) => releaseOf(NEXT.versions.slice(0, index + 1)))
+const PRESENT = RELEASE.supported.newest - 1
 
 /** One cluster, and the changes that it has acknowledged. */
 class Upgrades {
@@ -152,8 +152,8 @@ class Upgrades {
   }
 }
 
-function newestOf({ speaks }: Release): number {
-  return speaks.newest
+function newestOf({ supported }: Release): number {
+  return supported.newest
 }
 
 describe('a cluster that is upgraded while nodes fail and users change', function () {

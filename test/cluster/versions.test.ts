@@ -11,8 +11,8 @@ import { BEFORE, FAR, FIRST, NEXT } from './rig/releases.ts'
 import { keysOfShards, RigCluster } from './rig/rig-cluster.ts'
 import type { RigNode } from './rig/rig-node.ts'
 
-const PRESENT = RELEASE.speaks.newest
-const RAISED = NEXT.speaks.newest
+const PRESENT = RELEASE.supported.newest
+const RAISED = NEXT.supported.newest
 
 /** The cluster version on each running node. */
 function versionsOf(cluster: RigCluster): number[] {
@@ -166,9 +166,9 @@ describe('a rolling upgrade', function () {
     const { node } = await placementLeader(cluster)
     const replica = node.store.placement!
     const reports = node.membership.placementService.reports().nodes.map((report) => {
-      return { ...report, speaks: NEXT.speaks }
+      return { ...report, speaks: NEXT.supported }
     })
-    const held = { to: PRESENT, software: RELEASE.steps.at(-1)!.software, held: true, lives: [] }
+    const held = { to: PRESENT, software: RELEASE.versions.at(-1)!.software, held: true, lives: [] }
     const asked = replica.propose({ kind: 'set-cluster-version', ...held })
     // The command to hold the version is logged, but not yet applied.
     new VersionCare(NEXT).tick(replica, reports)

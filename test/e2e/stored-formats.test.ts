@@ -88,7 +88,7 @@ describe('stored data of earlier releases', () => {
     }
   }
 
-  for (let format = 1; format <= RELEASE.speaks.newest; format++) {
+  for (let format = 1; format <= RELEASE.supported.newest; format++) {
     for (const ending of ENDINGS) {
       it(`opens format ${format} intact after its nodes were ${ending}`, async () => {
         unpack(format, ending)

@@ -7,7 +7,7 @@ import { FORMATS } from '../../src/server/process/formats.ts'
 import { fixtureFile, unpackFixture } from './fixture.ts'
 
 describe('format fixtures', () => {
-  const { newest } = RELEASE.speaks
+  const { newest } = RELEASE.supported
 
   it('exist for every cluster version', () => {
     for (let format = 1; format <= newest; format++) {

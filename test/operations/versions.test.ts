@@ -85,12 +85,12 @@ describe('an upgrade from the previous release', function () {
     await install(third, kvdProgram())
 
     const { version, held } = await first.admin.showVersion()
-    assert.deepEqual([version, held], [RELEASE.speaks.newest - 1, true])
+    assert.deepEqual([version, held], [RELEASE.supported.newest - 1, true])
     const { said } = await eventually('every node has reported its version', async () => {
       const answer = await kvctl(kvctlProgram(), 'cluster', 'finalize')
       return answer.code === 0 && answer
     })
-    assert.match(said, new RegExp(`the cluster version is ${RELEASE.speaks.newest}`))
+    assert.match(said, new RegExp(`the cluster version is ${RELEASE.supported.newest}`))
     assert.match((await kvctl(older.kvctl, 'get', 'by-old')).said, /to both/)
 
     await putLarge()

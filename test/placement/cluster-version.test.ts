@@ -119,7 +119,7 @@ describe('a placement command', () => {
   })
 
   it('is unknown to software that predates it', () => {
-    assert(isKnownTo(RELEASE.speaks.newest, 'set-cluster-version'))
+    assert(isKnownTo(RELEASE.supported.newest, 'set-cluster-version'))
     assert(!isKnownTo(1, 'set-cluster-version'))
     assert(!isKnownTo(9, 'toString'))
   })

@@ -176,7 +176,7 @@ describe('raft lease', () => {
     leader.receive('MsgHeartbeatResp', 2, { context: round(leader.tick()) })
     assert.equal(leader.node.hasLease(leader.nowMs), true)
     const late = round(leader.tick())
-    leader.node.askForSuccessor()
+    leader.node.forceTransfer()
     assert.deepEqual(
       ofType(leader.drain(), 'MsgTimeoutNow').map(({ to }) => to),
       [2],

@@ -21,9 +21,9 @@ function settledLeader(options: { readonly preVote?: boolean } = {}): TestReplic
 
 function answerRound(leader: TestReplica, ...peers: number[]): void {
   leader.node.beginRound(leader.nowMs)
-  const round = leader.node.roundToTake
+  const round = leader.node.queuedRound
   for (const peer of peers) {
-    leader.node.receiveHeartbeatAnswer(replicaId(peer), leader.node.term, round, leader.nowMs)
+    leader.node.receiveHeartbeatResponse(replicaId(peer), leader.node.term, round, leader.nowMs)
   }
   leader.drain()
 }
@@ -37,36 +37,36 @@ function follower(): TestReplica {
 describe('a raft leader may hibernate', () => {
   it('when all replicas are caught up and everything is applied', () => {
     const leader = settledLeader()
-    assert.equal(leader.node.leaderMayRest(), true)
+    assert.equal(leader.node.canLeaderHibernate(), true)
   })
 
   it('not before it has committed in its term, nor while an entry is in flight or unapplied', () => {
     const leader = new TestReplica({ config: { ...COALESCED, preVote: false } })
-    assert.equal(leader.node.leaderMayRest(), false, 'a follower')
+    assert.equal(leader.node.canLeaderHibernate(), false, 'a follower')
     leader.lead(2)
-    assert.equal(leader.node.leaderMayRest(), false, 'its first entry is not committed')
+    assert.equal(leader.node.canLeaderHibernate(), false, 'its first entry is not committed')
     leader.receive('MsgAppResp', 2, { index: 1 })
-    assert.equal(leader.node.leaderMayRest(), false, 'replica 3 lacks it')
+    assert.equal(leader.node.canLeaderHibernate(), false, 'replica 3 lacks it')
     leader.give('MsgAppResp', 3, { index: 1 })
     leader.drain()
-    assert.equal(leader.node.leaderMayRest(), true)
+    assert.equal(leader.node.canLeaderHibernate(), true)
     leader.node.propose(Buffer.from('x'))
     leader.drain()
     leader.receive('MsgAppResp', 2, { index: 2 })
-    assert.equal(leader.node.leaderMayRest(), false, 'replica 3 lacks the second')
+    assert.equal(leader.node.canLeaderHibernate(), false, 'replica 3 lacks the second')
     assert.equal(
-      leader.node.leaderMayRest([replicaId(3)]),
+      leader.node.canLeaderHibernate([replicaId(3)]),
       true,
       'replica 3 is behind but unreachable',
     )
     assert.equal(
-      leader.node.leaderMayRest([2, 3].map(replicaId)),
+      leader.node.canLeaderHibernate([2, 3].map(replicaId)),
       false,
       'a majority is unreachable',
     )
     leader.give('MsgAppResp', 3, { index: 2 })
     leader.drain()
-    assert.equal(leader.node.leaderMayRest(), true)
+    assert.equal(leader.node.canLeaderHibernate(), true)
   })
 
   it('not while its own log is not fully durable', () => {
@@ -79,13 +79,13 @@ describe('a raft leader may hibernate', () => {
       for (const message of leader.node.ready().messages) leader.finish(message)
     }
     while (leader.node.hasReady()) work()
-    assert.equal(leader.node.leaderMayRest(), true)
+    assert.equal(leader.node.canLeaderHibernate(), true)
     leader.node.propose(Buffer.from('x'))
     const { messages } = leader.node.ready()
-    assert.equal(leader.node.leaderMayRest(), false)
+    assert.equal(leader.node.canLeaderHibernate(), false)
     for (const message of messages) leader.finish(message)
     while (leader.node.hasReady()) work()
-    assert.equal(leader.node.leaderMayRest(), true)
+    assert.equal(leader.node.canLeaderHibernate(), true)
   })
 
   it('not while a learner is behind', () => {
@@ -94,9 +94,9 @@ describe('a raft leader may hibernate', () => {
       config: { ...COALESCED, preVote: false },
     })
     leader.leadAndCommit(2)
-    assert.equal(leader.node.leaderMayRest(), false)
+    assert.equal(leader.node.canLeaderHibernate(), false)
     leader.receive('MsgAppResp', 3, { index: 1 })
-    assert.equal(leader.node.leaderMayRest(), true)
+    assert.equal(leader.node.canLeaderHibernate(), true)
   })
 
   it('not during a membership change, nor in a joint membership', () => {
@@ -105,22 +105,22 @@ describe('a raft leader may hibernate', () => {
     assert.ok(typeof changes !== 'string')
     leader.node.proposeConfChange({ transition: 'explicit', changes, context: Buffer.alloc(0) })
     leader.drain()
-    assert.equal(leader.node.leaderMayRest(), false)
+    assert.equal(leader.node.canLeaderHibernate(), false)
     for (const peer of [2, 3]) leader.receive('MsgAppResp', peer, { index: 2 })
     assert.deepEqual(leader.node.confState.votersOutgoing, [1, 2, 3])
-    assert.equal(leader.node.leaderMayRest(), false, 'joint')
+    assert.equal(leader.node.canLeaderHibernate(), false, 'joint')
     leader.node.proposeConfChange({ transition: 'auto', changes: [], context: Buffer.alloc(0) })
     leader.drain()
     for (const peer of [2, 3]) leader.receive('MsgAppResp', peer, { index: 3 })
     assert.deepEqual(leader.node.confState, conf({ voters: [1, 2] }))
-    assert.equal(leader.node.leaderMayRest(), true)
+    assert.equal(leader.node.canLeaderHibernate(), true)
   })
 
   it('not during a transfer', () => {
     const leader = settledLeader()
     leader.node.transferLeader(replicaId(2))
     leader.drain()
-    assert.equal(leader.node.leaderMayRest(), false)
+    assert.equal(leader.node.canLeaderHibernate(), false)
     leader.tick(ELECTION_TICKS)
     assert.equal(leader.node.leadTransferee, 0, 'the transfer has failed')
   })
@@ -129,10 +129,10 @@ describe('a raft leader may hibernate', () => {
     const leader = settledLeader()
     leader.node.readIndex(7, leader.nowMs)
     leader.drain()
-    assert.equal(leader.node.leaderMayRest(), false)
+    assert.equal(leader.node.canLeaderHibernate(), false)
     answerRound(leader, 2)
     assert.deepEqual(leader.reads, [{ context: 7, index: 1 }])
-    assert.equal(leader.node.leaderMayRest(), true)
+    assert.equal(leader.node.canLeaderHibernate(), true)
   })
 })
 
@@ -142,11 +142,11 @@ describe('a raft leader that wakes from hibernation', () => {
     answerRound(leader, 2, 3)
     assert.equal(leader.node.hasLease(leader.nowMs), true)
     leader.node.beginRound(leader.nowMs)
-    const before = leader.node.roundToTake
-    leader.node.fallAsleep()
+    const before = leader.node.queuedRound
+    leader.node.hibernate()
     assert.equal(leader.node.hasLease(leader.nowMs), false)
     leader.node.wakeUp()
-    leader.node.receiveHeartbeatAnswer(replicaId(2), leader.node.term, before, leader.nowMs)
+    leader.node.receiveHeartbeatResponse(replicaId(2), leader.node.term, before, leader.nowMs)
     assert.equal(leader.node.hasLease(leader.nowMs), false, 'that round began before')
     answerRound(leader, 3)
     assert.equal(leader.node.hasLease(leader.nowMs), true)
@@ -156,7 +156,7 @@ describe('a raft leader that wakes from hibernation', () => {
     const leader = settledLeader()
     leader.tick(ELECTION_TICKS - 1)
     answerRound(leader, 2, 3)
-    leader.node.fallAsleep()
+    leader.node.hibernate()
     leader.nowMs += 3_600_000
     leader.node.wakeUp()
     leader.tick(ELECTION_TICKS - 1)
@@ -167,7 +167,7 @@ describe('a raft leader that wakes from hibernation', () => {
 
   it('serves reads with ReadIndex, like any leader without a lease', () => {
     const leader = settledLeader()
-    leader.node.fallAsleep()
+    leader.node.hibernate()
     leader.node.wakeUp()
     assert.equal(leader.node.readIndex(9, leader.nowMs), true)
     answerRound(leader, 2)
@@ -178,17 +178,17 @@ describe('a raft leader that wakes from hibernation', () => {
 describe('a raft follower', () => {
   it('may hibernate only at the request of its leader, and only with everything committed', () => {
     const replica = follower()
-    assert.equal(replica.node.followerMayRest(LEADER, 1), true)
-    assert.equal(replica.node.followerMayRest(LEADER, 2), false, 'it lacks an entry')
-    assert.equal(replica.node.followerMayRest(replicaId(3), 1), false, 'not its leader')
+    assert.equal(replica.node.canFollowerHibernate(LEADER, 1), true)
+    assert.equal(replica.node.canFollowerHibernate(LEADER, 2), false, 'it lacks an entry')
+    assert.equal(replica.node.canFollowerHibernate(replicaId(3), 1), false, 'not its leader')
     replica.receive('MsgApp', 1, { term: 1, index: 1, logTerm: 1, entries: [entry(1, 2)] })
     assert.equal(
-      replica.node.followerMayRest(LEADER, 2),
+      replica.node.canFollowerHibernate(LEADER, 2),
       false,
       'it does not know that 2 is committed',
     )
     replica.node.campaign(replica.nowMs + 1_000)
-    assert.equal(replica.node.followerMayRest(LEADER, 1), false, 'a candidate')
+    assert.equal(replica.node.canFollowerHibernate(LEADER, 1), false, 'a candidate')
   })
 
   it('may hibernate with stale entries beyond the end of its leader’s log: they will be replaced', () => {
@@ -199,7 +199,7 @@ describe('a raft follower', () => {
       config: COALESCED,
     })
     replica.receive('MsgApp', 1, { term: 2, index: 1, logTerm: 1, commit: 1 })
-    assert.equal(replica.node.followerMayRest(LEADER, 1), true)
+    assert.equal(replica.node.canFollowerHibernate(LEADER, 1), true)
   })
 
   it('does not count hibernation toward its election timeout', () => {
@@ -217,7 +217,7 @@ describe('a raft follower', () => {
     const replica = follower()
     replica.nowMs += 3_600_000
     replica.node.wakeUp()
-    replica.node.succeed(true)
+    replica.node.wakeForFailover(true)
     const [answer] = replica.receive('MsgPreVote', 3, { term: 2, index: 1, logTerm: 1 })
     assert.equal(answer?.reject, false)
     replica.tick(1)
@@ -227,7 +227,7 @@ describe('a raft follower', () => {
   it('lets the designated successor of a failed leader campaign first', () => {
     const replica = follower()
     replica.node.wakeUp()
-    replica.node.succeed(false)
+    replica.node.wakeForFailover(false)
     const [answer] = replica.receive('MsgPreVote', 3, { term: 2, index: 1, logTerm: 1 })
     assert.equal(answer?.reject, false)
     replica.tick(ELECTION_TICKS - 1)
@@ -250,9 +250,9 @@ describe('coalesced raft heartbeats', () => {
     leader.node.readIndex(1, leader.nowMs)
     sent.push(...leader.drain())
     assert.deepEqual(ofType(sent, 'MsgHeartbeat'), [])
-    assert.equal(leader.node.roundToTake, 1, 'the round of the read')
+    assert.equal(leader.node.queuedRound, 1, 'the round of the read')
     heartbeats(leader)
-    assert.equal(leader.node.roundToTake, 0)
+    assert.equal(leader.node.queuedRound, 0)
   })
 
   it('carry a commit index no higher than the match index of each peer', () => {
@@ -269,10 +269,10 @@ describe('coalesced raft heartbeats', () => {
     const leader = settledLeader()
     leader.node.beginRound(leader.nowMs)
     leader.node.readIndex(5, leader.nowMs)
-    assert.equal(leader.node.roundToTake, 1)
+    assert.equal(leader.node.queuedRound, 1)
     heartbeats(leader)
     leader.node.readIndex(6, leader.nowMs)
-    assert.equal(leader.node.roundToTake, 2)
+    assert.equal(leader.node.queuedRound, 2)
   })
 
   it('are handled directly by a follower of that leader, and left to `step` otherwise', () => {
@@ -295,9 +295,9 @@ describe('coalesced raft heartbeats', () => {
   it('count for leases and reads if a member responds in the same term', () => {
     const leader = settledLeader()
     leader.node.beginRound(leader.nowMs)
-    const round = leader.node.roundToTake
+    const round = leader.node.queuedRound
     const answer = (from: number, term: number) =>
-      leader.node.receiveHeartbeatAnswer(replicaId(from), term, round, leader.nowMs)
+      leader.node.receiveHeartbeatResponse(replicaId(from), term, round, leader.nowMs)
     assert.equal(answer(2, leader.node.term + 1), false)
     assert.equal(answer(9, leader.node.term), false, 'a non-member')
     assert.equal(leader.node.hasLease(leader.nowMs), false)
@@ -317,7 +317,7 @@ describe('coalesced raft heartbeats', () => {
     leader.node.reportUnreachable(replicaId(3))
     leader.drain()
     leader.node.beginRound(leader.nowMs)
-    leader.node.receiveHeartbeatAnswer(replicaId(3), leader.node.term, 1, leader.nowMs)
+    leader.node.receiveHeartbeatResponse(replicaId(3), leader.node.term, 1, leader.nowMs)
     const [append] = ofType(leader.drain(), 'MsgApp')
     assert.equal(append?.to, 3)
     assert.equal(append.entries.length, 1)
@@ -328,7 +328,7 @@ describe('a membership change', () => {
   it('does not restore the lease of a hibernating leader', () => {
     const leader = settledLeader()
     answerRound(leader, 2, 3)
-    leader.node.fallAsleep()
+    leader.node.hibernate()
     const changes = parseChanges('r3')
     assert.ok(typeof changes !== 'string')
     leader.node.applyConfChange({ transition: 'auto', changes, context: Buffer.alloc(0) })

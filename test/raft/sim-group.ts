@@ -231,7 +231,7 @@ export class SimGroup implements SimObserver {
    * same network faults.
    */
   private takeRound(node: RawNode): void {
-    const { id: from, term, roundToTake: context } = node
+    const { id: from, term, queuedRound: context } = node
     if (!this.overrides.coalescedHeartbeats || context === 0) return
     node.takeHeartbeats({
       heartbeat: (to, commit) =>
@@ -244,7 +244,7 @@ export class SimGroup implements SimObserver {
     const { type, from, term, commit, context } = incoming
     if (!this.overrides.coalescedHeartbeats) return false
     if (type === 'MsgHeartbeatResp') {
-      return node.receiveHeartbeatAnswer(from, term, context, this.nowMs)
+      return node.receiveHeartbeatResponse(from, term, context, this.nowMs)
     }
     if (type !== 'MsgHeartbeat') return false
     if (!node.receiveHeartbeat(from, term, commit, this.nowMs)) return false
@@ -259,7 +259,7 @@ export class SimGroup implements SimObserver {
     if (!this.asleepUntilMs.delete(id)) return
     const node = this.replicas[id - 1]!.node
     node?.wakeUp()
-    if (node?.isLeader === false && this.chance(0.5)) node.succeed(this.chance(0.5))
+    if (node?.isLeader === false && this.chance(0.5)) node.wakeForFailover(this.chance(0.5))
   }
 
   private deliverSome(): void {
@@ -332,12 +332,12 @@ export class SimGroup implements SimObserver {
     else if (kind < 0.045) {
       victim.node?.reportUnreachable(replicaId(this.random.integer(1, REPLICAS)))
     } else if (kind < 0.05 && victim.node !== undefined) {
-      victim.node.fallAsleep()
+      victim.node.hibernate()
       this.asleepUntilMs.set(victim.id, this.nowMs + this.random.integer(1, 300))
     } else if (kind < 0.06) {
       this.stalledUntilMs.set(victim.id, this.nowMs + this.random.integer(1, 300))
     } else if (kind < 0.062) {
-      victim.node?.askForSuccessor()
+      victim.node?.forceTransfer()
     }
   }
 

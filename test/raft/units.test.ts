@@ -161,10 +161,10 @@ describe('raft unstable log', () => {
   it('writes entries again that were replaced during a write', () => {
     const unstable = new Unstable(1, silentTrace)
     unstable.append([entry(1, 1), entry(1, 2), entry(1, 3)])
-    unstable.markHandedOut()
+    unstable.acceptInProgress()
     unstable.append([entry(2, 2)])
     assert.deepEqual(
-      unstable.entriesToHandOut().map(({ term, index }) => [term, index]),
+      unstable.nextEntries().map(({ term, index }) => [term, index]),
       [[2, 2]],
     )
     unstable.stableTo(3, 1)

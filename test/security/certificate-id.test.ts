@@ -96,7 +96,7 @@ describe('RevokeCertificates', () => {
   })
 
   it('revokes the number for every CA while older nodes may be in the cluster', async () => {
-    const { revoke, rejected } = await started(releaseOf(RELEASE.steps.slice(0, 3)))
+    const { revoke, rejected } = await started(releaseOf(RELEASE.versions.slice(0, 3)))
     await revoke('1001', first)
     assert.deepEqual(rejected(), [true, true])
   })

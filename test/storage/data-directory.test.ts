@@ -39,7 +39,7 @@ async function open(
     ...changes,
   })
   if (directory.membership === undefined) {
-    await directory.belongTo({ ...IDENTITY, founding: undefined })
+    await directory.assign({ ...IDENTITY, founding: undefined })
   }
   return directory
 }
@@ -123,7 +123,7 @@ describe('data directory', () => {
   it('is rejected unmodified if its cluster version is unsupported', async () => {
     const path = await made()
     const directory = await open(path)
-    await directory.keepVersion({ number: 7, software: '9.1.0' })
+    await directory.saveVersion({ number: 7, software: '9.1.0' })
     await directory.close()
     const file = join(path, 'node.json')
     const before = readFileSync(file, 'utf8')
@@ -140,7 +140,7 @@ describe('data directory', () => {
   it('stays readable by older software while the cluster is at version 1', async () => {
     const path = await made()
     const directory = await open(path)
-    await directory.keepVersion(FIRST_VERSION)
+    await directory.saveVersion(FIRST_VERSION)
     await directory.close()
     const { formatVersion } = JSON.parse(readFileSync(join(path, 'node.json'), 'utf8')) as {
       formatVersion: number

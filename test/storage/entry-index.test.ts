@@ -176,23 +176,23 @@ describe('fetch windows', () => {
   it('evicts the oldest windows over the limit, but never the newest', () => {
     const windows = new FetchWindows(1500)
     const log: string[] = []
-    const owner = (name: string): { forgetWindow(): void } => {
+    const owner = (name: string): { dropWindow(): void } => {
       const self = {
-        forgetWindow: () => {
+        dropWindow: () => {
           log.push(name)
-          windows.forget(self)
+          windows.untrack(self)
         },
       }
       return self
     }
     const [a, b, c] = ['a', 'b', 'c'].map(owner)
-    windows.keep(a!, [entry(1, 1, 400)])
-    windows.keep(b!, [entry(1, 1, 400)])
+    windows.track(a!, [entry(1, 1, 400)])
+    windows.track(b!, [entry(1, 1, 400)])
     assert.deepEqual(log, [])
-    windows.keep(a!, [entry(2, 1, 300)])
-    windows.keep(c!, [entry(1, 1, 400)])
+    windows.track(a!, [entry(2, 1, 300)])
+    windows.track(c!, [entry(1, 1, 400)])
     assert.deepEqual(log, ['b'])
-    windows.keep(b!, [entry(1, 1, 5000)])
+    windows.track(b!, [entry(1, 1, 5000)])
     assert.deepEqual(log, ['b', 'a', 'c'])
   })
 })

@@ -51,7 +51,7 @@ export async function openLogIn(
   }
   const log = await RaftLog.open(options)
   const { onFetched: entriesFetched = () => undefined } = settings
-  log.ownedBy({ snapshotOf: () => 'fetching', entriesFetched })
+  log.setOwner({ snapshotOf: () => 'fetching', entriesFetched })
   return log
 }
 

@@ -199,7 +199,7 @@ class Workload {
   private forgetMark(): void {
     const shard = this.pick()
     const mark = this.log.findShard(shard)?.snapshotMark()
-    if (mark !== undefined) this.log.forgetSnapshotMark(shard, mark.index)
+    if (mark !== undefined) this.log.clearSnapshotMark(shard, mark.index)
   }
 }
 
@@ -212,7 +212,7 @@ async function difference(
   for (const shard of SHARDS) {
     const model = world.get(shard) ?? NOTHING
     const found = log.findShard(shard)
-    if (log.smallestAcceptable(shard) !== model.smallestAcceptable) return `${shard}: removal`
+    if (log.minReplicaId(shard) !== model.smallestAcceptable) return `${shard}: removal`
     if ((found?.replica ?? 0) !== model.replica) return `${shard}: replica`
     if (found === undefined) continue
     const { hardState } = found.initialState()

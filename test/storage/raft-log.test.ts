@@ -207,9 +207,9 @@ describe('Raft log', () => {
     log = await reopened(disk, log)
     assert.equal(summary(log, S1), expected)
     assert.deepEqual(log.shard(S1).snapshotMark(), mark(5, 2))
-    log.forgetSnapshotMark(S1, 4)
+    log.clearSnapshotMark(S1, 4)
     assert.deepEqual(log.shard(S1).snapshotMark(), mark(5, 2))
-    log.forgetSnapshotMark(S1, 5)
+    log.clearSnapshotMark(S1, 5)
     assert.equal(log.shard(S1).snapshotMark(), undefined)
     await log.close()
   })
@@ -223,7 +223,7 @@ describe('Raft log', () => {
     log = await reopened(disk, log)
     assert.equal(summary(log, S1), 'none')
     assert.deepEqual(
-      [S1, S2, S3].map((shard) => log.smallestAcceptable(shard)),
+      [S1, S2, S3].map((shard) => log.minReplicaId(shard)),
       [4, 0, 2],
     )
     await assert.rejects(log.append([start(S1, 0, 0, 3)]), bug)

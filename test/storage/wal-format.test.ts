@@ -11,7 +11,7 @@ import {
   frameAt,
   frameSeed,
   PAGE_BYTES,
-  sealFrame,
+  finishFrame,
 } from '../../src/storage/wal-format.ts'
 import * as records from '../../src/storage/wal-records.ts'
 
@@ -19,7 +19,7 @@ function makeFrame(content: Uint8Array, sequence: number, seed: number): Buffer 
   const writer = new ByteWriter()
   beginFrame(writer)
   writer.raw(content)
-  return Buffer.from(sealFrame(writer, sequence, seed))
+  return Buffer.from(finishFrame(writer, sequence, seed))
 }
 
 const content = fc.uint8Array({ maxLength: 9000 })

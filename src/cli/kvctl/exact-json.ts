@@ -7,7 +7,7 @@ import { isUtf8 } from 'node:buffer'
 import { keyBytes } from '../../base/ids.ts'
 import { quoted } from '../../base/printable.ts'
 import { toKeyBound, type KeyInput } from '../../client/wire/keys.ts'
-import { shown } from '../../base/shown.ts'
+import { describeValue } from '../../base/shown.ts'
 import { usageError } from './exit.ts'
 import { INT_MAX, INT_MIN } from '../../versions/value.ts'
 
@@ -55,11 +55,11 @@ function endOfString(text: string, from: number): number {
 
 /** Throws a usage error unless the text is an integer in the signed 64-bit range. */
 export function intOfText(text: string): bigint {
-  if (!/^[+-]?\d+$/.test(text)) throw usageError(`${quoted(shown(text))} is not an integer`)
+  if (!/^[+-]?\d+$/.test(text)) throw usageError(`${quoted(describeValue(text))} is not an integer`)
   // Converting millions of digits would take minutes.
   const value = /[1-9]\d{19}/.test(text) ? undefined : BigInt(text.replace('+', ''))
   if (value === undefined || value < INT_MIN || value > INT_MAX) {
-    throw usageError(`${shown(text)} does not fit a signed 64-bit integer`)
+    throw usageError(`${describeValue(text)} does not fit a signed 64-bit integer`)
   }
   return value
 }
@@ -73,7 +73,7 @@ export function bytesOfBase64(text: string): Uint8Array {
   const padded = bytes.toString('base64')
   const given = text.replaceAll('-', '+').replaceAll('_', '/')
   if (given === padded || given === padded.replaceAll('=', '')) return Uint8Array.from(bytes)
-  throw usageError(`${quoted(shown(text))} is not base64`)
+  throw usageError(`${quoted(describeValue(text))} is not base64`)
 }
 
 /** The JSON form of a key: a string, or `{"bytes": base64}` if it is not valid UTF-8. */

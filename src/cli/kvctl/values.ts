@@ -1,7 +1,7 @@
 /** Converts values from and to their command-line and JSON forms. */
 import { printableJson } from '../../base/printable.ts'
 import { textPrefix } from '../../base/text.ts'
-import { shown } from '../../base/shown.ts'
+import { describeValue } from '../../base/shown.ts'
 import { isList, type Scalar, type Value } from '../../client/wire/values.ts'
 import { bytesOfBase64, intOfText, parseExactJson } from './exact-json.ts'
 import { usageError } from './exit.ts'
@@ -90,7 +90,7 @@ function scalarOfJson(json: unknown): Scalar {
     if (typeof int === 'string') return intOfText(int)
   }
   throw usageError(
-    `${printableJson(shown(JSON.stringify(json)))} is not a value: expected a string, an integer, {"bytes":"<base64>"}, or a list of those`,
+    `${printableJson(describeValue(JSON.stringify(json)))} is not a value: expected a string, an integer, {"bytes":"<base64>"}, or a list of those`,
   )
 }
 

@@ -97,7 +97,7 @@ export class ClientCore {
     // dispatcher, which reports its outcome as unknown.
     if (signal?.aborted === true && invocation.sentBefore !== true) {
       if (invocation.header !== undefined) {
-        this.dispatcher.ids.settle(invocation.header.id)
+        this.dispatcher.ids.acknowledge(invocation.header.id)
       }
       return Promise.reject(reasonOf(signal))
     }

@@ -7,7 +7,7 @@
 import { closestMatch } from 'leven'
 import { RingKvError } from '../../base/errors.ts'
 import { quoted } from '../../base/printable.ts'
-import { shown } from '../../base/shown.ts'
+import { describeValue } from '../../base/shown.ts'
 
 /** The keys of any alternative of a union. */
 type KeyOf<Shape> = Shape extends unknown ? keyof Shape & string : never
@@ -74,6 +74,6 @@ export class KnownKeys<Shape> {
       known.find((name) => [lower, `${lower}ms`].includes(name.toLowerCase())) ??
       closestMatch(key, known, { maxDistance: TYPOS_MAX })
     const advice = likely === undefined ? `use ${known.join(', ')}` : `did you mean "${likely}"?`
-    return `${quoted(shown(key))} is not a key of ${this.what}; ${advice}`
+    return `${quoted(describeValue(key))} is not a key of ${this.what}; ${advice}`
   }
 }

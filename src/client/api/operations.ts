@@ -4,7 +4,7 @@
  * has the same semantics everywhere.
  */
 import { keyBytes, type Key } from '../../base/ids.ts'
-import { shown } from '../../base/shown.ts'
+import { describeValue } from '../../base/shown.ts'
 import { wire } from '../../net/wire/protobuf.ts'
 import type { ClusterClock } from '../dispatch/cluster-clock.ts'
 import type { OperationKey } from '../wire/errors.ts'
@@ -198,7 +198,7 @@ export function encodeOperation(
 ): WireOperation {
   if (!Object.hasOwn(OPERATION_KEYS, operation.op)) {
     const known = Object.keys(OPERATION_KEYS).join(', ')
-    throw invalid(`the "op" of an operation must be one of ${known}, not ${shown(operation.op)}`)
+    throw invalid(`the "op" of an operation must be one of ${known}, not ${describeValue(operation.op)}`)
   }
   OPERATION_KEYS[operation.op].require(operation)
   const key = toKey(operation.key)

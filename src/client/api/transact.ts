@@ -142,7 +142,7 @@ async function commit(
   } catch (error) {
     if (!isOutcomeUnknown(error) || signal?.aborted === true) throw error
     const { outcome } = await resolveDoubt(core, error, deadlineMs, signal)
-    core.dispatcher.ids.settle(header.id)
+    core.dispatcher.ids.acknowledge(header.id)
     if (outcome === 'aborted') throw abortedInDoubt()
   }
 }
@@ -251,7 +251,7 @@ async function attemptOnce(
     if (!isOutcomeUnknown(error) || signal?.aborted === true) throw error
     const resolution = await resolveDoubt(core, error, deadlineMs, signal)
     if (resolution.outcome === 'aborted') {
-      core.dispatcher.ids.settle(header.id)
+      core.dispatcher.ids.acknowledge(header.id)
       throw abortedInDoubt()
     }
     // The transaction committed, so the shards have recorded its branch and its results. Resending
@@ -262,7 +262,7 @@ async function attemptOnce(
     } catch (failed) {
       if (request.compare?.length !== 0) throw failed
       // Without compares there is only one possible branch, so the outcome is known.
-      core.dispatcher.ids.settle(header.id)
+      core.dispatcher.ids.acknowledge(header.id)
       return { succeeded: true, results: undefined, timestamp: resolution.timestamp }
     }
   }

@@ -10,7 +10,7 @@
  */
 import { assert } from '../../base/assert.ts'
 import type { Clock, Scheduler, Timer } from '../../base/clock.ts'
-import { refusalError, RingKvError, type ErrorCode } from '../../base/errors.ts'
+import { rejectionError, RingKvError, type ErrorCode } from '../../base/errors.ts'
 import { keyBytes } from '../../base/ids.ts'
 import { OperationIds } from '../../base/operation-ids.ts'
 import type { Random } from '../../base/random.ts'
@@ -165,7 +165,7 @@ export class Dispatcher implements CallOwner {
   clusterMismatch(of: 'all' | 'any'): RingKvError | undefined {
     if (!(of === 'all' ? this.pool.isAllForeign : this.pool.hasForeign)) return undefined
     const reasons = this.pool.failures().join('; ')
-    return refusalError('WRONG_CLUSTER', `no node of the cluster can be reached (${reasons})`)
+    return rejectionError('WRONG_CLUSTER', `no node of the cluster can be reached (${reasons})`)
   }
 
   /** Addresses of the nodes that can be used now. */
@@ -209,7 +209,7 @@ export class Dispatcher implements CallOwner {
    * Ends a call that its caller has aborted. A write that was sent ends with an unknown outcome.
    */
   cancel(call: Call, why: string): void {
-    this.giveUp(call, refusalError('DEADLINE', why))
+    this.giveUp(call, rejectionError('DEADLINE', why))
   }
 
   close(): void {
@@ -235,7 +235,7 @@ export class Dispatcher implements CallOwner {
     // Ignore a late rejection of an earlier attempt: the request has been hedged to another node.
     if (way !== call.way && error !== null && error !== undefined) return
     if (error === null || error === undefined) {
-      if (call.header !== undefined) this.ids.settle(call.header.id)
+      if (call.header !== undefined) this.ids.acknowledge(call.header.id)
       const at = timestampOf(response)
       this.newest = Math.max(this.newest, at)
       if (call.header !== undefined) this.newestWrite = Math.max(this.newestWrite, at)
@@ -251,7 +251,7 @@ export class Dispatcher implements CallOwner {
     if (call.finished || way !== call.way) return
     call.failures++
     call.uncertain = true
-    call.lastError = refusalError('NO_QUORUM', `the connection to ${address ?? 'a node'} broke`)
+    call.lastError = rejectionError('NO_QUORUM', `the connection to ${address ?? 'a node'} broke`)
     if (call.kind === 'once') this.finish(call, call.lastError, undefined)
     else if (call.kind === 'transaction') this.finishUnknown(call, call.lastError.message)
     // The first retries fail over immediately. Later ones back off, so that a request that breaks
@@ -271,7 +271,7 @@ export class Dispatcher implements CallOwner {
     if (error.retry === 'resolve' || error.code === 'INTERNAL') call.uncertain = true
     const mute = call.uncertain && header !== undefined && NOT_FINAL_IF_UNCERTAIN.has(error.code)
     if (error.retry === 'new-id' || (error.retry === 'no' && !mute)) {
-      if (header !== undefined) this.ids.settle(header.id)
+      if (header !== undefined) this.ids.acknowledge(header.id)
       this.finish(call, error, undefined)
       return
     }
@@ -398,7 +398,7 @@ export class Dispatcher implements CallOwner {
       if (!this.pool.isDoubtful(slot)) continue
       call.uncertain = true
       call.failures++
-      call.lastError = refusalError('NO_QUORUM', `node ${slot.address} does not respond`)
+      call.lastError = rejectionError('NO_QUORUM', `node ${slot.address} does not respond`)
       if (call.kind === 'transaction') this.finishUnknown(call, call.lastError.message)
       else {
         call.way = new Detour(call, this)
@@ -429,7 +429,7 @@ export class Dispatcher implements CallOwner {
     const { header } = call
     const atLarge = call.uncertain || call.way.slot !== undefined
     if (header === undefined || !atLarge) {
-      if (header !== undefined) this.ids.settle(header.id)
+      if (header !== undefined) this.ids.acknowledge(header.id)
       this.finish(call, error, undefined)
     } else {
       this.finishUnknown(call, error.message)
@@ -439,12 +439,12 @@ export class Dispatcher implements CallOwner {
   private finishUnknown(call: Call, why: string): void {
     const { header } = call
     if (header === undefined) {
-      this.finish(call, refusalError('NO_QUORUM', why), undefined)
+      this.finish(call, rejectionError('NO_QUORUM', why), undefined)
       return
     }
     const id = this.ids.operationId(header.id)
     const keys = call.keys ?? [{ keyspace: call.keyspace, key: keyBytes(call.key) }]
-    this.ids.giveUp(header.id)
+    this.ids.markUnknown(header.id)
     const { clusterId } = this
     const operation = clusterId === undefined ? { id, keys } : { id, keys, clusterId }
     this.finish(call, outcomeUnknown(operation, why), undefined)
@@ -476,13 +476,13 @@ function deadlineError(call: Call, connectionFailures: readonly string[]): RingK
   if (last !== undefined) {
     const code = last.code === 'OUTCOME_UNKNOWN' ? 'NO_QUORUM' : last.code
     const text = `${last.message} (tried ${call.failures} times until the deadline)`
-    return refusalError(code, text, code === 'OVERLOADED' ? last.details : undefined)
+    return rejectionError(code, text, code === 'OVERLOADED' ? last.details : undefined)
   }
-  if (call.sends > 0) return refusalError('DEADLINE', 'no response before the deadline')
+  if (call.sends > 0) return rejectionError('DEADLINE', 'no response before the deadline')
   const reasons = connectionFailures.length > 0 ? `: ${connectionFailures.join('; ')}` : ''
-  return refusalError('DEADLINE', `no node could be reached before the deadline${reasons}`)
+  return rejectionError('DEADLINE', `no node could be reached before the deadline${reasons}`)
 }
 
 function tooBusy(node: string): RingKvError {
-  return refusalError('OVERLOADED', `${node} has more requests than it can serve in time`, TOO_BUSY)
+  return rejectionError('OVERLOADED', `${node} has more requests than it can serve in time`, TOO_BUSY)
 }

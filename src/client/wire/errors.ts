@@ -6,7 +6,7 @@
 import {
   ERROR_TABLE,
   errorCodeOfWire,
-  refusalError,
+  rejectionError,
   RingKvError,
   type ErrorCode,
 } from '../../base/errors.ts'
@@ -72,11 +72,11 @@ export function decodeError(encoded: WireError): RingKvError {
   const message = messageOr(encoded.message, code)
   if (code === 'CONFLICT') {
     const details: ConflictDetails = { conflicts: (encoded.conflicts ?? []).map(decodeConflict) }
-    return refusalError(code, message, details)
+    return rejectionError(code, message, details)
   }
   const delayMs = encoded.retryAfterMs ?? 0
   const details: RetryAfterDetails | undefined = delayMs > 0 ? { retryAfterMs: delayMs } : undefined
-  return refusalError(code, message, details)
+  return rejectionError(code, message, details)
 }
 
 function messageOr(message: string | null | undefined, code: ErrorCode): string {
@@ -98,7 +98,7 @@ export function outcomeUnknown(
   operation: UnresolvedOperation,
   why: string,
 ): RingKvError<UnresolvedOperation> {
-  return refusalError(
+  return rejectionError(
     'OUTCOME_UNKNOWN',
     `${why}; the operation ${formatOperationId(operation.id)} may or may not have happened. ` +
       `Call resolve(error.details) before retrying`,
@@ -113,5 +113,5 @@ export function retryAfterMs(error: RingKvError): number {
 }
 
 export function closedError(): RingKvError {
-  return refusalError('SHUTTING_DOWN', 'this client was closed')
+  return rejectionError('SHUTTING_DOWN', 'this client was closed')
 }

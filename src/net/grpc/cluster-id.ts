@@ -6,7 +6,7 @@
 import { Metadata, type Client } from '@grpc/grpc-js'
 import type { ServerInterceptingCallInterface, ServerInterceptor } from '@grpc/grpc-js'
 import { systemClock } from '../../base/clock.ts'
-import { refusalError, type RingKvError } from '../../base/errors.ts'
+import { rejectionError, type RingKvError } from '../../base/errors.ts'
 import { encodeError, statusOfError } from '../wire/error-codec.ts'
 import { wire } from '../wire/protobuf.ts'
 import { ADMIN_SERVICE } from './services.ts'
@@ -24,7 +24,7 @@ export function expectCluster(metadata: Metadata, clusterId: string | undefined)
 }
 
 export function wrongCluster(actual: string, expected: string): RingKvError {
-  return refusalError('WRONG_CLUSTER', `the node belongs to cluster ${actual}, not to ${expected}`)
+  return rejectionError('WRONG_CLUSTER', `the node belongs to cluster ${actual}, not to ${expected}`)
 }
 
 /** The server-side check, for all services. */

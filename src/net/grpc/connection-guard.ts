@@ -12,7 +12,7 @@ import type { Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import type { Server, ServerInterceptingCallInterface, ServerInterceptor } from '@grpc/grpc-js'
 import type { Scheduler, Timer } from '../../base/clock.ts'
-import { SharedRoom } from '../../base/shared-room.ts'
+import { EvictingBudget } from '../../base/shared-room.ts'
 import { isNodeCertificate } from '../../security/subject.ts'
 import { socketName } from './connection-limiter.ts'
 import {
@@ -56,7 +56,7 @@ export class ConnectionGuard {
   private readonly counts = new Map<string, number>()
   /** The stage of each connection, by remote address and port. */
   private readonly connections = new Map<string, Stage>()
-  private readonly unfinished: SharedRoom<Receiving>
+  private readonly unfinished: EvictingBudget<Receiving>
   /** Calls without a complete message that are new or have received data since the last check. */
   private begun = new Set<Receiving>()
   /** Calls without a complete message that have received nothing since the last check. */
@@ -66,7 +66,7 @@ export class ConnectionGuard {
 
   constructor(options: ConnectionGuardOptions) {
     this.options = options
-    this.unfinished = new SharedRoom<Receiving>(options.limits.unfinishedBytes, cutOff)
+    this.unfinished = new EvictingBudget<Receiving>(options.limits.unfinishedBytes, cutOff)
   }
 
   /** The number of connections in all stages. */
@@ -88,7 +88,7 @@ export class ConnectionGuard {
     if (!this.isNode(socketName(stream.session.socket))) {
       stream.on('data', () => this.received(receiving))
       stream.once('close', () => {
-        this.unfinished.holds(receiving, 0)
+        this.unfinished.setUsage(receiving, 0)
         this.spoke(receiving)
       })
       this.begun.add(receiving)
@@ -179,7 +179,7 @@ export class ConnectionGuard {
   private received(receiving: Receiving): void {
     // It may have been cut off.
     if (receiving.stream.closed) return
-    this.unfinished.holds(receiving, unfinishedBytesOf(receiving))
+    this.unfinished.setUsage(receiving, unfinishedBytesOf(receiving))
     if (!this.begun.has(receiving) && !this.silent.has(receiving)) return
     if (!isWithinMessage(receiving)) this.spoke(receiving)
     else if (this.silent.delete(receiving)) this.begun.add(receiving)

@@ -7,7 +7,7 @@
  * stream may be appended to the log at any later time, so its failure sets `maybeLogged`, and the
  * gateway must not report it as failed.
  */
-import { BusyMap } from '../../base/busy-map.ts'
+import { HighChurnMap } from '../../base/busy-map.ts'
 import type { Clock, Scheduler } from '../../base/clock.ts'
 import type { ErrorCode } from '../../base/errors.ts'
 import type { NodeId } from '../../base/ids.ts'
@@ -58,7 +58,7 @@ export class ForwardQueue {
   /** Oldest first. */
   private unsent: OpenRequest[] = []
   private unsentBytes = 0
-  private readonly inFlight = new BusyMap<number, OpenRequest>()
+  private readonly inFlight = new HighChurnMap<number, OpenRequest>()
   private lastId = 0
   private isFlushScheduled = false
   private readonly flushAfterTurn = (): void => {

@@ -10,7 +10,7 @@ import {
   type ServerUnaryCall,
   type ServerWritableStream,
 } from '@grpc/grpc-js'
-import { answerMarginMs } from '../../base/answer-margin.ts'
+import { responseMarginMs } from '../../base/answer-margin.ts'
 import type { Clock } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
 import { runInScope } from '../../base/request-scope.ts'
@@ -93,7 +93,7 @@ function timeLeft(call: Pick<UnaryCall, 'getDeadline'>, clock: Clock): number | 
 
 /** The `timeout_ms` of a request that has `leftMs` left; 0 = no deadline. */
 function timeoutOf(leftMs: number | undefined): number {
-  return leftMs === undefined ? 0 : Math.max(TIMEOUT_MS_MIN, leftMs - answerMarginMs(leftMs))
+  return leftMs === undefined ? 0 : Math.max(TIMEOUT_MS_MIN, leftMs - responseMarginMs(leftMs))
 }
 
 function handle(
@@ -124,7 +124,7 @@ function charged(request: unknown, { load, budget }: KvServiceOptions): (() => v
     if (isOver) return
     isOver = true
     load?.done()
-    budget?.giveBack(bytes)
+    budget?.release(bytes)
   }
 }
 
@@ -191,8 +191,8 @@ class UnaryRequester implements Requester, Reader, RequestOwner {
       return
     }
     // gRPC also emits `cancelled` after the last byte has been sent.
-    this.call.once('cancelled', () => this.untaken?.holds(this, 0))
-    this.untaken?.holds(this, encoded.bytes.length)
+    this.call.once('cancelled', () => this.untaken?.setUsage(this, 0))
+    this.untaken?.setUsage(this, encoded.bytes.length)
     this.callback(null, encoded)
   }
 
@@ -262,7 +262,7 @@ class StreamRequester<Request, Response> implements Requester, Reader, RequestOw
     const leftMs = timeLeft(this.call, options.clock)
     // One deadline margin for the whole stream, so that it ends with an error trailer regardless of
     // how many responses came before.
-    const marginMs = leftMs === undefined ? 0 : answerMarginMs(leftMs)
+    const marginMs = leftMs === undefined ? 0 : responseMarginMs(leftMs)
     const scope = new ClientRequest(this, options.log, requestOf(this.step.body, request, 0))
     this.scope = scope
     let first = true
@@ -281,7 +281,7 @@ class StreamRequester<Request, Response> implements Requester, Reader, RequestOw
     }
     this.over = () => {
       over()
-      this.untaken?.holds(this, 0)
+      this.untaken?.setUsage(this, 0)
     }
     this.call.on('error', () => this.over())
     this.call.on('cancelled', () => this.over())
@@ -307,7 +307,7 @@ class StreamRequester<Request, Response> implements Requester, Reader, RequestOw
     const goesOn = this.step.goOn(this.call.request, answer!)
     // The callback runs when the response has been sent, so at most one is buffered for a slow
     // reader.
-    this.untaken?.holds(this, encoded.bytes.length)
+    this.untaken?.setUsage(this, encoded.bytes.length)
     this.call.write(encoded, () => this.taken(goesOn))
   }
 
@@ -321,7 +321,7 @@ class StreamRequester<Request, Response> implements Requester, Reader, RequestOw
   }
 
   private taken(goesOn: boolean): void {
-    this.untaken?.holds(this, 0)
+    this.untaken?.setUsage(this, 0)
     if (!this.connected) return
     if (goesOn) this.next?.()
     else {

@@ -10,7 +10,7 @@
  * A session accepts no requests and reports no frames until its node is known to belong to the
  * expected cluster.
  */
-import { BusyMap } from '../../base/busy-map.ts'
+import { HighChurnMap } from '../../base/busy-map.ts'
 import { Metadata, status, type ChannelCredentials, type ClientDuplexStream } from '@grpc/grpc-js'
 import type { Scheduler, Timer } from '../../base/clock.ts'
 import { ERROR_TABLE, RingKvError } from '../../base/errors.ts'
@@ -139,7 +139,7 @@ class GrpcSession implements ClientSession {
   private readonly client: Connection
   private readonly call: Call
   private readonly connectTimer: Timer
-  private readonly waiting = new BusyMap<number, SessionReceiver>()
+  private readonly waiting = new HighChurnMap<number, SessionReceiver>()
   private readonly requests: FrameQueue
   private readonly stopRenewing: (() => void) | undefined
   private lastId = 0

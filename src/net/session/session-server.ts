@@ -12,14 +12,14 @@
  * an open request, it gets an error response, under its own id if that is usable and otherwise
  * under 0. Only a structurally invalid frame ends the session.
  */
-import { BusyMap } from '../../base/busy-map.ts'
+import { HighChurnMap } from '../../base/busy-map.ts'
 import { Metadata, status, type ServerDuplexStream } from '@grpc/grpc-js'
-import { answerMarginMs } from '../../base/answer-margin.ts'
+import { responseMarginMs } from '../../base/answer-margin.ts'
 import type { ByteBudget } from '../../base/byte-budget.ts'
 import type { Scheduler, Timer } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
 import { unknownRequest } from '../../base/version.ts'
-import type { SharedRoom } from '../../base/shared-room.ts'
+import type { EvictingBudget } from '../../base/shared-room.ts'
 import { runInScope } from '../../base/request-scope.ts'
 import { REQUEST_BYTES_MAX } from '../grpc/channel.ts'
 import { ANSWER_BYTES_MAX, shrunkAnswer } from '../wire/answer-size.ts'
@@ -75,7 +75,7 @@ export interface SessionServerOptions {
   /** Authenticates a caller. Undefined = the cluster is insecure. */
   readonly identify?: Identify | undefined
   /** Limits the total bytes of responses that clients have not read. Default: no limit. */
-  readonly untaken?: SharedRoom<Reader>
+  readonly untaken?: EvictingBudget<Reader>
 }
 
 /** A frame is closed once it reaches this many bytes. */
@@ -129,7 +129,7 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
   private readonly limits: SessionLimits
   private readonly answers: FrameQueue
   /** Requests without a response yet, by id. */
-  private readonly open = new BusyMap<number, ClientRequest>()
+  private readonly open = new HighChurnMap<number, ClientRequest>()
   private openBytes = 0
   private greeted = false
   private draining = false
@@ -177,7 +177,7 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
     this.open.delete(id)
     this.openBytes -= size
     this.options.load?.done()
-    this.options.budget?.giveBack(REQUEST_BYTES + size)
+    this.options.budget?.release(REQUEST_BYTES + size)
     this.answer(id, request.checked(response), request)
   }
 
@@ -369,7 +369,7 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
       return
     }
     const { timeoutMs } = request
-    if (timeoutMs > 0) request.timeoutMs = timeoutMs - answerMarginMs(timeoutMs)
+    if (timeoutMs > 0) request.timeoutMs = timeoutMs - responseMarginMs(timeoutMs)
     runInScope(scope, () => this.handler.request(this, request))
   }
 
@@ -416,7 +416,7 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
   /** Runs after each flush. Ends a draining call once its last response has been sent. */
   private flushed(): void {
     const { unsentBytes, untakenBytes } = this.answers
-    this.options.untaken?.holds(this, untakenBytes)
+    this.options.untaken?.setUsage(this, untakenBytes)
     if (untakenBytes > 0) this.patience ??= this.waitForReader()
     if (!this.connected) return
     this.pauseOrResume()
@@ -461,7 +461,7 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
     this.connected = false
     this.patience?.cancel()
     this.answers.stop()
-    this.options.untaken?.holds(this, 0)
+    this.options.untaken?.setUsage(this, 0)
     if (this.greeted) this.handler.closed(this)
   }
 }

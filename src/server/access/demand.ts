@@ -3,7 +3,7 @@
  * permission. Authorization precedes any lookup, so the error reveals neither stored data nor
  * whether the keyspace exists.
  */
-import { refusalError, type RingKvError } from '../../base/errors.ts'
+import { rejectionError, type RingKvError } from '../../base/errors.ts'
 import { keyOfBytes, keyText } from '../../base/ids.ts'
 import { truncated } from '../../base/text.ts'
 import { bytesOf } from '../../net/wire/request-context.ts'
@@ -85,7 +85,7 @@ export class Demand {
 
   private missing(right: KeyRight | ClusterRight, what: string): RingKvError {
     const { name } = this.rights.user
-    return refusalError(
+    return rejectionError(
       'PERMISSION_DENIED',
       `user "${name}" lacks the permission "${right}" on ${what}`,
     )

@@ -3,7 +3,7 @@
  * the placement leader's reports, and changes are proposed to the placement group.
  */
 import type { sendUnaryData, ServerUnaryCall } from '@grpc/grpc-js'
-import { answerMarginMs } from '../../base/answer-margin.ts'
+import { responseMarginMs } from '../../base/answer-margin.ts'
 import type { Clock, Scheduler } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
 import { VERSION } from '../../base/version.ts'
@@ -187,7 +187,7 @@ function unary<In, Out>(
       once(() => callback(status))
     }
     const leftMs = Number(call.getDeadline()) - clock.wallMicros() / 1000
-    const timeMs = Math.min(leftMs - answerMarginMs(leftMs), TIMEOUT_MS_MAX)
+    const timeMs = Math.min(leftMs - responseMarginMs(leftMs), TIMEOUT_MS_MAX)
     const timer = scheduler.after(Math.max(0, timeMs), () => fail(outOfTime(changes)))
     Promise.resolve()
       .then(() => {

@@ -1,7 +1,7 @@
 /** The Admin RPCs for the cluster's certificate revocation list. */
 import { RingKvError } from '../../base/errors.ts'
 import { timestamp } from '../../base/ids.ts'
-import { shown } from '../../base/shown.ts'
+import { describeValue } from '../../base/shown.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { FINGERPRINTS_SINCE } from '../../placement/gates.ts'
 import { parseSerial, RevokedSet } from '../../security/certificate-id.ts'
@@ -61,6 +61,6 @@ function checkedSerial(text: string): string {
   if (serial !== undefined) return serial
   throw new RingKvError(
     'INVALID_ARGUMENT',
-    `invalid certificate serial number ${shown(text)}: expected a hexadecimal integer of up to 32 bytes`,
+    `invalid certificate serial number ${describeValue(text)}: expected a hexadecimal integer of up to 32 bytes`,
   )
 }

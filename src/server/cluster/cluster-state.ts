@@ -4,7 +4,7 @@
  * view, it holds derived structures for the hot paths.
  */
 import type { KeyspaceId, NodeId, ReplicaId, ShardId } from '../../base/ids.ts'
-import { stepAt, RELEASE, type Release } from '../../base/release.ts'
+import { featuresAt, RELEASE, type Release } from '../../base/release.ts'
 import type { RequestContext, KeyspaceRef } from '../../net/wire/request-context.ts'
 import { eraOf } from '../../placement/era.ts'
 import type { Keyspace } from '../../placement/keyspaces.ts'
@@ -132,7 +132,7 @@ export class ClusterState implements RequestContext {
   }
 
   private settingsWith(keyspaces: ShardSettings['keyspaces']): ShardSettings {
-    const step = stepAt(this.release, this.view.clusterVersion.number)
+    const step = featuresAt(this.release, this.view.clusterVersion.number)
     return {
       limits: this.limits,
       evaluationVersion: step.evaluation,

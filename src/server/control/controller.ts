@@ -182,7 +182,7 @@ export class PlacementController {
     const noNode = nodeId(0)
     // Nodes treat the responder's map as the newest, so a leader that may have been deposed must
     // not respond.
-    if (!replica.serving || !replica.node.ledLately(monotonic.monotonicMs(), suspends.lastStepMs)) {
+    if (!replica.serving || !replica.node.hasRecentQuorum(monotonic.monotonicMs(), suspends.lastStepMs)) {
       const leader = replica.leaderNode ?? noNode
       return { notLeader: true, leader, wantFull: false, refusal: undefined }
     }

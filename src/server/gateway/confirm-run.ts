@@ -5,7 +5,7 @@
  */
 import { RingKvError } from '../../base/errors.ts'
 import { keyText } from '../../base/ids.ts'
-import { shown } from '../../base/shown.ts'
+import { describeValue } from '../../base/shown.ts'
 import type { RoutedResult } from '../routing/routed-request.ts'
 import type { GatewayContext } from './context.ts'
 import { areTogether, partsOf, type Part } from './parts.ts'
@@ -54,7 +54,7 @@ export class ConfirmRun {
     const reply = expectReply(result, 'confirmed')
     if (reply instanceof RingKvError) this.end(reply)
     else if (reply.changed !== undefined) {
-      const name = shown(keyText(reply.changed))
+      const name = describeValue(keyText(reply.changed))
       this.end(new RingKvError('RETRY', `key "${name}" has changed since the transaction read it`))
     } else if (--this.open === 0) this.end(undefined)
   }

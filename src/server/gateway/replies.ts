@@ -1,7 +1,7 @@
 /**
  * Narrows a routed result to the expected shard reply, or converts it to the error for the client.
  */
-import { refusalError, RingKvError, type ErrorCode } from '../../base/errors.ts'
+import { rejectionError, RingKvError, type ErrorCode } from '../../base/errors.ts'
 import type { CommandReply, ReadReply } from '../../shard/messages/request.ts'
 import { clientMessageOf } from '../../txn/stored-messages.ts'
 import type { Refusal } from '../../txn/types.ts'
@@ -32,12 +32,12 @@ export function expectReply<Kind extends Reply['kind']>(
 export function errorOfRefusal(refusal: Refusal): RingKvError {
   const { code, message, conflicts } = refusal
   const details = conflicts.length > 0 ? { conflicts } : undefined
-  return refusalError(code, clientMessageOf(message), details)
+  return rejectionError(code, clientMessageOf(message), details)
 }
 
 function errorOfResult(result: Extract<RoutedResult, { kind: 'failed' }>): RingKvError {
   const { code, message, retryAfterMs } = result
-  return refusalError(code, message, retryAfterMs > 0 ? { retryAfterMs } : undefined)
+  return rejectionError(code, message, retryAfterMs > 0 ? { retryAfterMs } : undefined)
 }
 
 /** A reply of any other kind indicates a bug. */

@@ -6,7 +6,7 @@
  * leader may respond synchronously. Responses that arrive during an event are therefore queued
  * until the event has finished.
  */
-import { BusyMap } from '../../base/busy-map.ts'
+import { HighChurnMap } from '../../base/busy-map.ts'
 import type { Clock, Scheduler, Timer } from '../../base/clock.ts'
 import { operationKey, type OperationId, type Timestamp, type Token } from '../../base/ids.ts'
 import type { Random } from '../../base/random.ts'
@@ -99,7 +99,7 @@ export class TransactionRunner {
   readonly options: TransactionRunnerOptions
   /** Number of client transactions that have not finished at every participant. */
   committing = 0
-  private readonly running = new BusyMap<Run, true>()
+  private readonly running = new HighChurnMap<Run, true>()
   /** Executions with a client deadline. The periodic tick is too coarse to enforce it. */
   private readonly deadlines: Deadlines<Run>
   /** Ids under recovery on this node, so that repeated sweeps start only one recovery. */

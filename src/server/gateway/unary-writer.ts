@@ -52,8 +52,8 @@ export class UnaryWriter implements Requester {
 
   private release(isInDoubt: boolean): void {
     for (const id of this.minted.splice(0)) {
-      if (isInDoubt) this.ids.giveUp(id)
-      else this.ids.settle(id)
+      if (isInDoubt) this.ids.markUnknown(id)
+      else this.ids.acknowledge(id)
     }
   }
 }

@@ -9,7 +9,7 @@
  * This state is not durable: the client can resume on any node with its token.
  */
 import type { Timer } from '../../base/clock.ts'
-import { refusalError, type RingKvError } from '../../base/errors.ts'
+import { rejectionError, type RingKvError } from '../../base/errors.ts'
 import { token } from '../../base/ids.ts'
 import { encodeResumeToken, type Watch } from '../../net/wire/watch-codec.ts'
 import type { TokenMark } from '../../net/wire/watch-token-mark.ts'
@@ -105,7 +105,7 @@ export class WatchRun implements SourceListener {
     const nowMs = this.nowMs()
     this.heardMs = nowMs
     if (this.parked !== undefined) {
-      this.reject(refusalError('INVALID_ARGUMENT', 'the watch already has an open request'))
+      this.reject(rejectionError('INVALID_ARGUMENT', 'the watch already has an open request'))
     }
     this.host.window.release(this)
     const parked: Parked = { from, id, sinceMs: nowMs }
@@ -162,7 +162,7 @@ export class WatchRun implements SourceListener {
     this.host.window.forget(this)
     // The client may be gone, but a request without a response would count as in flight forever.
     this.failed(
-      refusalError('SHUTTING_DOWN', 'the watch has ended on this node: resume it with its token'),
+      rejectionError('SHUTTING_DOWN', 'the watch has ended on this node: resume it with its token'),
     )
   }
 
@@ -180,7 +180,7 @@ export class WatchRun implements SourceListener {
         const { position } = this.source
         const unknown = position.filter(({ resolved }) => resolved === 0).length
         const message = `the watch could not start in time: the leaders of ${unknown} of its ${position.length} ranges did not respond`
-        this.reject(refusalError('NO_QUORUM', message))
+        this.reject(rejectionError('NO_QUORUM', message))
       }
     })
   }

@@ -13,7 +13,7 @@
  * every leader for its resolved timestamp. All watches that arrive during one probe share the next
  * one.
  */
-import { refusalError, type RingKvError } from '../../base/errors.ts'
+import { rejectionError, type RingKvError } from '../../base/errors.ts'
 import { timestamp, TOKEN_END, type Key, type KeyspaceId } from '../../base/ids.ts'
 import type { ResolvedRange, Watch } from '../../net/wire/watch-codec.ts'
 import { FeedCursor, WatchFeed } from './watch-feed.ts'
@@ -217,7 +217,7 @@ export class WatchSources {
       else if (this.nowMs() - this.grantedMs >= STALLED_MS) {
         this.queue.delete(run)
         const message = 'this node has reached its limit of watches that are catching up on history'
-        run.failed(refusalError('OVERLOADED', message, { retryAfterMs: RETRY_AFTER_MS }))
+        run.failed(rejectionError('OVERLOADED', message, { retryAfterMs: RETRY_AFTER_MS }))
       } else return
     }
   }

@@ -5,7 +5,7 @@
  */
 import { ByteBudget } from '../../base/byte-budget.ts'
 import type { Timer } from '../../base/clock.ts'
-import { refusalError, RingKvError } from '../../base/errors.ts'
+import { rejectionError, RingKvError } from '../../base/errors.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { REQUEST_BYTES } from '../../net/session/open-requests.ts'
 import type { Requester } from '../../net/session/request-handler.ts'
@@ -111,7 +111,7 @@ export class GatewayWatches implements RunHost {
 
   /** Ends the watches of callers whose credentials are no longer valid. */
   dismiss(stands: (from: Requester) => boolean): void {
-    const error = refusalError(
+    const error = rejectionError(
       'UNAUTHENTICATED',
       'your credentials are no longer valid, or your permissions have changed',
     )
@@ -141,7 +141,7 @@ export class GatewayWatches implements RunHost {
     this.remove(from, number)
     const bytes = this.bytesOf(watch, body)
     if (!budget.take(bytes)) {
-      throw refusalError(
+      throw rejectionError(
         'OVERLOADED',
         `this node has reached its limit of watches (${this.size}): close some, use another node, or raise its --memory`,
         { retryAfterMs: RETRY_AFTER_MS },
@@ -201,7 +201,7 @@ export class GatewayWatches implements RunHost {
     known.run.close()
     this.sources.remove(known.run)
     this.size--
-    this.budget.giveBack(known.bytes)
+    this.budget.release(known.bytes)
     runs.delete(number)
     if (runs.size === 0) this.runs.delete(from)
     if (this.runs.size > 0) return

@@ -13,7 +13,7 @@ import type { Release } from '../../base/release.ts'
 import { PROTOCOL, VERSION } from '../../base/version.ts'
 import type { Config, NodeConfig } from '../../config/config.ts'
 import { RefusedByPeer, type JoinAnswer, type JoinRequest } from '../../net/peer/transport.ts'
-import type { DataDirectory, Membership } from '../../storage/data-directory.ts'
+import type { DataDirectory, NodeMembership } from '../../storage/data-directory.ts'
 import type { NodeLog } from '../context/environment.ts'
 import { ADDRESS_UNREACHABLE, finalForNewcomer } from './refusals.ts'
 
@@ -85,7 +85,7 @@ export async function admit(options: AdmissionOptions): Promise<NodeConfig> {
   return configOf(config, directory)
 }
 
-function checkMembers({ data, members }: Config, { nodeId: id, founding }: Membership): void {
+function checkMembers({ data, members }: Config, { nodeId: id, founding }: NodeMembership): void {
   if (members.length === 0) return
   const idsOf = (nodes: readonly { readonly node: number }[]): string =>
     nodes.map(({ node }) => node).join(', ')
@@ -115,7 +115,7 @@ async function found(options: AdmissionOptions): Promise<void> {
   const id = nodeId(config.nodeId!)
   const clusterId = config.clusterId ?? (await agreedClusterId(options))
   const founding = { members, replicas, initialShards }
-  await directory.belongTo({ clusterId, nodeId: id, founding })
+  await directory.assign({ clusterId, nodeId: id, founding })
 }
 
 /**
@@ -146,8 +146,8 @@ async function join(options: AdmissionOptions): Promise<void> {
     )
   }
   // The addresses are persisted first: a node that has its id must be able to find its peers.
-  await directory.keepContacts(contacts)
-  await directory.belongTo({ clusterId, nodeId: node, founding: undefined })
+  await directory.saveContacts(contacts)
+  await directory.assign({ clusterId, nodeId: node, founding: undefined })
 }
 
 /** Tries the addresses in turn until a member accepts the request. */
@@ -205,7 +205,7 @@ function requestOf({ config, directory, bootId, release, listen }: AdmissionOpti
     node: members.length === 0 ? 0 : nodeId(config.nodeId!),
     boot: { counter: directory.bootCounter, id: bootId },
     protocol: PROTOCOL,
-    speaks: release.speaks,
+    speaks: release.supported,
     addresses: { rpc: advertise, http },
     labels,
     capacity,

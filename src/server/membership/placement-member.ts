@@ -171,7 +171,7 @@ export class PlacementMember {
 
   private answer(placement: PlacementReplica, bytes: Uint8Array): Promise<ProposalOutcome> {
     try {
-      return placement.propose(decodeCommand(bytes, this.options.release.speaks.newest))
+      return placement.propose(decodeCommand(bytes, this.options.release.supported.newest))
     } catch (error) {
       // The command comes from a newer node. Never log a command that this node cannot apply.
       if (!(error instanceof FatalError)) throw error

@@ -57,7 +57,7 @@ export class Registration {
       bootId,
       bootCounter,
       protocol: PROTOCOL,
-      speaks: release.speaks,
+      speaks: release.supported,
       uptimeSeconds: Math.floor((clock.monotonicMs() - this.startedMs) / 1000),
       ...resources(),
       diskReserveBytes: config.diskReserve,

@@ -32,7 +32,7 @@ export class SpokenVersion {
     const version = present()
     if (version === undefined || version.number === this.heard) return
     this.heard = version.number
-    const problem = rangeProblem(release.speaks, version)
+    const problem = rangeProblem(release.supported, version)
     if (problem === undefined) this.keep(version)
     else fatal(new FatalError('version-refused', problem))
   }

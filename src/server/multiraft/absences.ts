@@ -109,7 +109,7 @@ export class Absences<Group extends SleepingGroup> {
       if (group.replica.nodeOf(node.leader) !== dead) continue
       const isHeir = node.id === this.heirOf(group)
       this.options.wake(group)
-      node.succeed(isHeir)
+      node.wakeForFailover(isHeir)
     }
   }
 

@@ -131,7 +131,7 @@ export class Hibernation<Group extends HibernatingGroup> {
   tryHibernateLeader(group: Group): boolean {
     const { replica, hibernation } = group
     const absent = replica.mayRest() && group.isDrained ? this.failures.awayOf(replica) : undefined
-    if (absent === undefined || !replica.node.leaderMayRest(absent)) {
+    if (absent === undefined || !replica.node.canLeaderHibernate(absent)) {
       hibernation.reset()
       return false
     }
@@ -142,7 +142,7 @@ export class Hibernation<Group extends HibernatingGroup> {
       if (id !== replica.replica && !confirmed.includes(id) && !absent.includes(id)) return false
     }
     this.failures.sleepsWithout(replica, absent)
-    replica.node.fallAsleep()
+    replica.node.hibernate()
     this.hibernate(group)
     return true
   }
@@ -152,7 +152,7 @@ export class Hibernation<Group extends HibernatingGroup> {
     const { hibernateAfterIntervals } = this.options
     const isDue = hibernateAfterIntervals > 0 && hibernation.idleIntervals > hibernateAfterIntervals
     if (isDue && hibernation.requestedRound === 0) {
-      hibernation.requestedRound = replica.node.roundToTake
+      hibernation.requestedRound = replica.node.queuedRound
     }
   }
 

@@ -31,7 +31,7 @@ export async function checkLogEnd(engine: Engine, raftLog: RaftLog): Promise<voi
   const noted = readFrames(row)
   const { durableFrames } = raftLog
   if (durableFrames >= noted) return
-  throw raftLog.damaged(`it ends at frame ${durableFrames}, but frame ${noted} had been durable`)
+  throw raftLog.corruptionError(`it ends at frame ${durableFrames}, but frame ${noted} had been durable`)
 }
 
 /**
@@ -51,20 +51,20 @@ export function checkShardLog(raftLog: RaftLog, shard: ShardId, applied: LogPosi
     )
   }
   if (last < index) {
-    throw raftLog.damaged(
+    throw raftLog.corruptionError(
       `the log of shard ${shard} ends at entry ${last}, and entry ${index} was applied`,
     )
   }
   const term = log.term(index)
   if (term !== applied.term) {
-    throw raftLog.damaged(
+    throw raftLog.corruptionError(
       `entry ${index} of shard ${shard} has term ${term}, but the applied entry had term ${applied.term}`,
     )
   }
   const own = log.hardState().term
   const lastTerm = log.term(last)
   if (typeof lastTerm === 'number' && own < lastTerm) {
-    throw raftLog.damaged(
+    throw raftLog.corruptionError(
       `the hard state of shard ${shard} has term ${own}, but its last entry has term ${lastTerm}`,
     )
   }
@@ -72,7 +72,7 @@ export function checkShardLog(raftLog: RaftLog, shard: ShardId, applied: LogPosi
 
 /** The error for a shard that has applied entries in the engine, but no log. */
 export function logOfShardMissing(raftLog: RaftLog, shard: ShardId, index: number): FatalError {
-  return raftLog.damaged(`the log of shard ${shard} is missing, but its entry ${index} was applied`)
+  return raftLog.corruptionError(`the log of shard ${shard} is missing, but its entry ${index} was applied`)
 }
 
 /** The error for a shard that has a log, but not the state that the log starts from. */

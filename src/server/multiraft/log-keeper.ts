@@ -50,7 +50,7 @@ export class LogKeeper {
     const { raftLog, sparing } = this
     if (raftLog.bytesOverBudget === 0 || sparing.size === 0) return
     const laggards = raftLog
-      .largestLaggards(Infinity)
+      .largestLogs(Infinity)
       .filter(({ shard }) => sparing.has(shard))
       .sort((a, b) => Number(b.pinsOldest) - Number(a.pinsOldest))
     for (const { shard } of laggards.slice(0, GIVEN_UP_PER_LOOK)) {

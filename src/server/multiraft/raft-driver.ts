@@ -103,7 +103,7 @@ export class RaftDriver implements Delivery {
     this.hibernation = new Hibernation({
       ...{ self, groups, peerHeartbeats, ticker, hibernateAfterIntervals },
       quorumLost: (group) => {
-        group.replica.node.askForSuccessor()
+        group.replica.node.forceTransfer()
         this.touchGroup(group)
       },
     })
@@ -131,7 +131,7 @@ export class RaftDriver implements Delivery {
     this.options.ticker.catchUp()
     const { hardState } = this.options.raftLog.shard(replica.shard).initialState()
     const group = new DrivenGroup(replica, this, hardState)
-    replica.node.setReluctant(!isWell(this.options.peerHeartbeats.localHealth))
+    replica.node.setLowPriority(!isWell(this.options.peerHeartbeats.localHealth))
     if (this.isPassive) this.withdraw(replica, true)
     this.groups.set(replica.shard, group)
     this.pump.add(group)
@@ -220,7 +220,7 @@ export class RaftDriver implements Delivery {
     const flags = { ...reasons, diskStalled: this.disk.isStalled }
     if (isSameStanding(flags, peerHeartbeats.localHealth)) return
     const reluctant = !isWell(flags)
-    for (const { replica } of this.groups.values()) replica.node.setReluctant(reluctant)
+    for (const { replica } of this.groups.values()) replica.node.setLowPriority(reluctant)
     peerHeartbeats.setLocalHealth(flags)
   }
 

@@ -116,7 +116,7 @@ export class RaftHeartbeats<Group extends HibernatingGroup> implements Heartbeat
 
   /** Queues the heartbeats of a ReadIndex round that reads of this group have started, if any. */
   addReadRound(group: Group): void {
-    if (group.replica.node.roundToTake !== 0) this.collect(group)
+    if (group.replica.node.queuedRound !== 0) this.collect(group)
   }
 
   /** `HeartbeatSink`: queues one heartbeat of the group that is being collected. */
@@ -141,7 +141,7 @@ export class RaftHeartbeats<Group extends HibernatingGroup> implements Heartbeat
   private collect(group: Group): void {
     const { node } = group.replica
     this.collecting = group
-    this.collectingRound = node.roundToTake
+    this.collectingRound = node.queuedRound
     this.collectingClosed = group.replica.closesUpTo()
     node.takeHeartbeats(this)
     this.collecting = undefined
@@ -166,7 +166,7 @@ export class RaftHeartbeats<Group extends HibernatingGroup> implements Heartbeat
     const isAccepted = node.receiveHeartbeat(leader, columns.terms[at]!, commit, nowMs)
     const closed = columns.closed[at] ?? 0
     if (isAccepted && closed !== 0) group.replica.leaderClosed(closed, columns.closedIndexes[at]!)
-    const hibernates = isAccepted && columns.asleep[at]! && node.followerMayRest(leader, commit)
+    const hibernates = isAccepted && columns.asleep[at]! && node.canFollowerHibernate(leader, commit)
     if (hibernates) this.hibernation.hibernate(group)
     else this.hibernation.wake(group, leader)
     if (isAccepted) {
@@ -194,7 +194,7 @@ export class RaftHeartbeats<Group extends HibernatingGroup> implements Heartbeat
     // A confirmation of hibernation may be duplicated or late, and must not wake the leader.
     if (isHibernating && hibernates && term <= node.term) return
     if (isHibernating) this.hibernation.wake(group, follower)
-    if (!node.receiveHeartbeatAnswer(follower, term, round, nowMs)) {
+    if (!node.receiveHeartbeatResponse(follower, term, round, nowMs)) {
       node.step(messageOf('MsgHeartbeatResp', columns, at), nowMs)
     } else this.hibernation.followerResponded(group, follower, round, hibernates)
     if (node.hasReady()) this.options.ready(group)

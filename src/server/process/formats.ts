@@ -15,7 +15,7 @@ export const FORMATS = {
   /** The protocol between nodes. */
   protocol: PROTOCOL,
   /** The cluster version. */
-  cluster: RELEASE.speaks.newest,
+  cluster: RELEASE.supported.newest,
   /** `node.json`. */
   directory: DIRECTORY_FORMAT,
   /** Files of the write-ahead log. */

@@ -4,7 +4,7 @@
  */
 import type { ServerOptions } from '@grpc/grpc-js'
 import { systemScheduler } from '../../base/clock.ts'
-import { SharedRoom } from '../../base/shared-room.ts'
+import { EvictingBudget } from '../../base/shared-room.ts'
 import type { NodeConfig } from '../../config/config.ts'
 import { REQUEST_BYTES_MAX, SERVER_OPTIONS } from '../../net/grpc/channel.ts'
 import { clusterIdInterceptor } from '../../net/grpc/cluster-id.ts'
@@ -22,7 +22,7 @@ export interface Guests {
   readonly guard: ConnectionGuard
   readonly limiter: ConnectionLimiter
   readonly limits: SessionLimits
-  readonly untaken: SharedRoom<Reader>
+  readonly untaken: EvictingBudget<Reader>
 }
 
 export function guestsOf(
@@ -65,6 +65,6 @@ export function guestsOf(
       unsentBytes: config.sessionMaxBytes / 4,
       untakenMs: config.slowReaderTimeout,
     },
-    untaken: new SharedRoom(bytesMax, (reader) => reader.cutOff()),
+    untaken: new EvictingBudget(bytesMax, (reader) => reader.cutOff()),
   }
 }

@@ -13,7 +13,7 @@
  * The outcome (deduplication) table expires entries by shard time, which only advances with writes.
  * Once all entries have expired, the leader proposes one no-op to advance it.
  */
-import { RareSet } from '../../base/rare-map.ts'
+import { LazySet } from '../../base/rare-map.ts'
 import type { Clock } from '../../base/clock.ts'
 import type { HybridClock } from '../../base/hybrid-clock.ts'
 import { timestamp, type KeyspaceId, type Timestamp } from '../../base/ids.ts'
@@ -48,7 +48,7 @@ export interface GcPointsOptions {
 export class GcPoints {
   private readonly options: GcPointsOptions
   /** In-flight proposals, by shard and keyspace. */
-  private readonly open = new RareSet<string>()
+  private readonly open = new LazySet<string>()
   /** This node knows all protected timestamps that were created before this time. */
   private knownUpTo = 0
 

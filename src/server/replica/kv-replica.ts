@@ -3,8 +3,8 @@
  * machine. While it is the leader, it owns a `ShardLeader` that serves requests; otherwise it
  * serves only follower reads.
  */
-import { BusyMap } from '../../base/busy-map.ts'
-import { RareMap } from '../../base/rare-map.ts'
+import { HighChurnMap } from '../../base/busy-map.ts'
+import { LazyMap } from '../../base/rare-map.ts'
 import { isDeepStrictEqual } from 'node:util'
 import { assert } from '../../base/assert.ts'
 import {
@@ -69,7 +69,7 @@ export class KvReplica implements Replica, ReplicatedState, LedReplica {
   readonly load: LoadMeter
   private readonly closedReads: ClosedReads
   /** The nodes of replicas that have sent messages but are not, or not yet, in the descriptor. */
-  private readonly strangers = new RareMap<ReplicaId, NodeId>()
+  private readonly strangers = new LazyMap<ReplicaId, NodeId>()
   /**
    * Right-hand shards of splits that are not in the engine yet. Their initial rows must be written
    * in the same batch as the rows that shrink this shard. Otherwise a crash in between could leave
@@ -81,7 +81,7 @@ export class KvReplica implements Replica, ReplicatedState, LedReplica {
    * Decoded batches of entries that are not applied yet, by index, so that each is decoded only
    * once.
    */
-  private readonly foreseen = new BusyMap<
+  private readonly foreseen = new HighChurnMap<
     number,
     { readonly term: number; readonly batch: Batch }
   >()

@@ -10,7 +10,7 @@
  * Nothing here rejects a command because of the data it finds. Such decisions are made during
  * apply, where they are recorded.
  */
-import { BusyMap } from '../../base/busy-map.ts'
+import { HighChurnMap } from '../../base/busy-map.ts'
 import { timestamp, type KeyspaceId, type Timestamp } from '../../base/ids.ts'
 import { NONE } from '../../raft/index.ts'
 import { evaluationNeededBy, isRecorded } from '../../shard/commands/index.ts'
@@ -74,7 +74,7 @@ export class Proposals {
   private splitProposed = false
   /** The clock has been advanced past every timestamp in the log. */
   private hasFollowed = false
-  private readonly proposed = new BusyMap<number, Proposal>()
+  private readonly proposed = new HighChurnMap<number, Proposal>()
 
   /** @param dropped called for a call that was rejected without reaching the log */
   constructor(replica: LedReplica, dropped: (call: CommandCall) => void) {

@@ -3,7 +3,7 @@
  * are in shard-read.ts. All reads of one turn that need a ReadIndex heartbeat round share a single
  * round.
  */
-import { BusyMap } from '../../base/busy-map.ts'
+import { HighChurnMap } from '../../base/busy-map.ts'
 import type { ReadState } from '../../raft/index.ts'
 import { refused, type ReadCall, type Refused } from '../calls/calls.ts'
 import type { LedReplica } from './led-replica.ts'
@@ -37,7 +37,7 @@ export class LeaderReads implements ReadPlace {
     split: [],
   }
   /** In-flight heartbeat rounds and their reads. */
-  private readonly rounds = new BusyMap<number, readonly ShardRead[]>()
+  private readonly rounds = new HighChurnMap<number, readonly ShardRead[]>()
   private lastRound = 0
 
   constructor(

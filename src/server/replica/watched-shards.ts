@@ -53,7 +53,7 @@ export class WatchedShards {
   }
 
   releaseWatcher(bytes: number): void {
-    this.watchers.giveBack(bytes)
+    this.watchers.release(bytes)
     this.count--
   }
 

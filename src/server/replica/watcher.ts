@@ -117,7 +117,7 @@ export class ShardWatcher {
       count++
     }
     this.bytes -= taken
-    this.budget.giveBack(taken)
+    this.budget.release(taken)
     return this.buffer.splice(0, count)
   }
 
@@ -133,7 +133,7 @@ export class ShardWatcher {
 
   /** Empties the buffer and returns its memory to the budget. */
   clear(): void {
-    this.budget.giveBack(this.bytes)
+    this.budget.release(this.bytes)
     this.buffer = []
     this.bytes = 0
   }

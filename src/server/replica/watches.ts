@@ -15,7 +15,7 @@
  * Without watchers, apply reports no versions and none of this code runs.
  */
 import { RangeIndex } from '../../base/range-index.ts'
-import { RareMap, RareSet } from '../../base/rare-map.ts'
+import { LazyMap, LazySet } from '../../base/rare-map.ts'
 import type { Timestamp } from '../../base/ids.ts'
 import { bytesOfChange, type Change, type ChangesFilter } from '../../shard/reads/changes.ts'
 import { rangeContains } from '../../shard/descriptor.ts'
@@ -66,13 +66,13 @@ export class Watches {
   private readonly replica: LedReplica
   private readonly leader: { readonly serving: boolean }
   private readonly proposals: Pick<Proposals, 'raiseCeiling'>
-  private readonly watchers = new RareMap<string, ShardWatcher>()
+  private readonly watchers = new LazyMap<string, ShardWatcher>()
   /** The same watchers, indexed by key range; undefined while there are none. */
   private index: RangeIndex<ShardWatcher> | undefined
   /** Number of the last response to any watcher. */
   private sent: number
   /** Watchers that have both a waiting request and buffered changes. */
-  private readonly ready = new RareSet<ShardWatcher>()
+  private readonly ready = new LazySet<ShardWatcher>()
   /** The shard's range epoch when the first watcher was added. */
   private rangeEpoch = 0
   /** The last observed shard time. */

@@ -1,6 +1,6 @@
 /** Serves the requests that gateways on other nodes forward to the shard leaders on this node. */
 import { MalformedBytes, UnknownKind } from '../../base/bytes.ts'
-import { answerMarginMs } from '../../base/answer-margin.ts'
+import { responseMarginMs } from '../../base/answer-margin.ts'
 import type { Clock, Scheduler } from '../../base/clock.ts'
 import { ERROR_TABLE } from '../../base/errors.ts'
 import { unknownRequest } from '../../base/version.ts'
@@ -57,7 +57,7 @@ export class ForwardAnswers {
     const { clock, shards } = this.options
     if (request.relay && this.passOn(request, respond)) return
     const { shard, timeoutMs } = request
-    const deadlineMs = clock.monotonicMs() + timeoutMs - answerMarginMs(timeoutMs)
+    const deadlineMs = clock.monotonicMs() + timeoutMs - responseMarginMs(timeoutMs)
     let forwarded: Forwarded
     try {
       forwarded = new Forwarded(this.options, this.open, request, deadlineMs, respond)
@@ -83,7 +83,7 @@ export class ForwardAnswers {
     const { leaderOf, self, reaches, transport } = this.options
     const leader = leaderOf(request.shard)?.node
     if (leader === undefined || leader === self || !reaches(leader)) return false
-    const timeoutMs = request.timeoutMs - answerMarginMs(request.timeoutMs)
+    const timeoutMs = request.timeoutMs - responseMarginMs(request.timeoutMs)
     transport.forward(leader, { ...request, relay: false, timeoutMs }, respond)
     return true
   }

@@ -172,7 +172,7 @@ export class Births {
     // A replica runs under the id in its log until it is destroyed, even if its descriptor no
     // longer lists it: other members may still need its vote.
     const id = log?.replica ?? replicaOn(descriptor, self)?.replica
-    if (id === undefined || raftLog.smallestAcceptable(shard) > id) {
+    if (id === undefined || raftLog.minReplicaId(shard) > id) {
       await this.removal.deleteRows(meta)
       return
     }
@@ -208,7 +208,7 @@ export class Births {
       const place = replicaOn(descriptor, self)
       // Once a shard has changed, its new replicas start uninitialized and get a snapshot.
       if (place === undefined || !isFounding(descriptor)) continue
-      if (raftLog.smallestAcceptable(shard) > place.replica) continue
+      if (raftLog.minReplicaId(shard) > place.replica) continue
       // Rows are durable before the log is, so a log without rows means that data was lost.
       if (raftLog.findShard(shard) !== undefined) throw rowsOfShardMissing(raftLog, shard)
       this.creating.set(shard, descriptor.range)
@@ -248,7 +248,7 @@ export class Births {
       place === undefined ||
       this.isHere(shard) ||
       raftLog.findShard(shard) !== undefined ||
-      raftLog.smallestAcceptable(shard) > place.replica
+      raftLog.minReplicaId(shard) > place.replica
     ) {
       machine.close()
       parent.garbage.listsCopied(shard)
@@ -349,7 +349,7 @@ export class Births {
     const place = descriptor && replicaOn(descriptor, self)
     if (descriptor === undefined || place?.replica !== message.to || isFounding(descriptor)) return
     if (cluster.view.node(self)?.identity !== identity) return
-    if (raftLog.smallestAcceptable(shard) > place.replica || this.owns(descriptor.range)) return
+    if (raftLog.minReplicaId(shard) > place.replica || this.owns(descriptor.range)) return
     if (this.isLost(shard, place.replica)) return
     this.creating.set(shard, descriptor.range)
     this.beginEmpty(descriptor, place.replica).catch(fatal)

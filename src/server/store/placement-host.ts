@@ -89,7 +89,7 @@ export class PlacementHost {
    * again.
    */
   get hasLeft(): boolean {
-    return this.options.raftLog.smallestAcceptable(PLACEMENT_SHARD) > 0
+    return this.options.raftLog.minReplicaId(PLACEMENT_SHARD) > 0
   }
 
   /**
@@ -135,7 +135,7 @@ export class PlacementHost {
     const { self, raftLog } = this.options
     const group = PlacementMachine.fromSnapshot(snapshot).view.placement ?? this.foundingGroup()
     const place = replicaOn(group, self)
-    return place !== undefined && raftLog.smallestAcceptable(PLACEMENT_SHARD) <= place.replica
+    return place !== undefined && raftLog.minReplicaId(PLACEMENT_SHARD) <= place.replica
   }
 
   /**
@@ -175,7 +175,7 @@ export class PlacementHost {
     // An initial member's first replica is created only by `bootstrap`.
     if (replica === replicaOn(this.foundingGroup(), self)?.replica) return
     if (cluster.view.node(self)?.identity !== identity) return
-    if (raftLog.smallestAcceptable(PLACEMENT_SHARD) > replica) return
+    if (raftLog.minReplicaId(PLACEMENT_SHARD) > replica) return
     log('created an empty placement replica, which waits for a snapshot', { replica })
     this.beginEmpty(replica).catch(fatal)
   }
@@ -267,7 +267,7 @@ export class PlacementHost {
       wake: () => driver.touch(PLACEMENT_SHARD),
       durablyApplied: (index) => this.keeper.durablyApplied(replica, index),
       changed: placementChanged,
-      newestSpoken: release.speaks.newest,
+      newestSpoken: release.supported.newest,
     })
     this.replicas.placement = replica
     return replica

@@ -11,7 +11,7 @@ import {
   type ShardId,
   type Timestamp,
 } from '../../base/ids.ts'
-import { stepAt } from '../../base/release.ts'
+import { featuresAt } from '../../base/release.ts'
 import { silentTrace } from '../../base/trace.ts'
 import type { ReplicaAlarm } from '../../net/peer/check-codec.ts'
 import type { RaftEnvelope } from '../../net/peer/transport.ts'
@@ -98,7 +98,7 @@ export class Store extends Replicas implements ReplicaOwner {
       ...{ keeper: this.keeper, watched: this.watched, commits: this.commits },
       readMode: config.reads,
       batchBytesMax: config.raftMaxMessage,
-      newestEvaluation: stepAt(release, release.speaks.newest).evaluation,
+      newestEvaluation: featuresAt(release, release.supported.newest).evaluation,
       wake: (shard: ShardId) => driver.touch(shard),
       splitOff: (...split: Parameters<Births['splitOff']>) => this.births.splitOff(...split),
     }
@@ -128,7 +128,7 @@ export class Store extends Replicas implements ReplicaOwner {
   /** Restores every replica that the engine has. Call once. */
   async start(): Promise<void> {
     const { engine, raftLog, driver } = this.options
-    raftLog.ownedBy({
+    raftLog.setOwner({
       snapshotOf: (shard) => this.snapshotOf(shard),
       entriesFetched: (shard) => {
         driver.replica(shard)?.node.entriesFetched()
@@ -281,7 +281,7 @@ export class Store extends Replicas implements ReplicaOwner {
     const before = replica instanceof KvReplica ? replica.machine : undefined
     const meta = await this.receiver.activate(shard, before?.garbage.isKept === true)
     if (before !== undefined) this.births.releaseLists(before)
-    this.options.raftLog.forgetSnapshotMark(shard, snapshot.index)
+    this.options.raftLog.clearSnapshotMark(shard, snapshot.index)
     replica.close()
     if (before !== undefined) return this.births.install(node, meta)
     return this.placementHost.install(node, decodePlacementRow(meta))

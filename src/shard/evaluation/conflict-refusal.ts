@@ -4,7 +4,7 @@
  * must not change (see txn/stored-messages.ts).
  */
 import { keyText } from '../../base/ids.ts'
-import { shown } from '../../base/shown.ts'
+import { describeValue } from '../../base/shown.ts'
 import type { Refusal, RefusedWrite } from '../../txn/types.ts'
 import { cutExplanation, sideBoundsOf } from '../../versions/cut-explanation.ts'
 
@@ -22,7 +22,7 @@ export function conflictRefusal(refused: readonly RefusedWrite[]): Refusal {
 }
 
 function messageOf(refused: readonly RefusedWrite[]): string {
-  const names = refused.slice(0, NAMED_MAX).map(({ key }) => `"${shown(keyText(key))}"`)
+  const names = refused.slice(0, NAMED_MAX).map(({ key }) => `"${describeValue(keyText(key))}"`)
   const more = refused.length - names.length
   const keys = names.join(', ') + (more > 0 ? ` and ${more} more` : '')
   return refused.length === 1

@@ -6,7 +6,7 @@
  * txn/stored-messages.ts).
  */
 import { keyText, timestamp, type Timestamp } from '../../base/ids.ts'
-import { shown } from '../../base/shown.ts'
+import { describeValue } from '../../base/shown.ts'
 import type { Refusal, RefusedWrite } from '../../txn/types.ts'
 import { lesserExpiry } from '../../txn/participant.ts'
 import { decodeContext, encodeContext } from '../../versions/context.ts'
@@ -195,5 +195,5 @@ function liveExpiry(version: Version | undefined): Timestamp {
 
 /** Prefixes the message with the key, because a transaction can have many. */
 function refused({ key }: WriteOperation, code: Refusal['code'], message: string): Evaluated {
-  return { kind: 'refused', refusal: refusal(code, `key "${shown(keyText(key))}": ${message}`) }
+  return { kind: 'refused', refusal: refusal(code, `key "${describeValue(keyText(key))}": ${message}`) }
 }

@@ -9,7 +9,7 @@
  */
 import { keyText, timestamp, type Key, type KeyspaceId, type Timestamp } from '../../base/ids.ts'
 import { appended } from '../../base/short-list.ts'
-import { shown } from '../../base/shown.ts'
+import { describeValue } from '../../base/shown.ts'
 import type { LockBlock } from '../../txn/locks.ts'
 import { lesserExpiry } from '../../txn/participant.ts'
 import type {
@@ -118,7 +118,7 @@ export class TransactionWork {
     for (let i = 0; i < reads.length; i++) {
       const check = reads[i]!
       const validity = validateRead(state, check, entries[i]!, stamp)
-      if (validity.kind === 'changed') return lostRace(`key "${shown(keyText(check.key))}"`)
+      if (validity.kind === 'changed') return lostRace(`key "${describeValue(keyText(check.key))}"`)
       this.leastExpiry = lesserExpiry(this.leastExpiry, validity.leastExpiry)
     }
     for (const check of ranges) {

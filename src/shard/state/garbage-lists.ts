@@ -16,7 +16,7 @@
  * Lists are local to a replica, and their grouping depends on when it wrote its batches. Taken
  * together they cover the same rows on every replica.
  */
-import { RareMap } from '../../base/rare-map.ts'
+import { LazyMap } from '../../base/rare-map.ts'
 import { ByteReader, ByteWriter, MalformedBytes } from '../../base/bytes.ts'
 import {
   timestamp,
@@ -134,9 +134,9 @@ class OpenList {
 /** Collects the garbage lists of one write batch. */
 export class ListWriter {
   /** Lists of superseded versions, by keyspace. */
-  private readonly superseded = new RareMap<KeyspaceId, OpenList>()
+  private readonly superseded = new LazyMap<KeyspaceId, OpenList>()
   /** Lists of heads to check, by keyspace and due time. */
-  private readonly later = new RareMap<string, OpenList>()
+  private readonly later = new LazyMap<string, OpenList>()
   private readonly full: OpenList[] = []
   /**
    * The list that received the last superseded version. Consecutive ones usually share a keyspace.

@@ -14,7 +14,7 @@
  * the row that the sweep read decides. If the head may have changed and been evicted in between, it
  * is listed again for the next sweep.
  */
-import { RareMap, RareSet } from '../../base/rare-map.ts'
+import { LazyMap, LazySet } from '../../base/rare-map.ts'
 import { assert } from '../../base/assert.ts'
 import {
   timestamp,
@@ -144,7 +144,7 @@ export class Sweep {
 export class Garbage {
   private readonly state: Shard
   /** For each keyspace, a lower bound on the due time of its lists. */
-  private readonly oldest = new RareMap<KeyspaceId, Timestamp>()
+  private readonly oldest = new LazyMap<KeyspaceId, Timestamp>()
   private writer = new ListWriter()
   private recent: RecentList[] = []
   /** Number of the last batch that the engine has written. */
@@ -159,7 +159,7 @@ export class Garbage {
    */
   private sweptBy = 0
   /** Right-hand shards that are still copying lists. No list may be deleted until they finish. */
-  private readonly heirs = new RareSet<ShardId>()
+  private readonly heirs = new LazySet<ShardId>()
 
   constructor(state: Shard) {
     this.state = state

@@ -12,7 +12,7 @@
  * entries that were not used since its last visits. Replicas evict differently, so evaluation must
  * never depend on which keys are cached.
  */
-import { RareMap } from '../../base/rare-map.ts'
+import { LazyMap } from '../../base/rare-map.ts'
 import { assert } from '../../base/assert.ts'
 import type { Key, KeyspaceId } from '../../base/ids.ts'
 import { packsAsUsual } from '../../versions/packed-version.ts'
@@ -47,7 +47,7 @@ export class HeadCache {
   unsealedBytes = 0
   private readonly incarnation: string
   private closed = false
-  private readonly keyspaces = new RareMap<KeyspaceId, Map<Key, HeadEntry>>()
+  private readonly keyspaces = new LazyMap<KeyspaceId, Map<Key, HeadEntry>>()
   /**
    * The entries of the most recently used keyspace, because consecutive lookups usually share one.
    */

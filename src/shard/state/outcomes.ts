@@ -20,8 +20,8 @@
  * The file is long because records, rows and clients change together: removing a record may remove
  * its row, its client, or both.
  */
-import { BusyMap } from '../../base/busy-map.ts'
-import { RareMap } from '../../base/rare-map.ts'
+import { HighChurnMap } from '../../base/busy-map.ts'
+import { LazyMap } from '../../base/rare-map.ts'
 import { assert } from '../../base/assert.ts'
 import {
   timestamp,
@@ -73,7 +73,7 @@ interface OutcomeRow {
   /** Whether the engine has, or is about to write, a row with this index. */
   stored: boolean
   /** The bucket in `rowBuckets` that contains the row while it has records. */
-  bucket: BusyMap<number, OutcomeRow> | undefined
+  bucket: HighChurnMap<number, OutcomeRow> | undefined
 }
 
 interface ClientState {
@@ -82,7 +82,7 @@ interface ClientState {
   /** The previous mark, set while the current entry has raised it. */
   markBefore: number | undefined
   greatestExpiry: Timestamp
-  readonly records: BusyMap<number, OutcomeRecord>
+  readonly records: HighChurnMap<number, OutcomeRecord>
   /** Whether the mark or the expiry has changed since the last `stage`. */
   changed: boolean
   stored: boolean
@@ -99,15 +99,15 @@ export interface UnforgottenCommit {
 export class OutcomeTable {
   private readonly segment: Segment
   private readonly shard: ShardId
-  private readonly clients = new RareMap<string, ClientState>()
+  private readonly clients = new LazyMap<string, ClientState>()
   /** Rows that the next `stage` must write or delete, by log index. */
-  private readonly changedRows = new BusyMap<number, OutcomeRow>()
+  private readonly changedRows = new HighChurnMap<number, OutcomeRow>()
   private changedClients: ClientState[] = []
   /** Rows by the bucket in which their last record expires. */
-  private readonly rowBuckets = new RareMap<number, BusyMap<number, OutcomeRow>>()
-  private readonly clientBuckets = new RareMap<number, ClientState[]>()
+  private readonly rowBuckets = new LazyMap<number, HighChurnMap<number, OutcomeRow>>()
+  private readonly clientBuckets = new LazyMap<number, ClientState[]>()
   /** Cross-shard commits that some participant may not have applied, oldest record first. */
-  private readonly unforgotten = new BusyMap<OutcomeRecord, true>()
+  private readonly unforgotten = new HighChurnMap<OutcomeRecord, true>()
   /** Clients whose marks the current entry has raised. */
   private risen: ClientState[] = []
   private sweptBucket = 0
@@ -459,7 +459,7 @@ export class OutcomeTable {
       mark: 0,
       markBefore: undefined,
       greatestExpiry: timestamp(0),
-      records: new BusyMap<number, OutcomeRecord>(),
+      records: new HighChurnMap<number, OutcomeRecord>(),
       changed: false,
       stored: false,
       watched: false,
@@ -486,7 +486,7 @@ export class OutcomeTable {
     }
     if (row.live === 0) return
     const due = Math.floor(latest / BUCKET_MICROS)
-    row.bucket = this.rowBuckets.get(due) ?? new BusyMap()
+    row.bucket = this.rowBuckets.get(due) ?? new HighChurnMap()
     this.rowBuckets.set(due, row.bucket.set(row.index, row))
   }
 
@@ -522,7 +522,7 @@ function markAt(client: ClientState, shardTime: Timestamp): number {
   return client.greatestExpiry < shardTime ? 0 : client.mark
 }
 
-function addToBucket<T>(buckets: RareMap<number, T[]>, expiry: number, member: T): void {
+function addToBucket<T>(buckets: LazyMap<number, T[]>, expiry: number, member: T): void {
   const bucket = Math.floor(expiry / BUCKET_MICROS)
   const members = buckets.get(bucket)
   if (members === undefined) buckets.set(bucket, [member])

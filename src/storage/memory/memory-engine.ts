@@ -34,7 +34,7 @@ export class MemoryStore {
   /** The rows that survive any crash. */
   private durable = new SortedRows()
   /** Batches that are not in `durable` yet, in order. */
-  private unflushed: OwnBatch[] = []
+  private unflushed: BatchCopy[] = []
   /** Number of batches ever made durable or lost in a crash. */
   private flushedCount = 0
   private current: MemoryEngine | undefined
@@ -67,7 +67,7 @@ export class MemoryStore {
   }
 
   /** For the engine only: records an applied batch. */
-  recordWrite(batch: OwnBatch): void {
+  recordWrite(batch: BatchCopy): void {
     this.unflushed.push(batch)
   }
 
@@ -101,12 +101,12 @@ export class MemoryStore {
  * The store's own copy of a batch, because the caller may reuse its buffers once the write has
  * settled.
  */
-class OwnBatch {
+class BatchCopy {
   /**
    * Parallel to `keys`. A buffer is the value to put at the key, undefined deletes the key, and a
    * string deletes the range from that string up to the key.
    */
-  private readonly seconds: (Buffer | string | undefined)[] = []
+  private readonly operands: (Buffer | string | undefined)[] = []
   private readonly keys: string[] = []
 
   constructor(batch: WriteBatch) {
@@ -118,19 +118,19 @@ class OwnBatch {
   }
 
   applyTo(rows: SortedRows): void {
-    const { keys, seconds } = this
+    const { keys, operands } = this
     for (let i = 0; i < keys.length; i++) {
       const key = keys[i]!
-      const second = seconds[i]
-      if (second === undefined) rows.delete(key)
-      else if (typeof second === 'string') rows.deleteRange(second, key)
-      else rows.put(key, second)
+      const operand = operands[i]
+      if (operand === undefined) rows.delete(key)
+      else if (typeof operand === 'string') rows.deleteRange(operand, key)
+      else rows.put(key, operand)
     }
   }
 
-  private add(key: string, second: Buffer | string | undefined): void {
+  private add(key: string, operand: Buffer | string | undefined): void {
     this.keys.push(key)
-    this.seconds.push(second)
+    this.operands.push(operand)
   }
 }
 
@@ -178,12 +178,12 @@ class MemoryGate {
       }
       // The hook may have ended the process.
       if (this.isDead()) return
-      const settle = effect()
+      const complete = effect()
       this.inFlight++
       this.later(operation, () => {
         if (this.dead) return
         this.inFlight--
-        if (this.failure === undefined) resolve(settle())
+        if (this.failure === undefined) resolve(complete())
         else reject(this.failure)
         if (this.inFlight === 0) this.onIdle?.()
       })
@@ -199,7 +199,7 @@ class MemoryGate {
     this.dead = true
   }
 
-  async shut(): Promise<void> {
+  async drain(): Promise<void> {
     this.closing = true
     if (this.inFlight === 0) return
     await new Promise<void>((resolve) => {
@@ -264,7 +264,7 @@ class MemoryEngine extends MemoryReader implements Engine {
   write(batch: WriteBatch): Promise<void> {
     return this.gate.run('write', () => {
       if (batch.size > 0) {
-        const own = new OwnBatch(batch)
+        const own = new BatchCopy(batch)
         own.applyTo(this.rows)
         this.store.recordWrite(own)
       }
@@ -313,7 +313,7 @@ class MemoryEngine extends MemoryReader implements Engine {
   }
 
   close(): Promise<void> {
-    this.closed ??= this.gate.shut().then(() => this.store.recordClose())
+    this.closed ??= this.gate.drain().then(() => this.store.recordClose())
     return this.closed
   }
 

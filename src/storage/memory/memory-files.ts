@@ -67,7 +67,7 @@ export class MemoryDisk {
   private changes: NameChange[] = []
   private readonly directories = new Set<string>(['/', '.'])
   /** Incremented by every crash. Calls from an earlier boot never settle. */
-  private life = 0
+  private boot = 0
 
   constructor(hooks: DiskHooks = {}) {
     this.hooks = hooks
@@ -75,11 +75,11 @@ export class MemoryDisk {
 
   /** Returns the current process's view of the disk, which stops responding at the next crash. */
   mount(): FileSystem {
-    return new MemoryFileSystem(this, this.life)
+    return new MemoryFileSystem(this, this.boot)
   }
 
   crash(random: Random): void {
-    this.life++
+    this.boot++
     const kept = new Map<string, number>()
     for (const change of this.changes) kept.set(change.directory, 0)
     for (const directory of kept.keys()) {
@@ -117,8 +117,8 @@ export class MemoryDisk {
 
   // The remaining methods are for the mounted file system only.
 
-  isAlive(life: number): boolean {
-    return life === this.life
+  isAlive(boot: number): boolean {
+    return boot === this.boot
   }
 
   get diskHooks(): DiskHooks {
@@ -201,15 +201,15 @@ function applyChange(names: Map<string, Inode>, change: NameChange): void {
 
 class MemoryFileSystem implements FileSystem {
   private readonly disk: MemoryDisk
-  private readonly life: number
+  private readonly boot: number
 
-  constructor(disk: MemoryDisk, life: number) {
+  constructor(disk: MemoryDisk, boot: number) {
     this.disk = disk
-    this.life = life
+    this.boot = boot
   }
 
   isAlive(): boolean {
-    return this.disk.isAlive(this.life)
+    return this.disk.isAlive(this.boot)
   }
 
   /** Runs `effect` when the operation is due. Never settles if the process has died by then. */

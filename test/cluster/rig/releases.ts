@@ -3,24 +3,24 @@ import { RELEASE, releaseOf, type Release } from '../../../src/base/release.ts'
 import { EVALUATION_VERSION } from '../../../src/shard/messages/command.ts'
 
 /** The first release, which has no cluster versions or commands that need one. */
-export const FIRST = releaseOf(RELEASE.steps.slice(0, 1))
+export const FIRST = releaseOf(RELEASE.versions.slice(0, 1))
 
 /** The previous release, which lacks the newest cluster version. */
-export const BEFORE = releaseOf(RELEASE.steps.slice(0, -1))
+export const BEFORE = releaseOf(RELEASE.versions.slice(0, -1))
 
 /** The current release, with the large-value threshold lowered to `largeBytes`. */
 export function withLargeFrom(largeBytes: number): Release {
-  return releaseOf([...BEFORE.steps, { ...RELEASE.steps.at(-1)!, largeBytes }])
+  return releaseOf([...BEFORE.versions, { ...RELEASE.versions.at(-1)!, largeBytes }])
 }
 
 /** A future release with new evaluation rules. */
 export const NEXT = releaseOf([
-  ...RELEASE.steps,
+  ...RELEASE.versions,
   { software: '7.0.0', evaluation: EVALUATION_VERSION + 1 },
 ])
 
 /** A distant release that no longer supports the current cluster version. */
 export const FAR = releaseOf(
-  [...NEXT.steps, { software: '8.0.0', evaluation: EVALUATION_VERSION + 1 }],
-  NEXT.speaks.newest,
+  [...NEXT.versions, { software: '8.0.0', evaluation: EVALUATION_VERSION + 1 }],
+  NEXT.supported.newest,
 )

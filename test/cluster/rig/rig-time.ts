@@ -11,7 +11,7 @@
  */
 import assert from 'node:assert/strict'
 import { FatalError } from '../../../src/base/errors.ts'
-import { TurnEnd, type Clock, type Scheduler, type Timer } from '../../../src/base/clock.ts'
+import { EndOfTurnQueue, type Clock, type Scheduler, type Timer } from '../../../src/base/clock.ts'
 import { Task, TaskQueue } from './task-queue.ts'
 
 /** Initial value of the simulated wall clocks, in microseconds since 1970. */
@@ -135,7 +135,7 @@ export class NodeTime implements Clock, Scheduler {
   private readonly late: (() => void)[] = []
   /** Timers that came due by true time while the machine was suspended. */
   private readonly frozen: Task[] = []
-  private readonly turnEnd = new TurnEnd((run) => void this.after(0, run))
+  private readonly turnEnd = new EndOfTurnQueue((run) => void this.after(0, run))
 
   constructor(time: RigTime) {
     this.time = time

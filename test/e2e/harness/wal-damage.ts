@@ -9,8 +9,8 @@ import {
   frameAt,
   frameSeed,
   PAGE_BYTES,
-  pagesOf,
-  sealFrame,
+  roundUpToPage,
+  finishFrame,
 } from '../../../src/storage/wal-format.ts'
 
 interface Frame {
@@ -37,7 +37,7 @@ function framesOf(data: string): Frame[] {
       const frame = frameAt(content, offset, seed)
       if (frame === undefined) break
       frames.push({ path, offset, end: frame.end, sequence: frame.sequence, seed })
-      offset += pagesOf(frame.end - offset)
+      offset += roundUpToPage(frame.end - offset)
     }
   }
   return frames
@@ -49,9 +49,9 @@ export function tearNextFrame(data: string): void {
   const writer = new ByteWriter()
   beginFrame(writer)
   writer.raw(Buffer.alloc(3 * PAGE_BYTES, 0xab))
-  const frame = sealFrame(writer, last.sequence + 1, last.seed)
+  const frame = finishFrame(writer, last.sequence + 1, last.seed)
   const half = Buffer.from(frame.subarray(0, 2 * PAGE_BYTES))
-  overwrite(last.path, last.offset + pagesOf(last.end - last.offset), half)
+  overwrite(last.path, last.offset + roundUpToPage(last.end - last.offset), half)
 }
 
 /** Flips one bit in a frame in the middle of the log. Returns the location and an undo function. */

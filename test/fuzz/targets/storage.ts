@@ -15,7 +15,7 @@ import {
   FIRST_FRAME_OFFSET,
   frameAt,
   frameSeed,
-  sealFrame,
+  finishFrame,
 } from '../../../src/storage/wal-format.ts'
 import {
   readRecords,
@@ -57,7 +57,7 @@ function logFile(): Buffer {
   const writer = new ByteWriter()
   beginFrame(writer)
   writeRecords(writer)
-  return Buffer.concat([encodeFileHeader(GENERATION, SALT), sealFrame(writer, 1, SEED)])
+  return Buffer.concat([encodeFileHeader(GENERATION, SALT), finishFrame(writer, 1, SEED)])
 }
 
 const DIRECTORY = '/data'

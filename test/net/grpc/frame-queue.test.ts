@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { TurnEnd } from '../../../src/base/clock.ts'
+import { EndOfTurnQueue } from '../../../src/base/clock.ts'
 import { FrameQueue } from '../../../src/net/grpc/frame-queue.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
 
@@ -7,7 +7,7 @@ const FIELD = 1
 
 describe('a frame queue', () => {
   let turns: (() => void)[]
-  let end: TurnEnd
+  let end: EndOfTurnQueue
   let frames: string[]
   let taken: (() => void)[]
   let queue: FrameQueue
@@ -16,7 +16,7 @@ describe('a frame queue', () => {
     turns = []
     frames = []
     taken = []
-    end = new TurnEnd((run) => turns.push(run))
+    end = new EndOfTurnQueue((run) => turns.push(run))
     queue = new FrameQueue(
       {
         write: (frame, callback) => {

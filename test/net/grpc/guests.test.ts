@@ -11,7 +11,7 @@ import { connect, type Socket } from 'node:net'
 import { Client, credentials, Metadata, Server, type ServiceError } from '@grpc/grpc-js'
 import { ByteBudget } from '../../../src/base/byte-budget.ts'
 import { systemClock, systemScheduler, type Scheduler } from '../../../src/base/clock.ts'
-import { SharedRoom } from '../../../src/base/shared-room.ts'
+import { EvictingBudget } from '../../../src/base/shared-room.ts'
 import { dial, SERVER_OPTIONS } from '../../../src/net/grpc/channel.ts'
 import { Revocations } from '../../../src/net/grpc/revocations.ts'
 import { ConnectionGuard } from '../../../src/net/grpc/connection-guard.ts'
@@ -72,7 +72,7 @@ describe('a server with misbehaving clients', () => {
   let log: RecordingLog
   let load: OpenRequests
   let budget: ByteBudget
-  let untaken: SharedRoom<Reader>
+  let untaken: EvictingBudget<Reader>
   let sockets: Socket[]
   let sessions: ClientHttp2Session[]
   /** Requests for "hold" wait here. */
@@ -83,7 +83,7 @@ describe('a server with misbehaving clients', () => {
     log = new RecordingLog()
     load = new OpenRequests()
     budget = new ByteBudget(MIB)
-    untaken = new SharedRoom(UNTAKEN_MAX, (reader) => reader.cutOff())
+    untaken = new EvictingBudget(UNTAKEN_MAX, (reader) => reader.cutOff())
     const { scheduler } = timeouts
     const limits = { perAddress: PER_ADDRESS, unfinishedBytes: UNFINISHED_MAX }
     const revocations = new Revocations(scheduler)
@@ -295,7 +295,7 @@ describe('a server with misbehaving clients', () => {
       const [trailer] = error.metadata.get(ERROR_TRAILER)
       return wire.Error.decode(trailer as Buffer).retryAfterMs > 0
     })
-    budget.giveBack(rest)
+    budget.release(rest)
     held[0]!()
     await waiting
     assert.deepEqual([load.count, budget.usedBytes], [0, 0])

@@ -41,7 +41,7 @@ export class ScriptedCore {
   readonly vote = SELF
   readonly commit = 0
   readonly tick = sinon.fake()
-  readonly roundToTake = 0
+  readonly queuedRound = 0
   readonly lastIndex = 1
   private readonly script: Ready[] = []
 
@@ -70,7 +70,7 @@ export class ScriptedCore {
     this.stepped.push(incoming)
   }
 
-  setReluctant(): void {
+  setLowPriority(): void {
     // Only the script starts campaigns.
   }
 }

@@ -59,7 +59,7 @@ describe('the log truncator', () => {
       liveBytes: 1_000 - shard,
       pinsOldest,
     })
-    raftLog.largestLaggards.returns(
+    raftLog.largestLogs.returns(
       Array.from({ length: 21 }, (_, i) => laggard(i + 1, i + 1 >= 17)),
     )
     keeper.enforceBudget()

@@ -4,7 +4,7 @@
  * even if that cell has swallowed other rows.
  */
 import { quoted } from '../../../base/printable.ts'
-import { shown } from '../../../base/shown.ts'
+import { describeValue } from '../../../base/shown.ts'
 import { usageError } from '../exit.ts'
 
 /** Returns the intended content of a cell. Throws a usage error if its quotes are unbalanced. */
@@ -14,7 +14,7 @@ export function checkedCell(cell: string, rawRow: string, delimiter: string): st
   if (delimiter === '\t' && rawRow.split(/[\t\r\n]/).includes(cell)) return cell
   const bare = withoutPaddedQuotes(cell)
   if (bare !== cell && rawRow.includes(inQuotes(bare))) return bare
-  const text = quoted(shown(Buffer.from(cell, 'latin1').toString()))
+  const text = quoted(describeValue(Buffer.from(cell, 'latin1').toString()))
   throw usageError(
     `unmatched quotation marks in ${text}: close the cell with one, and double those inside it`,
   )

@@ -1,6 +1,6 @@
 /** Recognizes the format of a load's input from its first bytes, and opens the matching reader. */
 import { quoted } from '../../../base/printable.ts'
-import { shown } from '../../../base/shown.ts'
+import { describeValue } from '../../../base/shown.ts'
 import { usageError } from '../exit.ts'
 import type { ValueFlags } from '../values.ts'
 import { DELIMITERS, layoutByHeader, layoutWithoutHeader } from './csv-header.ts'
@@ -81,6 +81,6 @@ function wholeLinesOf(head: string): string {
 function noHeader(head: string, { keyColumn = 'key', valueColumn = 'value' }: RowOptions): Error {
   const first = Buffer.from(/\S[^\r\n]*/.exec(head)![0], 'latin1').toString()
   return usageError(
-    `the input is neither JSON objects nor CSV with the columns ${quoted(keyColumn)} and ${quoted(valueColumn)}; it begins with ${quoted(shown(first))}\nname its columns with --key-column and --value-column, or use --no-header`,
+    `the input is neither JSON objects nor CSV with the columns ${quoted(keyColumn)} and ${quoted(valueColumn)}; it begins with ${quoted(describeValue(first))}\nname its columns with --key-column and --value-column, or use --no-header`,
   )
 }

@@ -5,7 +5,7 @@
 import { isRecord } from '../../../base/is-record.ts'
 import { quoted } from '../../../base/printable.ts'
 import { durationOf } from '../../../base/quantities.ts'
-import { shown } from '../../../base/shown.ts'
+import { describeValue } from '../../../base/shown.ts'
 import type { KeyInput } from '../../../client/index.ts'
 import type { Value } from '../../../client/wire/values.ts'
 import { usageError } from '../exit.ts'
@@ -59,7 +59,7 @@ export function fieldNamed(name: string, options: RowOptions): Field | undefined
 export function checkUnused(name: string, { valueColumn }: RowOptions): void {
   if (valueColumn !== undefined) return
   throw usageError(
-    `${quoted(shown(name))} is not one of key, value, ${OPTIONAL.join(', ')}; use --value-column to ignore other fields`,
+    `${quoted(describeValue(name))} is not one of key, value, ${OPTIONAL.join(', ')}; use --value-column to ignore other fields`,
   )
 }
 
@@ -88,7 +88,7 @@ export function rowOf(key: KeyInput, value: Value, fields: Fields, options: RowO
   if (expiry > 0 && ttlMs > 0) throw usageError('specify "expiry" or "ttl", not both')
   const keyspace = textOf(fields, 'keyspace') || undefined
   if (keyspace !== undefined && keyspace !== (options.keyspace ?? keyspace)) {
-    throw usageError(`"keyspace" is ${quoted(shown(keyspace))}, but --keyspace names another one`)
+    throw usageError(`"keyspace" is ${quoted(describeValue(keyspace))}, but --keyspace names another one`)
   }
   return { key, value, expiry, ttlMs, keyspace }
 }
@@ -105,7 +105,7 @@ function textOf(fields: Fields, field: Field): string {
   // The parser keeps numbers that a double could round as their digits.
   const plain = isRecord(given) ? given['int'] : given
   if (typeof plain === 'string' || typeof plain === 'number') return String(plain).trim()
-  throw usageError(`"${field}" must be a string or a number, not ${shown(given)}`)
+  throw usageError(`"${field}" must be a string or a number, not ${describeValue(given)}`)
 }
 
 function expiryOf(text: string): number {
@@ -117,7 +117,7 @@ function expiryOf(text: string): number {
       : Math.round(Number(text) * (MICROS_BY_DIGITS[digits.length] ?? NaN))
   if (Number.isSafeInteger(micros)) return micros
   throw usageError(
-    `"expiry" is ${quoted(shown(text))}: expected a time with a zone, such as 2030-01-31T12:00:00Z, ` +
+    `"expiry" is ${quoted(describeValue(text))}: expected a time with a zone, such as 2030-01-31T12:00:00Z, ` +
       'or a Unix time before 2255 in seconds, milliseconds or microseconds; for a duration use "ttl"',
   )
 }
@@ -141,7 +141,7 @@ function ttlOf(text: string): number {
   const ttlMs = durationOf(text, 1000) ?? 0
   if (ttlMs > 0) return ttlMs
   throw usageError(
-    `"ttl" is ${quoted(shown(text))}: expected a positive duration, such as 30m, or a number of seconds`,
+    `"ttl" is ${quoted(describeValue(text))}: expected a positive duration, such as 30m, or a number of seconds`,
   )
 }
 
