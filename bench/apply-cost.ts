@@ -116,8 +116,8 @@ function nextEntry(shard: number): Buffer {
   now += 1000
   return encodeBatch(
     {
-      stamp: timestamp(now),
-      ceiling: timestamp(now + 100_000),
+      writeTimestamp: timestamp(now),
+      readBound: timestamp(now + 100_000),
       rangeEpoch: 1,
       evaluationVersion: EVALUATION_VERSION,
       limits: LIMITS,
@@ -143,7 +143,7 @@ function seal(): void {
   sealNumber++
   const batch = new WriteBatch()
   timed('stage', () => {
-    for (const machine of machines) if (machine.unsealedRows > 0) machine.seal(sealNumber, batch)
+    for (const machine of machines) if (machine.pendingRows > 0) machine.stage(sealNumber, batch)
   })
   rows += batch.size
   rowBytes += batch.byteSize

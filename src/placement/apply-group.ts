@@ -2,7 +2,7 @@
  * Applies `settle-placement`, which finalizes a membership change of the placement group. As in any
  * other shard, a finalized membership means that no earlier one can take effect again.
  */
-import { isJointMembership, settledDescriptor } from '../shard/descriptor.ts'
+import { isJointMembership, finalizedDescriptor } from '../shard/descriptor.ts'
 import type { PlacementCommand } from './command.ts'
 import { DONE, type Outcome, type PlacementState } from './state.ts'
 
@@ -15,5 +15,5 @@ export function settlePlacement(
   if (placement?.epoch.config !== config || placement.settled || isJointMembership(placement)) {
     return DONE
   }
-  return { reply: { kind: 'done' }, changes: { placement: settledDescriptor(placement) } }
+  return { reply: { kind: 'done' }, changes: { placement: finalizedDescriptor(placement) } }
 }

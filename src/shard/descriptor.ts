@@ -88,7 +88,7 @@ export function nextConfig({ epoch }: Pick<Descriptor, 'epoch'>): Epoch {
 }
 
 /** The descriptor after its membership has been finalized. */
-export function settledDescriptor(before: Descriptor): Descriptor {
+export function finalizedDescriptor(before: Descriptor): Descriptor {
   assert(
     !isJointMembership(before),
     () => `shard ${before.shard} cannot finalize a joint membership`,

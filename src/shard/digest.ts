@@ -38,7 +38,7 @@ const NEVER = timestamp(0)
  */
 export function stateDigest(machine: ShardMachine): string {
   const state = machine.internals
-  const { lastStamp, outcomes, prepared, conflicts, incarnation } = state
+  const { lastTimestamp, outcomes, prepared, conflicts, incarnation } = state
   const writer = new ByteWriter(4096)
   const meta: MetaRow = {
     ...state.meta(),
@@ -51,8 +51,8 @@ export function stateDigest(machine: ShardMachine): string {
     gcPoints: new Map([...state.gcPoints].sort(([a], [b]) => a - b)),
   }
   writer.bytes(encodeMeta(meta))
-  writer.bytes(encodeOutcomes(outcomes.views(lastStamp)))
-  for (const { client, mark, greatestExpiry } of outcomes.marks(lastStamp)) {
+  writer.bytes(encodeOutcomes(outcomes.views(lastTimestamp)))
+  for (const { client, mark, greatestExpiry } of outcomes.marks(lastTimestamp)) {
     writer.latin1(client).varint(mark).varint(greatestExpiry)
   }
   const records = [...prepared.all()].map((record) => encodePrepareRecord(record, incarnation))

@@ -17,18 +17,18 @@ const OWN_TABLES = ['prepared', 'outcomes', 'marks', 'conflicts', 'garbage'] as 
  * @param at a timestamp above all that the lost shard assigned; the replacement assigns only higher
  *   ones
  */
-export function heirMeta(lost: MetaRow, heir: Descriptor, at: Timestamp): MetaRow {
+export function replacementMeta(lost: MetaRow, replacement: Descriptor, at: Timestamp): MetaRow {
   return {
     ...lost,
-    descriptor: heir,
-    confState: confStateOf(heir),
-    lastStamp: at,
-    clockFloor: at,
-    ceiling: at,
+    descriptor: replacement,
+    confState: confStateOf(replacement),
+    lastTimestamp: at,
+    maxCommitTimestamp: at,
+    readBound: at,
     closed: { timestamp: at, index: lost.appliedIndex },
-    beganAnewAt: at,
+    replacedAt: at,
     replaces: lost.descriptor.shard,
-    usage: heirUsage(lost, heir),
+    usage: replacementUsage(lost, replacement),
     inherits: [],
   }
 }
@@ -37,8 +37,8 @@ export function heirMeta(lost: MetaRow, heir: Descriptor, at: Timestamp): MetaRo
  * The surviving replica may have missed a split, in which case part of its range now belongs to
  * another shard.
  */
-function heirUsage({ usage, descriptor }: MetaRow, heir: Descriptor): MetaRow['usage'] {
-  const share = widthOf(heir.range) / widthOf(descriptor.range)
+function replacementUsage({ usage, descriptor }: MetaRow, replacement: Descriptor): MetaRow['usage'] {
+  const share = widthOf(replacement.range) / widthOf(descriptor.range)
   if (share === 1) return usage
   return new Map([...usage].map(([keyspace, use]) => [keyspace, use.divide(share)]))
 }

@@ -71,7 +71,7 @@ import type { CommandReply } from './messages/request.ts'
 import type { RowFetch } from './reads/row-fetch.ts'
 import { decodeHead, decodePrepareRecord } from './rows/rows.ts'
 import { planScan, type ScanPlanResult, type ScanRead } from './reads/scan.ts'
-import { sealRows } from './state/seal.ts'
+import { stageRows } from './state/seal.ts'
 import { ShardState } from './state/shard-state.ts'
 import { splitOff } from './commands/split.ts'
 import type { KeyspaceUse } from './state/usage.ts'
@@ -121,11 +121,11 @@ export class ShardMachine {
   static empty(shard: NewShard, caches: HeadCacheBudget): ShardMachine {
     const meta: MetaRow = {
       ...shard,
-      lastStamp: NEVER,
-      clockFloor: NEVER,
-      ceiling: NEVER,
+      lastTimestamp: NEVER,
+      maxCommitTimestamp: NEVER,
+      readBound: NEVER,
       closed: NOTHING_CLOSED,
-      beganAnewAt: NEVER,
+      replacedAt: NEVER,
       replaces: 0,
       gcPoints: new Map(),
       garbageLists: 0,
@@ -163,10 +163,10 @@ export class ShardMachine {
     const [prepared = [], outcomes = [], marks = [], conflicts = []] = tables
     for (const { value } of prepared) {
       const record = decodePrepareRecord(value, state.incarnation)
-      const isInherited = record.stamp <= state.beganAnewAt
+      const isInherited = record.prepareTimestamp <= state.replacedAt
       state.prepared.restore(isInherited ? { ...record, inherited: true } : record)
     }
-    state.outcomes.load(outcomes, marks, state.lastStamp)
+    state.outcomes.load(outcomes, marks, state.lastTimestamp)
     state.conflicts.load(conflicts)
     return machine
   }
@@ -196,21 +196,21 @@ export class ShardMachine {
   }
 
   /** Highest write timestamp in the applied log. */
-  get lastStamp(): Timestamp {
-    return this.state.lastStamp
+  get lastTimestamp(): Timestamp {
+    return this.state.lastTimestamp
   }
 
   /** Highest commit timestamp in the applied log. New write timestamps must be above it. */
-  get clockFloor(): Timestamp {
-    return this.state.clockFloor
+  get maxCommitTimestamp(): Timestamp {
+    return this.state.maxCommitTimestamp
   }
 
   /**
    * The read-timestamp bound. Reads may be served at timestamps up to it, and a new leader assigns
    * write timestamps above it. It never decreases.
    */
-  get ceiling(): Timestamp {
-    return this.state.ceiling
+  get readBound(): Timestamp {
+    return this.state.readBound
   }
 
   /**
@@ -218,16 +218,16 @@ export class ShardMachine {
    * follower.
    */
   get closedUpTo(): Timestamp {
-    const { closed, appliedIndex, ceiling } = this.state
-    return timestamp(Math.min(closed.at(appliedIndex).timestamp, ceiling))
+    const { closed, appliedIndex, readBound } = this.state
+    return timestamp(Math.min(closed.at(appliedIndex).timestamp, readBound))
   }
 
   /**
    * When this shard replaced one that had lost its quorum. Writes acknowledged at or below this
    * timestamp may be missing. 0 = no data was lost.
    */
-  get beganAnewAt(): Timestamp {
-    return this.state.beganAnewAt
+  get replacedAt(): Timestamp {
+    return this.state.replacedAt
   }
 
   /** The shard that this one replaced; 0 = none. */
@@ -294,13 +294,13 @@ export class ShardMachine {
   }
 
   /** Approximate number of version rows that the next `stage` will write. */
-  get unsealedRows(): number {
-    return this.state.heads.unsealedRows
+  get pendingRows(): number {
+    return this.state.heads.pendingRows
   }
 
   /** Approximate bytes of the values in those rows. */
-  get unsealedBytes(): number {
-    return this.state.heads.unsealedBytes
+  get pendingBytes(): number {
+    return this.state.heads.pendingBytes
   }
 
   /** The keyspace's GC point. 0 = nothing has been collected, so every timestamp is readable. */
@@ -312,7 +312,7 @@ export class ShardMachine {
    * Whether there is state that expires with time alone: superseded versions, their usage counts,
    * or outcomes.
    */
-  get hasLeftovers(): boolean {
+  get hasExpiringState(): boolean {
     const { garbage, inherits } = this.state
     if (!garbage.isEmpty || inherits.length > 0 || this.outcomesUntil > 0) return true
     for (const [, point] of this.countsDue()) if (point < Infinity) return true
@@ -325,9 +325,9 @@ export class ShardMachine {
   }
 
   /** Call when the parents' garbage lists have been copied. */
-  inherited(): void {
+  markGarbageListsCopied(): void {
     this.state.inherits = []
-    this.state.garbage.lookAgain()
+    this.state.garbage.resetDueTimes()
   }
 
   /** Tracks rows that are collected but still in the engine. */
@@ -345,8 +345,8 @@ export class ShardMachine {
 
   /** Whether a command with this id was applied here, that is, it has an outcome or is prepared. */
   isRecorded(id: OperationId): boolean {
-    const { prepared, outcomes, lastStamp } = this.state
-    return prepared.find(id) !== undefined || outcomes.find(id, lastStamp) !== undefined
+    const { prepared, outcomes, lastTimestamp } = this.state
+    return prepared.find(id) !== undefined || outcomes.find(id, lastTimestamp) !== undefined
   }
 
   /**
@@ -426,7 +426,7 @@ export class ShardMachine {
    * @param needsReplies false if no caller waits for the replies, which then omit the rows that
    *   were read
    */
-  apply(index: number, term: number, batch: Batch | undefined, answers = true): ApplyResult {
+  apply(index: number, term: number, batch: Batch | undefined, needsReplies = true): ApplyResult {
     const { state } = this
     this.checkPosition(index, term)
     if (batch === undefined) {
@@ -443,27 +443,27 @@ export class ShardMachine {
     }
     this.checkBatch(batch)
     const context = new EntryContext(state, batch, index, this.fetch)
-    context.answers = answers
+    context.needsReplies = needsReplies
     const replies: CommandReply[] = []
     for (let i = 0; i < batch.commands.length; i++) {
-      const stamp = timestamp(batch.stamp + i)
-      state.lastStamp = stamp
-      context.stamp = stamp
+      const writeTimestamp = timestamp(batch.writeTimestamp + i)
+      state.lastTimestamp = writeTimestamp
+      context.writeTimestamp = writeTimestamp
       // Check for each command, because an earlier command of the entry may have split the shard.
       if (!this.isCurrent(batch)) {
         replies.push(STALE_EPOCH)
         continue
       }
       assert(
-        stamp > state.clockFloor,
-        () => `write timestamp ${stamp} is not above commit timestamp ${state.clockFloor}`,
+        writeTimestamp > state.maxCommitTimestamp,
+        () => `write timestamp ${writeTimestamp} is not above commit timestamp ${state.maxCommitTimestamp}`,
       )
       const command = batch.commands[i]!
       replies.push(definitionOf(command).apply(context, command))
       context.logConflicts(command)
     }
-    if (batch.commands.length === 0) state.lastStamp = batch.stamp
-    if (batch.ceiling > state.ceiling) state.ceiling = batch.ceiling
+    if (batch.commands.length === 0) state.lastTimestamp = batch.writeTimestamp
+    if (batch.readBound > state.readBound) state.readBound = batch.readBound
     this.advance(index, term)
     const child = context.split && new ShardMachine(splitOff(context, context.split))
     return { kind: 'applied', replies, released: context.released, child }
@@ -493,10 +493,10 @@ export class ShardMachine {
   }
 
   private checkBatch(batch: Batch): void {
-    const { lastStamp } = this.state
+    const { lastTimestamp } = this.state
     assert(
-      batch.stamp > lastStamp,
-      () => `write timestamp ${batch.stamp} is not above the previous one, ${lastStamp}`,
+      batch.writeTimestamp > lastTimestamp,
+      () => `write timestamp ${batch.writeTimestamp} is not above the previous one, ${lastTimestamp}`,
     )
   }
 
@@ -504,7 +504,7 @@ export class ShardMachine {
     const { state } = this
     state.appliedIndex = index
     state.appliedTerm = term
-    state.outcomes.sweep(state.lastStamp)
+    state.outcomes.sweep(state.lastTimestamp)
     state.heads.unpin()
     state.heads.budget.enforce()
     this.fetch = undefined
@@ -523,15 +523,15 @@ export class ShardMachine {
    */
   storeLargeFrom(bytes: number): void {
     const { state } = this
-    state.large ??= { bytes, since: timestamp(Math.max(state.lastStamp, state.clockFloor)) }
+    state.large ??= { bytes, since: timestamp(Math.max(state.lastTimestamp, state.maxCommitTimestamp)) }
   }
 
   /**
    * Adds every row that changed since the last call to `batch`. `sequence` is the batch's number
    * and must increase.
    */
-  seal(sequence: number, batch: WriteBatch): void {
-    sealRows(this.state, sequence, batch)
+  stage(sequence: number, batch: WriteBatch): void {
+    stageRows(this.state, sequence, batch)
   }
 
   /**

@@ -43,13 +43,13 @@ export interface KeyPlace {
 }
 
 /** A state that every replica reaches and can still reconstruct after applying later entries. */
-export interface SettledState {
+export interface ResolvedState {
   readonly index: number
   /** The resolved timestamp at `index`. The field has the name that the wire format uses. */
   readonly settledAt: Timestamp
 }
 
-export interface DigestRequest extends SettledState {
+export interface DigestRequest extends ResolvedState {
   readonly shard: ShardId
   readonly rangeEpoch: number
   /** At or below `settledAt`. */
@@ -70,12 +70,12 @@ export interface DigestRequest extends SettledState {
 export type DigestObstacle = 'behind' | 'collected' | 'gone'
 
 /** The replicated state as of the last applied entry. */
-export function settledState(machine: ShardMachine): SettledState {
-  const { appliedIndex: index, lastStamp, clockFloor } = machine
+export function resolvedState(machine: ShardMachine): ResolvedState {
+  const { appliedIndex: index, lastTimestamp, maxCommitTimestamp } = machine
   // Later write timestamps are above both values. A prepared transaction commits at or above its
   // prepare timestamp.
-  let settledAt = Math.max(lastStamp, clockFloor)
-  for (const held of machine.preparedRecords()) settledAt = Math.min(settledAt, held.stamp - 1)
+  let settledAt = Math.max(lastTimestamp, maxCommitTimestamp)
+  for (const prepared of machine.preparedRecords()) settledAt = Math.min(settledAt, prepared.prepareTimestamp - 1)
   return { index, settledAt: timestamp(settledAt) }
 }
 
@@ -153,9 +153,9 @@ export class RangeDigest {
     const { incarnation } = this.meta.descriptor
     for (const row of rows) {
       const place = decodeHeadKey(row.key)
-      const version = readable(() => decodeHead(row.value, incarnation))
+      const version = tryDecode(() => decodeHead(row.value, incarnation))
       if (version === undefined) this.addDamaged(place, row)
-      else this.addUnlessEnded(place, version)
+      else this.addAsHead(place, version)
     }
   }
 
@@ -164,10 +164,10 @@ export class RangeDigest {
     const { incarnation } = this.meta.descriptor
     for (const row of rows) {
       const place = decodeHistoryKey(row.key)
-      const versions = readable(() => decodeHistoryRow(row.value, incarnation))
+      const versions = tryDecode(() => decodeHistoryRow(row.value, incarnation))
       if (versions === undefined) this.addDamaged(place, row)
       for (const { version, supersededAt } of versions ?? []) {
-        if (supersededAt > settledAt) this.addUnlessEnded(place, version)
+        if (supersededAt > settledAt) this.addAsHead(place, version)
         else if (supersededAt > collectedUpTo) this.add(place, version, supersededAt)
       }
     }
@@ -177,7 +177,7 @@ export class RangeDigest {
    * Adds a version as the head at `settledAt`, unless it is newer than that or counts as
    * collected.
    */
-  private addUnlessEnded(place: KeyPlace, version: Version): void {
+  private addAsHead(place: KeyPlace, version: Version): void {
     const { settledAt, collectedUpTo } = this.request
     if (version.timestamp > settledAt || isCollected(version, collectedUpTo)) return
     this.add(place, version, 0)
@@ -214,7 +214,7 @@ export function comparePlaces(a: KeyPlace, b: KeyPlace): number {
 
 const NEWEST = timestamp(Number.MAX_SAFE_INTEGER)
 
-function readable<Decoded>(decode: () => Decoded): Decoded | undefined {
+function tryDecode<Decoded>(decode: () => Decoded): Decoded | undefined {
   try {
     return decode()
   } catch (error) {

@@ -55,19 +55,19 @@ export function decodeChunk(bytes: Buffer, segment: Segment): Row[] {
   const count = reader.varint()
   const rows: Row[] = []
   for (let i = 0; i < count; i++) {
-    const rest = reader.bytes()
-    if (rest.length < SEGMENT_OFFSET) throw new MalformedBytes('a row key has no table byte')
-    rows.push({ key: withSegment(rest, segment), value: reader.bytes() })
+    const keyWithoutSegment = reader.bytes()
+    if (keyWithoutSegment.length < SEGMENT_OFFSET) throw new MalformedBytes('a row key has no table byte')
+    rows.push({ key: withSegment(keyWithoutSegment, segment), value: reader.bytes() })
   }
   reader.expectEnd()
   return rows
 }
 
-function withSegment(rest: Buffer, segment: Segment): Buffer {
-  const key = Buffer.allocUnsafe(rest.length + SEGMENT_BYTES)
-  rest.copy(key, 0, 0, SEGMENT_OFFSET)
+function withSegment(keyWithoutSegment: Buffer, segment: Segment): Buffer {
+  const key = Buffer.allocUnsafe(keyWithoutSegment.length + SEGMENT_BYTES)
+  keyWithoutSegment.copy(key, 0, 0, SEGMENT_OFFSET)
   key.writeUInt32BE(segment, SEGMENT_OFFSET)
-  rest.copy(key, SEGMENT_OFFSET + SEGMENT_BYTES, SEGMENT_OFFSET)
+  keyWithoutSegment.copy(key, SEGMENT_OFFSET + SEGMENT_BYTES, SEGMENT_OFFSET)
   return key
 }
 

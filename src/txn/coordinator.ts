@@ -29,14 +29,14 @@ import type { OperationId } from '../base/ids.ts'
 import { ERROR_TABLE } from '../base/errors.ts'
 import type { Random } from '../base/random.ts'
 import { Recovery } from './recovery.ts'
-import type { RecoveryActions, Witness } from './recovery-actions.ts'
+import type { RecoveryActions, AnchorParticipant } from './recovery-actions.ts'
 import { Round, type TransactionTiming } from './round.ts'
 import type {
   Participant,
-  ParticipantAnswer,
+  ParticipantResponse,
   Plan,
-  Refusal,
-  RefusedWrite,
+  Rejection,
+  RejectedWrite,
   WriteResult,
 } from './types.ts'
 import { sameParticipants, Votes } from './votes.ts'
@@ -64,7 +64,7 @@ export interface CoordinatorOptions {
   readonly participants: readonly Participant[]
   /** The plan that the prepares carry. */
   readonly plan: Plan
-  readonly witness: Witness
+  readonly anchor: AnchorParticipant
   /** When the client must receive a response, even if it is `unknown`. */
   readonly deadlineMs: number
   readonly timing: TransactionTiming
@@ -87,7 +87,7 @@ export class Coordinator {
    */
   readonly results: (readonly WriteResult[] | undefined)[]
   /** The conflicts that rejecting participants reported. */
-  readonly conflicts: RefusedWrite[] = []
+  readonly conflicts: RejectedWrite[] = []
   private readonly options: CoordinatorOptions
   private readonly actions: CoordinatorActions
   private readonly votes: Votes
@@ -115,8 +115,8 @@ export class Coordinator {
   }
 
   /** Whether `done` was called. */
-  get over(): boolean {
-    return this.recovery?.over ?? false
+  get isDone(): boolean {
+    return this.recovery?.isDone ?? false
   }
 
   /** When `tick` must be called next; `Infinity` once finished. */
@@ -134,29 +134,29 @@ export class Coordinator {
    * Handles a participant's response, produced at apply. It may belong to any request and may
    * arrive late or more than once.
    */
-  answer(nowMs: number, ticket: number, response: ParticipantAnswer): void {
+  onResponse(nowMs: number, ticket: number, response: ParticipantResponse): void {
     if (response.kind === 'prepared') this.keepResults(ticket, response)
     if (this.recovery !== undefined) {
-      this.recovery.answer(nowMs, ticket, response)
+      this.recovery.onResponse(nowMs, ticket, response)
       return
     }
     switch (response.kind) {
       case 'prepared':
         if (sameParticipants(response.participants, this.options.participants)) {
-          this.learn(nowMs, ticket, response)
+          this.recordVote(nowMs, ticket, response)
         } else {
           this.recoverWith(nowMs, ticket, response)
         }
         break
       case 'refused':
-        if (response.refusal.conflicts.length > 0) this.learnConflicts(nowMs, ticket, response)
+        if (response.rejection.conflicts.length > 0) this.recordConflicts(nowMs, ticket, response)
         else this.recoverWith(nowMs, ticket, response)
         break
       case 'locked':
         this.failed(nowMs, ticket)
         break
       case 'stale-epoch':
-        this.round.askAt(ticket, Infinity)
+        this.round.sendAt(ticket, Infinity)
         this.actions.reroute(ticket, ticket)
         break
       case 'committed':
@@ -175,13 +175,13 @@ export class Coordinator {
    * pre-validation). It is only a hint, because an earlier copy of the prepare may be in the log.
    * Recovery therefore fences this participant first and follows its record.
    */
-  refusedUnlogged(nowMs: number, ticket: number, refusal: Refusal): void {
+  rejectedUnlogged(nowMs: number, ticket: number, rejection: Rejection): void {
     if (this.recovery !== undefined) {
       this.recovery.failed(nowMs, ticket)
     } else if (this.votes.verdict !== 'open') {
       this.recover(nowMs)
     } else if (!this.votes.isKnown(ticket)) {
-      const recovery = this.handOver(nowMs, finalRefusal(refusal))
+      const recovery = this.handOver(nowMs, finalRejection(rejection))
       recovery.startWith(nowMs, ticket, this.votesByMs)
     }
   }
@@ -212,7 +212,7 @@ export class Coordinator {
     if (this.recovery !== undefined) {
       this.recovery.failed(nowMs, ticket)
     } else if (whole && this.round.attemptsOf(ticket) < PREPARE_ATTEMPTS_MAX) {
-      this.round.askAt(ticket, nowMs)
+      this.round.sendAt(ticket, nowMs)
       this.sendPrepares(nowMs)
     } else {
       this.recover(nowMs)
@@ -229,37 +229,37 @@ export class Coordinator {
     const { round } = this
     for (let index = round.nextDue(nowMs); index >= 0; index = round.nextDue(nowMs)) {
       // A prepare may be waiting for locks, so a missing response is no reason to resend it.
-      round.askAt(index, Infinity)
+      round.sendAt(index, Infinity)
       this.actions.prepare(index, index)
     }
   }
 
-  private learn(
+  private recordVote(
     nowMs: number,
     ticket: number,
-    vote: Extract<ParticipantAnswer, { kind: 'prepared' | 'refused' }>,
+    vote: Extract<ParticipantResponse, { kind: 'prepared' | 'refused' }>,
   ): void {
     this.round.close(ticket)
-    this.votes.learn(ticket, vote)
+    this.votes.record(ticket, vote)
     // If there are conflicts to report, wait for the other votes too, up to `votesByMs`.
     const decided = this.votes.verdict !== 'open' && this.conflicts.length === 0
     if (decided || this.votes.complete) this.recover(nowMs)
   }
 
-  private learnConflicts(
+  private recordConflicts(
     nowMs: number,
     ticket: number,
-    vote: Extract<ParticipantAnswer, { kind: 'refused' }>,
+    vote: Extract<ParticipantResponse, { kind: 'refused' }>,
   ): void {
     if (this.votes.isKnown(ticket)) return
     if (this.conflicts.length === 0) this.votesByMs = Math.min(this.votesByMs, nowMs + EXPLAIN_MS)
-    this.conflicts.push(...vote.refusal.conflicts)
-    this.learn(nowMs, ticket, vote)
+    this.conflicts.push(...vote.rejection.conflicts)
+    this.recordVote(nowMs, ticket, vote)
   }
 
   private keepResults(
     ticket: number,
-    vote: Extract<ParticipantAnswer, { kind: 'prepared' }>,
+    vote: Extract<ParticipantResponse, { kind: 'prepared' }>,
   ): void {
     const { plan, participants } = this.options
     if (ticket >= this.results.length || vote.plan !== plan) return
@@ -271,14 +271,14 @@ export class Coordinator {
   }
 
   /** Ends voting and passes the response to a recovery. */
-  private recoverWith(nowMs: number, ticket: number, response: ParticipantAnswer): void {
-    this.handOver(nowMs, undefined).answer(nowMs, ticket, response)
+  private recoverWith(nowMs: number, ticket: number, response: ParticipantResponse): void {
+    this.handOver(nowMs, undefined).onResponse(nowMs, ticket, response)
   }
 
-  private handOver(nowMs: number, hint: Refusal | undefined): Recovery {
-    const { id, participants, witness, deadlineMs, timing, random } = this.options
+  private handOver(nowMs: number, hint: Rejection | undefined): Recovery {
+    const { id, participants, anchor, deadlineMs, timing, random } = this.options
     this.recovery = new Recovery(
-      { id, participants, askedBy: 'list', witness, deadlineMs, timing, random },
+      { id, participants, lookupBy: 'list', anchor, deadlineMs, timing, random },
       this.actions,
       nowMs,
       { votes: this.votes, hint },
@@ -291,8 +291,8 @@ export class Coordinator {
  * The rejection that the client receives for a fenced transaction. The fence has consumed the id,
  * so a code that advises retrying with the same id becomes `RETRY`, which advises a new one.
  */
-function finalRefusal(refusal: Refusal): Refusal {
-  const advice = ERROR_TABLE[refusal.code].retry
-  if (advice === 'no' || advice === 'new-id') return refusal
-  return { code: 'RETRY', message: refusal.message, conflicts: refusal.conflicts }
+function finalRejection(rejection: Rejection): Rejection {
+  const advice = ERROR_TABLE[rejection.code].retry
+  if (advice === 'no' || advice === 'new-id') return rejection
+  return { code: 'RETRY', message: rejection.message, conflicts: rejection.conflicts }
 }

@@ -31,7 +31,7 @@ export interface LockHolder {
   /** Start of the transaction's first attempt, for wait-die. */
   readonly age: Timestamp
   /** The prepare timestamp. Snapshot reads below it need not wait. */
-  readonly stamp: Timestamp
+  readonly prepareTimestamp: Timestamp
 }
 
 export interface LockKey {
@@ -85,7 +85,7 @@ interface Held {
 }
 
 /** Shared and never mutated: `appended` replaces it. */
-const NOBODY: LockHolder[] = []
+const NO_HOLDERS: LockHolder[] = []
 
 export class LockTable {
   private readonly keys = new LazyMap<KeyspaceId, HighChurnMap<Key, KeyLock>>()
@@ -107,7 +107,7 @@ export class LockTable {
     for (const { holder } of this.held.values()) yield holder
   }
 
-  holds(id: OperationId): boolean {
+  isHolder(id: OperationId): boolean {
     return this.held.has(id)
   }
 
@@ -154,7 +154,7 @@ export class LockTable {
    */
   readBlocker(keyspace: KeyspaceId, key: Key, upTo: number): LockBlock | undefined {
     const holder = this.keys.get(keyspace)?.get(key)?.exclusive
-    return holder !== undefined && holder.stamp <= upTo ? { holder, keyspace, key } : undefined
+    return holder !== undefined && holder.prepareTimestamp <= upTo ? { holder, keyspace, key } : undefined
   }
 
   /**
@@ -194,7 +194,7 @@ export class LockTable {
   ): LockBlock | undefined {
     let oldest: LockBlock | undefined
     for (const { point, exclusive } of this.keys.get(keyspace)?.values() ?? []) {
-      if (exclusive === undefined || exclusive.stamp > upTo || point === undefined) continue
+      if (exclusive === undefined || exclusive.prepareTimestamp > upTo || point === undefined) continue
       if (!inside(point)) continue
       const { key } = point
       const isOlder = oldest === undefined || older(oldest.holder, exclusive) === exclusive
@@ -210,7 +210,7 @@ export class LockTable {
     let locks = this.keys.get(keyspace)
     if (locks === undefined) this.keys.set(keyspace, (locks = new HighChurnMap<Key, KeyLock>()))
     let lock = locks.get(key)
-    if (lock === undefined) locks.set(key, (lock = { point, exclusive: undefined, shared: NOBODY }))
+    if (lock === undefined) locks.set(key, (lock = { point, exclusive: undefined, shared: NO_HOLDERS }))
     return lock
   }
 

@@ -8,7 +8,7 @@ import { assert } from '../base/assert.ts'
 import { operationKey, type OperationId, type Timestamp } from '../base/ids.ts'
 import { OperationMap } from '../base/operation-map.ts'
 import { LockTable, type Footprint } from './locks.ts'
-import type { Participant, ParticipantAnswer, PrepareRecord } from './types.ts'
+import type { Participant, ParticipantResponse, PrepareRecord } from './types.ts'
 import { sameParticipants } from './votes.ts'
 
 export class PreparedTransactions {
@@ -34,7 +34,7 @@ export class PreparedTransactions {
   }
 
   /** Adds a new record and takes its locks. */
-  hold(record: PrepareRecord): void {
+  add(record: PrepareRecord): void {
     this.restore(record)
     this.unwritten.set(record, true)
   }
@@ -79,13 +79,13 @@ function footprintOf(record: PrepareRecord): Footprint {
  * different participant list, the record is not a vote for it; the caller receives the record's
  * list and recovers by that. An empty list, from a client that resolves by keys, matches any list.
  */
-export function voteOf(record: PrepareRecord, asked: readonly Participant[]): ParticipantAnswer {
-  const { participants, succeeded, plan, stamp, leastExpiry, results } = record
-  if (asked.length > 0 && !sameParticipants(asked, participants)) {
+export function voteOf(record: PrepareRecord, callerList: readonly Participant[]): ParticipantResponse {
+  const { participants, succeeded, plan, prepareTimestamp, leastExpiry, results } = record
+  if (callerList.length > 0 && !sameParticipants(callerList, participants)) {
     return { kind: 'other-list', participants }
   }
   const kind = 'prepared'
-  const vote = { kind, stamp, leastExpiry, participants, succeeded, plan, results } as const
+  const vote = { kind, prepareTimestamp, leastExpiry, participants, succeeded, plan, results } as const
   return record.inherited ? { ...vote, inherited: true } : vote
 }
 

@@ -4,7 +4,7 @@
  */
 import type { Timestamp } from '../base/ids.ts'
 import type { AbortCode } from './abort-codes.ts'
-import type { Participant, Refusal } from './types.ts'
+import type { Participant, Rejection } from './types.ts'
 
 /** The outcome of a transaction, as one recovery determined it. */
 export type Outcome =
@@ -16,7 +16,7 @@ export type Outcome =
       /** The transaction's participants; empty for a single-shard operation. */
       readonly participants: readonly Participant[]
     }
-  | { readonly kind: 'aborted'; readonly refusal: Refusal }
+  | { readonly kind: 'aborted'; readonly rejection: Rejection }
   /**
    * No record remains, so it can never be determined whether the transaction committed
    * (`OUTCOME_EXPIRED`).
@@ -35,10 +35,10 @@ export type Outcome =
  * - `any`: every participant, because the request has only one branch;
  * - `all`: the anchor is unknown, so all participants must have records.
  */
-export type Witness = number | 'any' | 'all'
+export type AnchorParticipant = number | 'any' | 'all'
 
 /** The abort record that an `Abort` writes. */
-export interface AbortRefusal {
+export interface AbortRecord {
   readonly code: AbortCode
   readonly message: string
 }
@@ -62,7 +62,7 @@ export interface RecoveryActions {
     ticket: number,
     participant: Participant,
     list: readonly Participant[],
-    refusal: AbortRefusal,
+    abortRecord: AbortRecord,
   ): void
   /** Called exactly once, with the outcome to report. */
   decided(outcome: Outcome): void

@@ -36,12 +36,12 @@ import { assert, unreachable } from '../base/assert.ts'
 import type { OperationId, Timestamp } from '../base/ids.ts'
 import type { Random } from '../base/random.ts'
 import { ABORT_CODES } from './abort-codes.ts'
-import type { AbortRefusal, Outcome, RecoveryActions, Witness } from './recovery-actions.ts'
+import type { AbortRecord, Outcome, RecoveryActions, AnchorParticipant } from './recovery-actions.ts'
 import { Round, type TransactionTiming } from './round.ts'
-import type { Participant, ParticipantAnswer, Refusal } from './types.ts'
-import { sameParticipants, Votes, type AskedBy, type Fact } from './votes.ts'
+import type { Participant, ParticipantResponse, Rejection } from './types.ts'
+import { sameParticipants, Votes, type LookupBy, type DurableResponse } from './votes.ts'
 
-export type { AbortRefusal, Outcome, RecoveryActions, Witness } from './recovery-actions.ts'
+export type { AbortRecord, Outcome, RecoveryActions, AnchorParticipant } from './recovery-actions.ts'
 
 export interface RecoveryOptions {
   readonly id: OperationId
@@ -50,8 +50,8 @@ export interface RecoveryOptions {
    * client gave.
    */
   readonly participants: readonly Participant[]
-  readonly askedBy: AskedBy
-  readonly witness: Witness
+  readonly lookupBy: LookupBy
+  readonly anchor: AnchorParticipant
   /** When the caller must receive an outcome, even if it is `unknown`. */
   readonly deadlineMs: number
   readonly timing: TransactionTiming
@@ -68,7 +68,7 @@ const LISTS_MAX = 8
 const TICKETS_PER_LIST = 65_536
 
 type CommitFacts = Pick<
-  Extract<ParticipantAnswer, { kind: 'committed' }>,
+  Extract<ParticipantResponse, { kind: 'committed' }>,
   'at' | 'succeeded' | 'participants'
 >
 
@@ -78,18 +78,18 @@ const NO_PARTICIPANTS: readonly Participant[] = []
  * The abort record for prepares that another attempt left under a losing list. The messages in this
  * file are stored in abort records (see stored-messages.ts).
  */
-const OVERTAKEN: AbortRefusal = {
+const SUPERSEDED: AbortRecord = {
   code: 'RETRY',
   message: 'another sending of the same transaction went another way',
 }
 
 /** Participants that recovery must clean up once the outcome has been delivered. */
-interface Left {
-  readonly askedBy: AskedBy
+interface CleanupTarget {
+  readonly lookupBy: LookupBy
   readonly participants: readonly Participant[]
 }
 
-const ABANDONED: Refusal = {
+const ABANDONED: Rejection = {
   code: 'RETRY',
   message: 'the transaction was given up: a participant had not prepared it in time',
   conflicts: [],
@@ -101,8 +101,8 @@ export class Recovery {
   private readonly actions: RecoveryActions
   private phase: 'querying' | 'committing' | 'aborting' | 'cleaning-up' | 'over' = 'querying'
   private list: readonly Participant[]
-  private askedBy: AskedBy
-  private witness: Witness
+  private lookupBy: LookupBy
+  private anchor: AnchorParticipant
   private votes: Votes
   private round: Round
   /** Incremented whenever responses to earlier requests can no longer be matched by index. */
@@ -117,19 +117,19 @@ export class Recovery {
    * Cleanup backlog: lists that can never commit but may have prepares, and keys from the client
    * that have not responded.
    */
-  private left: Left[] = []
+  private cleanupTargets: CleanupTarget[] = []
   /** The list under which the id was decided. */
   private decidedList = NO_PARTICIPANTS
   private at: Timestamp
   /** Whether the abort is proven and may be reported. */
   private proven = false
-  private answered = false
+  private reported = false
   /**
    * The unlogged rejection that triggered the recovery. It is reported if the records give no more
    * specific reason than `RETRY`.
    */
-  private readonly hint: Refusal | undefined
-  private refusal: Refusal = ABANDONED
+  private readonly hint: Rejection | undefined
+  private rejection: Rejection = ABANDONED
 
   /**
    * `known.votes` are the votes that a coordinator has already collected under the same list.
@@ -139,9 +139,9 @@ export class Recovery {
     options: RecoveryOptions,
     actions: RecoveryActions,
     nowMs: number,
-    known?: { readonly votes: Votes; readonly hint: Refusal | undefined },
+    known?: { readonly votes: Votes; readonly hint: Rejection | undefined },
   ) {
-    const { participants, askedBy } = options
+    const { participants, lookupBy } = options
     assert(participants.length > 0, 'recovery needs at least one participant')
     assert(
       participants.length < TICKETS_PER_LIST,
@@ -151,9 +151,9 @@ export class Recovery {
     this.options = options
     this.actions = actions
     this.list = participants
-    this.askedBy = askedBy
-    this.witness = askedBy === 'keys' ? 'all' : options.witness
-    this.votes = known?.votes ?? new Votes(participants.length, askedBy)
+    this.lookupBy = lookupBy
+    this.anchor = lookupBy === 'keys' ? 'all' : options.anchor
+    this.votes = known?.votes ?? new Votes(participants.length, lookupBy)
     this.hint = known?.hint
     this.at = this.votes.at
     this.round = this.newRound(nowMs)
@@ -163,7 +163,7 @@ export class Recovery {
   }
 
   /** Whether `done` was called. */
-  get over(): boolean {
+  get isDone(): boolean {
     return this.phase === 'over'
   }
 
@@ -171,7 +171,7 @@ export class Recovery {
   get wakeAtMs(): number {
     if (this.phase === 'over') return Infinity
     const { deadlineMs, timing } = this.options
-    const limit = this.answered ? deadlineMs + timing.giveUpAfterMs : deadlineMs
+    const limit = this.reported ? deadlineMs + timing.giveUpAfterMs : deadlineMs
     return Math.min(limit, this.round.wakeAtMs)
   }
 
@@ -190,7 +190,7 @@ export class Recovery {
    */
   startWith(nowMs: number, first: number, othersAtMs: number): void {
     for (let index = 0; index < this.list.length; index++) {
-      if (index !== first) this.round.askAt(index, othersAtMs)
+      if (index !== first) this.round.sendAt(index, othersAtMs)
     }
     this.tick(nowMs)
   }
@@ -208,7 +208,7 @@ export class Recovery {
   /**
    * Handles a response to any request of this transaction. It may arrive late or more than once.
    */
-  answer(nowMs: number, ticket: number, response: ParticipantAnswer): void {
+  onResponse(nowMs: number, ticket: number, response: ParticipantResponse): void {
     if (this.phase === 'over') return
     const index = this.indexOf(ticket)
     if (index < 0) {
@@ -218,7 +218,7 @@ export class Recovery {
     } else if (response.kind === 'locked' || response.kind === 'stale-epoch') {
       this.round.failed(index, nowMs)
     } else {
-      this.heard(nowMs, index, response)
+      this.handleResponse(nowMs, index, response)
     }
     this.sendDue(nowMs)
   }
@@ -227,7 +227,7 @@ export class Recovery {
   acknowledged(nowMs: number, ticket: number): void {
     const index = this.indexOf(ticket)
     if (index < 0 || this.phase !== 'committing') return
-    this.settled(nowMs, index)
+    this.participantDone(nowMs, index)
     this.sendDue(nowMs)
   }
 
@@ -240,28 +240,28 @@ export class Recovery {
   tick(nowMs: number): void {
     if (this.phase === 'over') return
     const { deadlineMs, timing } = this.options
-    if (nowMs >= deadlineMs) this.tell({ kind: 'unknown' })
+    if (nowMs >= deadlineMs) this.report({ kind: 'unknown' })
     if (nowMs >= deadlineMs + timing.giveUpAfterMs) this.finish()
     this.sendDue(nowMs)
   }
 
-  private heard(
+  private handleResponse(
     nowMs: number,
     index: number,
-    response: Exclude<ParticipantAnswer, { kind: 'locked' | 'stale-epoch' }>,
+    response: Exclude<ParticipantResponse, { kind: 'locked' | 'stale-epoch' }>,
   ): void {
     switch (this.phase) {
       case 'querying':
-        this.heardWhileAsking(nowMs, index, response)
+        this.handleWhileQuerying(nowMs, index, response)
         break
       case 'committing':
-        this.heardWhileCommitting(nowMs, index, response)
+        this.handleWhileCommitting(nowMs, index, response)
         break
       case 'aborting':
-        this.heardWhileAborting(nowMs, index, response)
+        this.handleWhileAborting(nowMs, index, response)
         break
       case 'cleaning-up':
-        this.heardWhileClearing(nowMs, index, response)
+        this.handleWhileCleaningUp(nowMs, index, response)
         break
       case 'over':
         break
@@ -270,10 +270,10 @@ export class Recovery {
     }
   }
 
-  private heardWhileAsking(
+  private handleWhileQuerying(
     nowMs: number,
     index: number,
-    response: Fact | Extract<ParticipantAnswer, { kind: 'other-list' }>,
+    response: DurableResponse | Extract<ParticipantResponse, { kind: 'other-list' }>,
   ): void {
     if (response.kind === 'committed') {
       this.round.close(index)
@@ -283,20 +283,20 @@ export class Recovery {
     if (
       response.kind === 'other-list' ||
       (response.kind === 'prepared' &&
-        (this.askedBy === 'keys' || !sameParticipants(response.participants, this.list)))
+        (this.lookupBy === 'keys' || !sameParticipants(response.participants, this.list)))
     ) {
       this.startOver(nowMs, index, response.participants)
       return
     }
     this.round.close(index)
-    this.votes.learn(index, response)
+    this.votes.record(index, response)
     this.conclude(nowMs)
   }
 
-  private heardWhileCommitting(
+  private handleWhileCommitting(
     nowMs: number,
     index: number,
-    response: Fact | Extract<ParticipantAnswer, { kind: 'other-list' }>,
+    response: DurableResponse | Extract<ParticipantResponse, { kind: 'other-list' }>,
   ): void {
     switch (response.kind) {
       case 'committed':
@@ -304,14 +304,14 @@ export class Recovery {
       // dropped before its outcome.
       case 'gone':
       case 'no-vote':
-        this.settled(nowMs, index)
+        this.participantDone(nowMs, index)
         break
       case 'refused':
       case 'other-list':
         this.contradict(
           `committed at ${this.at}, but participant ${index} responded ${response.kind}`,
         )
-        this.settled(nowMs, index)
+        this.participantDone(nowMs, index)
         break
       case 'prepared':
         // A late response to an earlier query. The Commit is still in flight.
@@ -321,26 +321,26 @@ export class Recovery {
     }
   }
 
-  private heardWhileAborting(
+  private handleWhileAborting(
     nowMs: number,
     index: number,
-    response: Fact | Extract<ParticipantAnswer, { kind: 'other-list' }>,
+    response: DurableResponse | Extract<ParticipantResponse, { kind: 'other-list' }>,
   ): void {
     switch (response.kind) {
       case 'refused':
-        this.votes.learn(index, response)
-        if (this.isProof(index)) this.proveAborted(response.refusal)
-        this.settled(nowMs, index)
+        this.votes.record(index, response)
+        if (this.isProof(index)) this.proveAborted(response.rejection)
+        this.participantDone(nowMs, index)
         break
       case 'gone':
       case 'no-vote':
-        this.votes.learn(index, response)
-        this.settled(nowMs, index)
+        this.votes.record(index, response)
+        this.participantDone(nowMs, index)
         break
       case 'committed':
         if (this.proven) {
           this.contradict(`aborted, but participant ${index} committed at ${response.at}`)
-          this.settled(nowMs, index)
+          this.participantDone(nowMs, index)
         } else {
           this.foundCommit(nowMs, response)
         }
@@ -352,28 +352,28 @@ export class Recovery {
         // A late vote. Its Abort is in flight, but the record shows that nothing else was decided
         // at this participant.
         if (!sameParticipants(response.participants, this.list)) break
-        this.votes.learn(index, response)
-        if (this.votes.verdict === 'abort' && this.isProof(index)) this.proveAborted(this.refusal)
+        this.votes.record(index, response)
+        if (this.votes.verdict === 'abort' && this.isProof(index)) this.proveAborted(this.rejection)
         break
       default:
         unreachable(response)
     }
   }
 
-  private heardWhileClearing(
+  private handleWhileCleaningUp(
     nowMs: number,
     index: number,
-    response: Fact | Extract<ParticipantAnswer, { kind: 'other-list' }>,
+    response: DurableResponse | Extract<ParticipantResponse, { kind: 'other-list' }>,
   ): void {
     // The query used the decided list, so a prepare under any other list is an orphan.
     if (
-      this.askedBy === 'keys' &&
+      this.lookupBy === 'keys' &&
       (response.kind === 'other-list' || response.kind === 'prepared') &&
       !sameParticipants(response.participants, this.decidedList)
     ) {
-      this.leave({ askedBy: 'list', participants: response.participants })
+      this.deferCleanup({ lookupBy: 'list', participants: response.participants })
     }
-    this.settled(nowMs, index)
+    this.participantDone(nowMs, index)
   }
 
   /** Acts on the current verdict of the votes. */
@@ -389,23 +389,23 @@ export class Recovery {
       }
       case 'abort':
         this.beginAbort(nowMs)
-        this.refusal = this.told(votes.refusal ?? ABANDONED)
-        if (this.hasWitness) this.proveAborted(this.refusal)
-        this.finishIfSettled(nowMs)
+        this.rejection = this.rejectionToReport(votes.rejection ?? ABANDONED)
+        if (this.hasAnchorRecord) this.proveAborted(this.rejection)
+        this.finishIfAllDone(nowMs)
         break
       case 'abort-unproven':
         this.beginAbort(nowMs)
-        this.finishIfSettled(nowMs)
+        this.finishIfAllDone(nowMs)
         break
       case 'undecidable':
         // The record and its locks stay until an administrator decides the outcome.
-        this.tell({ kind: 'unknown' })
+        this.report({ kind: 'unknown' })
         this.finish()
         break
       case 'expired':
-        this.tell({ kind: 'expired' })
+        this.report({ kind: 'expired' })
         this.decidedList = this.list
-        this.clearNext(nowMs)
+        this.cleanUpNext(nowMs)
         break
       default:
         unreachable(votes.verdict)
@@ -428,14 +428,14 @@ export class Recovery {
     const own = participants
     const isOwn = sameParticipants(own, this.list)
     if (this.phase === 'aborting' || !isOwn) this.generation++
-    if (!isOwn) this.leave(this.present())
+    if (!isOwn) this.deferCleanup(this.currentTarget())
     this.phase = 'committing'
     this.at = at
     this.list = own
     this.decidedList = own
     this.round = this.newRound(nowMs)
-    this.tell({ kind: 'committed', at, succeeded, participants: own })
-    this.finishIfSettled(nowMs)
+    this.report({ kind: 'committed', at, succeeded, participants: own })
+    this.finishIfAllDone(nowMs)
   }
 
   private beginAbort(nowMs: number): void {
@@ -447,68 +447,68 @@ export class Recovery {
     }
   }
 
-  private proveAborted(found: Refusal): void {
+  private proveAborted(found: Rejection): void {
     if (this.proven) return
     this.proven = true
-    this.refusal = this.told(found)
-    this.tell({ kind: 'aborted', refusal: this.refusal })
+    this.rejection = this.rejectionToReport(found)
+    this.report({ kind: 'aborted', rejection: this.rejection })
   }
 
-  private told(found: Refusal): Refusal {
+  private rejectionToReport(found: Rejection): Rejection {
     return found.code === 'RETRY' ? (this.hint ?? found) : found
   }
 
-  private get hasWitness(): boolean {
-    const { witness, votes } = this
-    if (witness === 'any') return true
-    return witness === 'all' ? votes.allHaveRecords : votes.hasRecord(witness)
+  private get hasAnchorRecord(): boolean {
+    const { anchor, votes } = this
+    if (anchor === 'any') return true
+    return anchor === 'all' ? votes.allHaveRecords : votes.hasRecord(anchor)
   }
 
   /**
    * Whether participant `index` having a record proves that the id being aborted never committed.
    */
   private isProof(index: number): boolean {
-    if (this.votes.verdict !== 'abort-unproven') return this.hasWitness
+    if (this.votes.verdict !== 'abort-unproven') return this.hasAnchorRecord
     // The commit may have been forgotten elsewhere, so only an Abort that found a record counts.
-    return this.witness === 'any' || this.witness === index
+    return this.anchor === 'any' || this.anchor === index
   }
 
   /**
    * The participants currently being queried, for later cleanup. In a lookup by keys, only those
    * that have not responded.
    */
-  private present(): Left {
-    const { askedBy, list } = this
-    if (askedBy === 'list') return { askedBy, participants: list }
-    return { askedBy, participants: list.filter((_, index) => this.round.isOpen(index)) }
+  private currentTarget(): CleanupTarget {
+    const { lookupBy, list } = this
+    if (lookupBy === 'list') return { lookupBy, participants: list }
+    return { lookupBy, participants: list.filter((_, index) => this.round.isOpen(index)) }
   }
 
-  private leave(target: Left): void {
-    const { askedBy, participants } = target
-    const isKnown = this.left.some(
-      (other) => other.askedBy === askedBy && sameParticipants(other.participants, participants),
+  private deferCleanup(target: CleanupTarget): void {
+    const { lookupBy, participants } = target
+    const isKnown = this.cleanupTargets.some(
+      (other) => other.lookupBy === lookupBy && sameParticipants(other.participants, participants),
     )
-    if (participants.length > 0 && !isKnown && this.left.length < LISTS_MAX) this.left.push(target)
+    if (participants.length > 0 && !isKnown && this.cleanupTargets.length < LISTS_MAX) this.cleanupTargets.push(target)
   }
 
   /**
    * Runs after the decision has been delivered. Aborts what was prepared under lists that can never
    * commit, one list at a time.
    */
-  private clearNext(nowMs: number): void {
-    const next = this.left.shift()
+  private cleanUpNext(nowMs: number): void {
+    const next = this.cleanupTargets.shift()
     if (next === undefined) {
       this.finish()
       return
     }
-    const { askedBy, participants } = next
-    if (askedBy === 'list' && sameParticipants(participants, this.decidedList)) {
-      this.clearNext(nowMs)
+    const { lookupBy, participants } = next
+    if (lookupBy === 'list' && sameParticipants(participants, this.decidedList)) {
+      this.cleanUpNext(nowMs)
       return
     }
     this.phase = 'cleaning-up'
     this.generation++
-    this.askedBy = askedBy
+    this.lookupBy = lookupBy
     this.list = participants
     this.round = this.newRound(nowMs)
   }
@@ -520,18 +520,18 @@ export class Recovery {
       return
     }
     if (this.listCount >= LISTS_MAX) {
-      this.tell({ kind: 'unknown' })
+      this.report({ kind: 'unknown' })
       this.finish()
       return
     }
     this.listCount++
     this.generation++
     this.round.close(index)
-    this.leave(this.present())
-    if (this.askedBy === 'keys' || this.witness !== 'any') this.witness = 'all'
+    this.deferCleanup(this.currentTarget())
+    if (this.lookupBy === 'keys' || this.anchor !== 'any') this.anchor = 'all'
     this.phase = 'querying'
-    this.previousList = this.askedBy === 'list' ? this.list : undefined
-    this.askedBy = 'list'
+    this.previousList = this.lookupBy === 'list' ? this.list : undefined
+    this.lookupBy = 'list'
     this.list = list
     this.votes = new Votes(list.length, 'list')
     this.round = this.newRound(nowMs)
@@ -551,29 +551,29 @@ export class Recovery {
   private abortUnderCrossedList(nowMs: number, index: number, list: readonly Participant[]): void {
     if (this.crossedList !== undefined && sameParticipants(list, this.crossedList)) {
       this.underCrossedList.add(index)
-      this.round.askAt(index, nowMs)
-    } else if (!this.answered && this.crossedList === undefined) {
+      this.round.sendAt(index, nowMs)
+    } else if (!this.reported && this.crossedList === undefined) {
       this.startOver(nowMs, index, list)
     } else {
       // The id is aborted under every list. The sweep that finds that record will recover by its
       // list and reach the same outcome.
-      this.settled(nowMs, index)
+      this.participantDone(nowMs, index)
     }
   }
 
-  private settled(nowMs: number, index: number): void {
+  private participantDone(nowMs: number, index: number): void {
     this.round.close(index)
-    this.finishIfSettled(nowMs)
+    this.finishIfAllDone(nowMs)
   }
 
-  private finishIfSettled(nowMs: number): void {
+  private finishIfAllDone(nowMs: number): void {
     if (this.phase === 'over' || this.round.openCount > 0) return
     if (this.phase === 'committing') {
       if (this.list.length > 0) this.actions.applied(this.list)
     } else if (!this.proven) {
-      this.tell({ kind: 'expired' })
+      this.report({ kind: 'expired' })
     }
-    this.clearNext(nowMs)
+    this.cleanUpNext(nowMs)
   }
 
   private sendDue(nowMs: number): void {
@@ -589,7 +589,7 @@ export class Recovery {
     const participant = this.list[index]!
     switch (this.phase) {
       case 'querying': {
-        const list = this.askedBy === 'keys' ? NO_PARTICIPANTS : this.list
+        const list = this.lookupBy === 'keys' ? NO_PARTICIPANTS : this.list
         this.actions.resolve(ticket, participant, list)
         break
       }
@@ -598,12 +598,12 @@ export class Recovery {
         break
       case 'aborting': {
         const list = this.underCrossedList.has(index) ? this.crossedList! : this.list
-        this.actions.abort(ticket, participant, list, abortRefusal(this.refusal))
+        this.actions.abort(ticket, participant, list, abortRecordOf(this.rejection))
         break
       }
       case 'cleaning-up':
-        if (this.askedBy === 'keys') this.actions.resolve(ticket, participant, this.decidedList)
-        else this.actions.abort(ticket, participant, this.list, OVERTAKEN)
+        if (this.lookupBy === 'keys') this.actions.resolve(ticket, participant, this.decidedList)
+        else this.actions.abort(ticket, participant, this.list, SUPERSEDED)
         break
       case 'over':
         break
@@ -612,15 +612,15 @@ export class Recovery {
     }
   }
 
-  private tell(outcome: Outcome): void {
-    if (this.answered) return
-    this.answered = true
+  private report(outcome: Outcome): void {
+    if (this.reported) return
+    this.reported = true
     this.actions.decided(outcome)
   }
 
   private finish(): void {
     if (this.phase === 'over') return
-    assert(this.answered, 'a recovery must report an outcome before it finishes')
+    assert(this.reported, 'a recovery must report an outcome before it finishes')
     this.phase = 'over'
     this.actions.done()
   }
@@ -639,7 +639,7 @@ export class Recovery {
   }
 }
 
-function abortRefusal(refusal: Refusal): AbortRefusal {
-  const { message } = refusal
-  return { code: ABORT_CODES.find((code) => code === refusal.code) ?? 'RETRY', message }
+function abortRecordOf(rejection: Rejection): AbortRecord {
+  const { message } = rejection
+  return { code: ABORT_CODES.find((code) => code === rejection.code) ?? 'RETRY', message }
 }

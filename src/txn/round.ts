@@ -14,7 +14,7 @@ export interface TransactionTiming {
   /** Recovery starts if a vote takes longer than this. */
   readonly voteTimeoutMs: number
   /** Time without a response after which a request is resent. It doubles with each attempt. */
-  readonly answerTimeoutMs: number
+  readonly responseTimeoutMs: number
   /** Initial backoff after a reported failure. It doubles with each attempt. */
   readonly retryMinMs: number
   /** Maximum backoff between two attempts. */
@@ -33,7 +33,7 @@ export interface TransactionTiming {
  */
 export const TRANSACTION_TIMING: TransactionTiming = {
   voteTimeoutMs: 2_000,
-  answerTimeoutMs: 1_000,
+  responseTimeoutMs: 1_000,
   retryMinMs: 10,
   retryMaxMs: 2_000,
   giveUpAfterMs: 30_000,
@@ -93,11 +93,11 @@ export class Round {
       if (this.dueMs[index]! > nowMs) continue
       const attempt = this.attempts[index]!
       this.attempts[index] = attempt + 1
-      const silence = Math.min(
-        doubled(this.timing.answerTimeoutMs, attempt),
-        Math.max(this.timing.retryMaxMs, this.timing.answerTimeoutMs),
+      const timeoutMs = Math.min(
+        doubled(this.timing.responseTimeoutMs, attempt),
+        Math.max(this.timing.retryMaxMs, this.timing.responseTimeoutMs),
       )
-      this.dueMs[index] = nowMs + silence * (1 + 0.25 * this.random.float())
+      this.dueMs[index] = nowMs + timeoutMs * (1 + 0.25 * this.random.float())
       return index
     }
     return -1
@@ -126,7 +126,7 @@ export class Round {
    * Schedules the next send to the participant for `dueMs`; `Infinity` = not until it is
    * rescheduled.
    */
-  askAt(index: number, dueMs: number): void {
+  sendAt(index: number, dueMs: number): void {
     if (this.closed[index] === false) this.dueMs[index] = dueMs
   }
 }

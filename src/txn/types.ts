@@ -64,18 +64,18 @@ export interface WriteResult {
  * Why a command had no effect. The outcome table stores the code and the message in an abort
  * record.
  */
-export interface Refusal {
+export interface Rejection {
   readonly code: ErrorCode
   readonly message: string
   /**
    * For `CONFLICT`, one item per key whose conflict could not be resolved. These are not stored in
    * the abort record, so the reply to a retry lacks them.
    */
-  readonly conflicts: readonly RefusedWrite[]
+  readonly conflicts: readonly RejectedWrite[]
 }
 
 /** A write whose conflict could not be resolved, as the client receives it. */
-export interface RefusedWrite {
+export interface RejectedWrite {
   readonly keyspace: KeyspaceId
   readonly key: Key
   /** Truncated by versions/truncate-explanation.ts. */
@@ -90,7 +90,7 @@ export interface RefusedWrite {
  * A conflict that a write encountered, resolved or not, for the conflict log. Its values are not
  * truncated.
  */
-export interface MetConflict {
+export interface DetectedConflict {
   readonly keyspace: KeyspaceId
   readonly key: Key
   /** The policy that was applied. */
@@ -126,7 +126,7 @@ export interface PrepareRecord {
    * The timestamp at which this participant prepared. The commit timestamp is the maximum over all
    * participants.
    */
-  readonly stamp: Timestamp
+  readonly prepareTimestamp: Timestamp
   /**
    * Earliest expiry of the live versions that were read or that writes were derived from; 0 = none.
    * The transaction aborts unless its commit timestamp is below this.
@@ -148,7 +148,7 @@ export interface PrepareRecord {
    * The conflicts that were resolved. They are added to the conflict log when the transaction
    * commits.
    */
-  readonly conflicts: readonly MetConflict[]
+  readonly conflicts: readonly DetectedConflict[]
   /**
    * The record was inherited from a shard that lost its quorum and may have committed it. It is not
    * stored, but derived from the prepare timestamp.
@@ -169,10 +169,10 @@ export interface Intent {
 }
 
 /** A participant's response to `Prepare`, `Abort` or `resolve`, produced at apply. */
-export type ParticipantAnswer =
+export type ParticipantResponse =
   | {
       readonly kind: 'prepared'
-      readonly stamp: Timestamp
+      readonly prepareTimestamp: Timestamp
       readonly leastExpiry: Timestamp
       readonly participants: readonly Participant[]
       /** Which branch of a one-shot transaction this is; true for other transactions. */
@@ -201,7 +201,7 @@ export type ParticipantAnswer =
    * found a prepare record or an abort record, or wrote an abort record. `rejection` gives the
    * reason if this shard itself rejected the transaction.
    */
-  | { readonly kind: 'refused'; readonly refusal: Refusal }
+  | { readonly kind: 'refused'; readonly rejection: Rejection }
   /** The id is prepared under a different participant list. Recover by that list. */
   | { readonly kind: 'other-list'; readonly participants: readonly Participant[] }
   /**

@@ -22,7 +22,7 @@
  */
 import type { Timestamp } from '../base/ids.ts'
 import { timestamp } from '../base/ids.ts'
-import { NO_PLAN, type Participant, type ParticipantAnswer, type Refusal } from './types.ts'
+import { NO_PLAN, type Participant, type ParticipantResponse, type Rejection } from './types.ts'
 
 /**
  * The decision from the responses so far. All verdicts except `open`, `abort-unproven` and
@@ -31,8 +31,8 @@ import { NO_PLAN, type Participant, type ParticipantAnswer, type Refusal } from 
 type Verdict = 'open' | 'commit' | 'abort' | 'abort-unproven' | 'undecidable' | 'expired'
 
 /** A response that reflects a participant's durable state. */
-export type Fact = Extract<
-  ParticipantAnswer,
+export type DurableResponse = Extract<
+  ParticipantResponse,
   { kind: 'prepared' | 'committed' | 'refused' | 'gone' | 'no-vote' }
 >
 
@@ -42,20 +42,20 @@ export type Fact = Extract<
  * all have responded, so that a key given by mistake cannot outvote the record of a real
  * participant.
  */
-export type AskedBy = 'list' | 'keys'
+export type LookupBy = 'list' | 'keys'
 
-type Standing = 'unknown' | 'prepared' | 'refused' | 'gone'
+type VoteState = 'unknown' | 'prepared' | 'refused' | 'gone'
 
 /**
  * The messages of this rejection and the next are stored in abort records (see stored-messages.ts).
  */
-const EXPIRED_REFUSAL: Refusal = {
+const EXPIRED_REJECTION: Rejection = {
   code: 'RETRY',
   message: 'a version that the transaction read or built on expires before its commit timestamp',
   conflicts: [],
 }
 
-const CROSSED_REFUSAL: Refusal = {
+const PLAN_MISMATCH_REJECTION: Rejection = {
   code: 'RETRY',
   message:
     'two copies of the transaction were under way at once, and had read at different moments',
@@ -63,22 +63,22 @@ const CROSSED_REFUSAL: Refusal = {
 }
 
 export class Votes {
-  private readonly standing: Standing[]
-  private readonly askedBy: AskedBy
+  private readonly states: VoteState[]
+  private readonly lookupBy: LookupBy
   private unknown: number
   private prepared = 0
-  private stamp = 0
+  private highestTimestamp = 0
   private leastExpiry = Infinity
   private branch = true
   private plan = NO_PLAN
   private hasInherited = false
-  private firstRefusal: Refusal | undefined
+  private firstRejection: Rejection | undefined
   private current: Verdict = 'open'
 
-  constructor(size: number, askedBy: AskedBy) {
-    this.standing = new Array<Standing>(size).fill('unknown')
+  constructor(size: number, lookupBy: LookupBy) {
+    this.states = new Array<VoteState>(size).fill('unknown')
     this.unknown = size
-    this.askedBy = askedBy
+    this.lookupBy = lookupBy
   }
 
   get verdict(): Verdict {
@@ -90,7 +90,7 @@ export class Votes {
    * far.
    */
   get at(): Timestamp {
-    return timestamp(this.stamp)
+    return timestamp(this.highestTimestamp)
   }
 
   /** The branch that all votes are for. It is meaningful once the verdict is `commit`. */
@@ -99,8 +99,8 @@ export class Votes {
   }
 
   /** The reason, once the verdict is `abort`. */
-  get refusal(): Refusal | undefined {
-    return this.firstRefusal
+  get rejection(): Rejection | undefined {
+    return this.firstRejection
   }
 
   /** Whether every participant has reported its durable state. */
@@ -109,20 +109,20 @@ export class Votes {
   }
 
   isKnown(index: number): boolean {
-    return this.standing[index] !== 'unknown'
+    return this.states[index] !== 'unknown'
   }
 
   /**
    * Whether the participant has a record of the id: a yes vote under this list, or an abort record.
    */
   hasRecord(index: number): boolean {
-    const state = this.standing[index]
+    const state = this.states[index]
     return state === 'prepared' || state === 'refused'
   }
 
   /** Whether every participant has a record of the id. */
   get allHaveRecords(): boolean {
-    return this.standing.every((_, index) => this.hasRecord(index))
+    return this.states.every((_, index) => this.hasRecord(index))
   }
 
   /**
@@ -130,39 +130,39 @@ export class Votes {
    * never get one.
    */
   needsNoAbort(index: number): boolean {
-    const state = this.standing[index]
+    const state = this.states[index]
     return state === 'refused' || state === 'gone'
   }
 
   /** Records the response of participant `index`. Duplicate and late responses are harmless. */
-  learn(index: number, fact: Fact): Verdict {
-    if (fact.kind === 'committed') {
-      this.stamp = fact.at
-      this.branch = fact.succeeded
+  record(index: number, response: DurableResponse): Verdict {
+    if (response.kind === 'committed') {
+      this.highestTimestamp = response.at
+      this.branch = response.succeeded
       return (this.current = 'commit')
     }
-    if (this.current === 'commit' || this.standing[index] !== 'unknown') return this.current
+    if (this.current === 'commit' || this.states[index] !== 'unknown') return this.current
     this.unknown--
-    switch (fact.kind) {
+    switch (response.kind) {
       case 'prepared':
-        this.standing[index] = 'prepared'
-        if (this.prepared > 0 && fact.plan !== this.plan) this.firstRefusal ??= CROSSED_REFUSAL
+        this.states[index] = 'prepared'
+        if (this.prepared > 0 && response.plan !== this.plan) this.firstRejection ??= PLAN_MISMATCH_REJECTION
         this.prepared++
-        this.plan = fact.plan
-        if (fact.inherited === true) this.hasInherited = true
-        this.branch = fact.succeeded
-        if (fact.stamp > this.stamp) this.stamp = fact.stamp
-        if (fact.leastExpiry !== 0 && fact.leastExpiry < this.leastExpiry) {
-          this.leastExpiry = fact.leastExpiry
+        this.plan = response.plan
+        if (response.inherited === true) this.hasInherited = true
+        this.branch = response.succeeded
+        if (response.prepareTimestamp > this.highestTimestamp) this.highestTimestamp = response.prepareTimestamp
+        if (response.leastExpiry !== 0 && response.leastExpiry < this.leastExpiry) {
+          this.leastExpiry = response.leastExpiry
         }
         break
       case 'refused':
-        this.standing[index] = 'refused'
-        this.firstRefusal ??= fact.refusal
+        this.states[index] = 'refused'
+        this.firstRejection ??= response.rejection
         break
       case 'gone':
       case 'no-vote':
-        this.standing[index] = 'gone'
+        this.states[index] = 'gone'
         break
     }
     if (this.current === 'open') this.current = this.conclude()
@@ -170,15 +170,15 @@ export class Votes {
   }
 
   private conclude(): Verdict {
-    if (this.firstRefusal !== undefined && (this.askedBy === 'list' || this.unknown === 0)) {
+    if (this.firstRejection !== undefined && (this.lookupBy === 'list' || this.unknown === 0)) {
       return 'abort'
     }
-    if (this.stamp >= this.leastExpiry) {
-      this.firstRefusal ??= EXPIRED_REFUSAL
+    if (this.highestTimestamp >= this.leastExpiry) {
+      this.firstRejection ??= EXPIRED_REJECTION
       return 'abort'
     }
     if (this.unknown > 0) return 'open'
-    if (this.prepared === this.standing.length) return 'commit'
+    if (this.prepared === this.states.length) return 'commit'
     if (this.hasInherited) return 'undecidable'
     return this.prepared > 0 ? 'abort-unproven' : 'expired'
   }

@@ -46,7 +46,7 @@ export interface WaitHolder {
  */
 export type WaitVerdict = 'waiting' | 'dies' | 'overloaded'
 
-const NOWHERE = keyspaceId(-1)
+const NO_KEYSPACE = keyspaceId(-1)
 
 /** A command and its position in a queue. A command that waits again reuses its `Waiter`. */
 export class Waiter<Command> {
@@ -61,13 +61,13 @@ export class Waiter<Command> {
   readonly bytes: number
   readonly deadlineMs: number
   /** @internal Keyspace of its current or last queue; −1 = it has never been queued. */
-  keyspace: KeyspaceId = NOWHERE
+  keyspace: KeyspaceId = NO_KEYSPACE
   /** @internal */
   key = '' as Key
   /** @internal Arrival sequence number. A command that returns to its queue keeps it. */
   arrival = 0
   /** @internal Whether it is currently queued. */
-  standing = false
+  isQueued = false
   /** @internal */
   ahead: Waiter<Command> | undefined = undefined
   /** @internal */
@@ -88,7 +88,7 @@ export class Waiter<Command> {
   }
 }
 
-interface Line<Command> {
+interface KeyQueue<Command> {
   readonly keyspace: KeyspaceId
   readonly key: Key
   holder: WaitHolder
@@ -100,8 +100,8 @@ interface Line<Command> {
 
 export class WaitQueues<Command> {
   private readonly limits: WaitLimits
-  private readonly lines = new LazyMap<KeyspaceId, Map<Key, Line<Command>>>()
-  private readonly linesOf = new LazyMap<string, Set<Line<Command>>>()
+  private readonly queues = new LazyMap<KeyspaceId, Map<Key, KeyQueue<Command>>>()
+  private readonly queuesByHolder = new LazyMap<string, Set<KeyQueue<Command>>>()
   private ready: Waiter<Command>[] = []
   private dead: Waiter<Command>[] = []
   private arrivals = 0
@@ -132,8 +132,8 @@ export class WaitQueues<Command> {
    * The holder that a new command must wait for at this key even if no lock blocks it; undefined if
    * the key has no queue.
    */
-  lineHolder(keyspace: KeyspaceId, key: Key): WaitHolder | undefined {
-    return this.lines.get(keyspace)?.get(key)?.holder
+  queueHolder(keyspace: KeyspaceId, key: Key): WaitHolder | undefined {
+    return this.queues.get(keyspace)?.get(key)?.holder
   }
 
   /**
@@ -142,20 +142,20 @@ export class WaitQueues<Command> {
    * prepares are checked again.
    */
   wait(waiter: Waiter<Command>, keyspace: KeyspaceId, key: Key, holder: WaitHolder): WaitVerdict {
-    assert(!waiter.standing, () => `command ${waiter.id} is already queued`)
+    assert(!waiter.isQueued, () => `command ${waiter.id} is already queued`)
     // The command took no locks, so other queues must stop waiting for it.
-    this.release(waiter.id, this.lines.get(keyspace)?.get(key))
-    const line = this.lineOf(keyspace, key, holder)
+    this.release(waiter.id, this.queues.get(keyspace)?.get(key))
+    const queue = this.queueOf(keyspace, key, holder)
     const returns = waiter.keyspace === keyspace && waiter.key === key
-    if (!returns && this.isFull(waiter)) return this.turnAway(line, 'overloaded')
+    if (!returns && this.isFull(waiter)) return this.rejectWaiter(queue, 'overloaded')
     if (!returns) waiter.arrival = ++this.arrivals
-    const before = returns ? placeOf(line, waiter) : line.tail
-    const older = returns ? lastPrepareFrom(before) : line.lastPrepare
-    if (mustDie(waiter, line.holder, older)) return this.turnAway(line, 'dies')
+    const before = returns ? predecessorOf(queue, waiter) : queue.tail
+    const older = returns ? lastPrepareFrom(before) : queue.lastPrepare
+    if (mustDie(waiter, queue.holder, older)) return this.rejectWaiter(queue, 'dies')
     waiter.keyspace = keyspace
     waiter.key = key
-    this.insert(line, waiter, before)
-    if (waiter !== line.tail) this.lookAgain(line)
+    this.insert(queue, waiter, before)
+    if (waiter !== queue.tail) this.recheckWaitDie(queue)
     return 'waiting'
   }
 
@@ -164,15 +164,15 @@ export class WaitQueues<Command> {
    * committed or aborted, or its prepare proceeded but took no locks because it was rejected,
    * deduplicated or abandoned.
    */
-  release(holderId: string, except?: Line<Command>): void {
-    const lines = this.linesOf.get(holderId)
-    if (lines === undefined) return
+  release(holderId: string, except?: KeyQueue<Command>): void {
+    const queues = this.queuesByHolder.get(holderId)
+    if (queues === undefined) return
     const sizeBefore = this.ready.length
     let moved = 0
-    for (const line of lines) {
-      if (line === except) continue
+    for (const queue of queues) {
+      if (queue === except) continue
       moved++
-      this.move(line)
+      this.advance(queue)
     }
     if (moved > 1) {
       const added = this.ready.splice(sizeBefore)
@@ -185,7 +185,7 @@ export class WaitQueues<Command> {
    * new command.
    */
   takeReady(): readonly Waiter<Command>[] {
-    if (this.ready.length === 0) return NOBODY
+    if (this.ready.length === 0) return NO_WAITERS
     const { ready } = this
     this.ready = []
     return ready
@@ -196,7 +196,7 @@ export class WaitQueues<Command> {
    * because nothing was logged.
    */
   takeDead(): readonly Waiter<Command>[] {
-    if (this.dead.length === 0) return NOBODY
+    if (this.dead.length === 0) return NO_WAITERS
     const { dead } = this
     this.dead = []
     return dead
@@ -204,10 +204,10 @@ export class WaitQueues<Command> {
 
   /** Removes and returns the commands whose deadline has passed, in arrival order. */
   expire(nowMs: number): readonly Waiter<Command>[] {
-    if (nowMs < this.deadlineMs) return NOBODY
+    if (nowMs < this.deadlineMs) return NO_WAITERS
     const late: Waiter<Command>[] = []
     this.deadlineMs = Infinity
-    for (const waiter of this.everyone()) {
+    for (const waiter of this.allWaiters()) {
       if (waiter.deadlineMs <= nowMs) late.push(waiter)
       else if (waiter.deadlineMs < this.deadlineMs) this.deadlineMs = waiter.deadlineMs
     }
@@ -217,7 +217,7 @@ export class WaitQueues<Command> {
 
   /** Ids of the commands that wait, or are about to be retried. */
   waitingIds(): ReadonlySet<string> {
-    return new Set([...this.everyone(), ...this.ready].map(({ id }) => id))
+    return new Set([...this.allWaiters(), ...this.ready].map(({ id }) => id))
   }
 
   /**
@@ -225,7 +225,7 @@ export class WaitQueues<Command> {
    * disconnected.
    */
   cancel(waiter: Waiter<Command>): void {
-    if (waiter.standing) this.leave(waiter)
+    if (waiter.isQueued) this.leave(waiter)
   }
 
   /**
@@ -233,18 +233,18 @@ export class WaitQueues<Command> {
    * shard is being split.
    */
   drain(): readonly Waiter<Command>[] {
-    const all = [...this.everyone(), ...this.ready, ...this.dead]
-    for (const waiter of all) if (waiter.standing) this.leave(waiter)
+    const all = [...this.allWaiters(), ...this.ready, ...this.dead]
+    for (const waiter of all) if (waiter.isQueued) this.leave(waiter)
     this.ready = []
     this.dead = []
     this.deadlineMs = Infinity
     return all.sort((a, b) => a.arrival - b.arrival)
   }
 
-  private *everyone(): IterableIterator<Waiter<Command>> {
-    for (const lines of this.lines.values()) {
-      for (const line of lines.values()) {
-        for (let waiter = line.head; waiter !== undefined; waiter = waiter.behind) yield waiter
+  private *allWaiters(): IterableIterator<Waiter<Command>> {
+    for (const queues of this.queues.values()) {
+      for (const queue of queues.values()) {
+        for (let waiter = queue.head; waiter !== undefined; waiter = waiter.behind) yield waiter
       }
     }
   }
@@ -254,96 +254,96 @@ export class WaitQueues<Command> {
     return this.count >= waitersMax || this.byteCount + waiter.bytes > bytesMax
   }
 
-  private turnAway(line: Line<Command>, verdict: WaitVerdict): WaitVerdict {
-    if (line.head === undefined) this.dissolve(line)
+  private rejectWaiter(queue: KeyQueue<Command>, verdict: WaitVerdict): WaitVerdict {
+    if (queue.head === undefined) this.removeQueue(queue)
     return verdict
   }
 
   /** Returns the key's queue, creating it if needed, and makes it wait for `holder`. */
-  private lineOf(keyspace: KeyspaceId, key: Key, holder: WaitHolder): Line<Command> {
-    let lines = this.lines.get(keyspace)
-    if (lines === undefined) this.lines.set(keyspace, (lines = new Map<Key, Line<Command>>()))
-    let line = lines.get(key)
-    if (line === undefined) {
-      line = { keyspace, key, holder, head: undefined, tail: undefined, lastPrepare: undefined }
-      lines.set(key, line)
-      this.index(line)
-    } else if (line.holder.id !== holder.id) {
-      this.changeHolder(line, holder)
-      this.lookAgain(line)
+  private queueOf(keyspace: KeyspaceId, key: Key, holder: WaitHolder): KeyQueue<Command> {
+    let queues = this.queues.get(keyspace)
+    if (queues === undefined) this.queues.set(keyspace, (queues = new Map<Key, KeyQueue<Command>>()))
+    let queue = queues.get(key)
+    if (queue === undefined) {
+      queue = { keyspace, key, holder, head: undefined, tail: undefined, lastPrepare: undefined }
+      queues.set(key, queue)
+      this.index(queue)
+    } else if (queue.holder.id !== holder.id) {
+      this.changeHolder(queue, holder)
+      this.recheckWaitDie(queue)
     }
-    return line
+    return queue
   }
 
   private insert(
-    line: Line<Command>,
+    queue: KeyQueue<Command>,
     waiter: Waiter<Command>,
     before: Waiter<Command> | undefined,
   ): void {
-    const after = before === undefined ? line.head : before.behind
+    const after = before === undefined ? queue.head : before.behind
     waiter.ahead = before
     waiter.behind = after
-    waiter.standing = true
-    if (before === undefined) line.head = waiter
+    waiter.isQueued = true
+    if (before === undefined) queue.head = waiter
     else before.behind = waiter
-    if (after === undefined) line.tail = waiter
+    if (after === undefined) queue.tail = waiter
     else after.ahead = waiter
-    const { lastPrepare } = line
+    const { lastPrepare } = queue
     if (
       waiter.age !== undefined &&
       (lastPrepare === undefined || lastPrepare.arrival < waiter.arrival)
     ) {
-      line.lastPrepare = waiter
+      queue.lastPrepare = waiter
     }
     this.count++
     this.byteCount += waiter.bytes
     if (waiter.deadlineMs < this.deadlineMs) this.deadlineMs = waiter.deadlineMs
   }
 
-  private unlink(line: Line<Command>, waiter: Waiter<Command>): void {
+  private unlink(queue: KeyQueue<Command>, waiter: Waiter<Command>): void {
     const { ahead, behind } = waiter
-    if (ahead === undefined) line.head = behind
+    if (ahead === undefined) queue.head = behind
     else ahead.behind = behind
-    if (behind === undefined) line.tail = ahead
+    if (behind === undefined) queue.tail = ahead
     else behind.ahead = ahead
-    if (line.lastPrepare === waiter) line.lastPrepare = lastPrepareFrom(ahead)
+    if (queue.lastPrepare === waiter) queue.lastPrepare = lastPrepareFrom(ahead)
     waiter.ahead = undefined
     waiter.behind = undefined
-    waiter.standing = false
+    waiter.isQueued = false
     this.count--
     this.byteCount -= waiter.bytes
   }
 
   private leave(waiter: Waiter<Command>): void {
-    const line = this.lines.get(waiter.keyspace)?.get(waiter.key)
-    assert(line !== undefined, () => `command ${waiter.id} is not queued`)
-    this.unlink(line, waiter)
-    if (line.head === undefined) this.dissolve(line)
+    const queue = this.queues.get(waiter.keyspace)?.get(waiter.key)
+    assert(queue !== undefined, () => `command ${waiter.id} is not queued`)
+    this.unlink(queue, waiter)
+    if (queue.head === undefined) this.removeQueue(queue)
   }
 
   /** Lets the commands at the front proceed, up to and including the first prepare. */
-  private move(line: Line<Command>): void {
-    for (let head = line.head; head !== undefined; head = line.head) {
-      this.unlink(line, head)
+  private advance(queue: KeyQueue<Command>): void {
+    for (let head = queue.head; head !== undefined; head = queue.head) {
+      this.unlink(queue, head)
       this.ready.push(head)
       if (head.age === undefined) continue
-      if (line.head !== undefined) this.changeHolder(line, { id: head.id, age: head.age })
+      if (queue.head !== undefined) this.changeHolder(queue, { id: head.id, age: head.age })
       break
     }
-    if (line.head === undefined) this.dissolve(line)
+    if (queue.head === undefined) this.removeQueue(queue)
   }
 
   /**
    * Applies wait-die to every prepare in the queue, after the holder changed or a command returned
    * to its old position.
    */
-  private lookAgain(line: Line<Command>): void {
+  private recheckWaitDie(queue: KeyQueue<Command>): void {
     let oldest: Waiter<Command> | undefined
-    for (let waiter = line.head; waiter !== undefined;) {
+    for (let waiter = queue.head; waiter !== undefined;) {
       const { behind } = waiter
       if (waiter.age !== undefined) {
-        if (mustDie(waiter, line.holder, oldest)) {
-          this.unlink(line, waiter)
+        if (mustDie(waiter, queue.holder, oldest)) {
+          this.unlink(queue, waiter)
           this.dead.push(waiter)
         } else {
           oldest = waiter
@@ -357,49 +357,49 @@ export class WaitQueues<Command> {
    * Duplicate prepares of the new holder proceed: a transaction must not wait for itself, and its
    * gateway still needs a response.
    */
-  private changeHolder(line: Line<Command>, holder: WaitHolder): void {
-    this.unindex(line)
-    line.holder = holder
-    this.index(line)
-    for (let waiter = line.head; waiter !== undefined;) {
+  private changeHolder(queue: KeyQueue<Command>, holder: WaitHolder): void {
+    this.unindex(queue)
+    queue.holder = holder
+    this.index(queue)
+    for (let waiter = queue.head; waiter !== undefined;) {
       const { behind } = waiter
       if (waiter.id === holder.id) {
-        this.unlink(line, waiter)
+        this.unlink(queue, waiter)
         this.ready.push(waiter)
       }
       waiter = behind
     }
   }
 
-  private index(line: Line<Command>): void {
-    const lines = this.linesOf.get(line.holder.id)
-    if (lines === undefined) this.linesOf.set(line.holder.id, new Set([line]))
-    else lines.add(line)
+  private index(queue: KeyQueue<Command>): void {
+    const queues = this.queuesByHolder.get(queue.holder.id)
+    if (queues === undefined) this.queuesByHolder.set(queue.holder.id, new Set([queue]))
+    else queues.add(queue)
   }
 
-  private unindex(line: Line<Command>): void {
-    const lines = this.linesOf.get(line.holder.id)
-    lines?.delete(line)
-    if (lines?.size === 0) this.linesOf.delete(line.holder.id)
+  private unindex(queue: KeyQueue<Command>): void {
+    const queues = this.queuesByHolder.get(queue.holder.id)
+    queues?.delete(queue)
+    if (queues?.size === 0) this.queuesByHolder.delete(queue.holder.id)
   }
 
-  private dissolve(line: Line<Command>): void {
-    this.unindex(line)
-    const lines = this.lines.get(line.keyspace)
-    lines?.delete(line.key)
-    if (lines?.size === 0) this.lines.delete(line.keyspace)
+  private removeQueue(queue: KeyQueue<Command>): void {
+    this.unindex(queue)
+    const queues = this.queues.get(queue.keyspace)
+    queues?.delete(queue.key)
+    if (queues?.size === 0) this.queues.delete(queue.keyspace)
   }
 }
 
-const NOBODY: readonly never[] = []
+const NO_WAITERS: readonly never[] = []
 
 /** The command that a returning command belongs behind; undefined = at the front. */
-function placeOf<Command>(
-  line: Line<Command>,
+function predecessorOf<Command>(
+  queue: KeyQueue<Command>,
   waiter: Waiter<Command>,
 ): Waiter<Command> | undefined {
   let before: Waiter<Command> | undefined
-  let next = line.head
+  let next = queue.head
   while (next !== undefined && next.arrival < waiter.arrival) {
     before = next
     next = next.behind

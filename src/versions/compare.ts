@@ -90,7 +90,7 @@ export function compareWithHead(seen: Seen, head: Version): Comparison {
   if (ownDots.length === 0) {
     return { kind: 'missed', relation: 'STALE', needsAncestor: excess === 'possible' }
   }
-  return missesNothing(seen, head)
+  return coversHead(seen, head)
     ? FOLLOWS
     : { kind: 'missed', relation: 'CONCURRENT', needsAncestor: excess === 'possible' }
 }
@@ -126,7 +126,7 @@ function excessOf(context: Context, head: Version): 'none' | 'possible' | 'certa
 }
 
 /** Whether the context and the own dots together cover every event of the head. */
-function missesNothing(seen: Seen, head: Version): boolean {
+function coversHead(seen: Seen, head: Version): boolean {
   const { actors, counters, dropped } = head.clock
   if (dropped > seen.context.clock.dropped) return false
   return actors.every((actor, at) => {

@@ -25,14 +25,14 @@ export const SIDE_BOUNDS: SideBounds = { valueBytes: 4096, clockActors: 64 }
  * Approximate budget, in bytes, for all values in one response. The clocks have a second budget of
  * the same size.
  */
-const ANSWER_BYTES = 1024 * 1024
+const RESPONSE_BYTES = 1024 * 1024
 const SIDES = 3
 const CLOCK_ENTRY_BYTES = 80
 const CLOCK_ACTORS_MIN = 4
 
 /** The limits for each of `count` explanations in one response. */
 export function sideBoundsOf(count: number): SideBounds {
-  const share = Math.floor(ANSWER_BYTES / (SIDES * Math.max(1, count)))
+  const share = Math.floor(RESPONSE_BYTES / (SIDES * Math.max(1, count)))
   const actors = Math.max(CLOCK_ACTORS_MIN, Math.floor(share / CLOCK_ENTRY_BYTES))
   return {
     valueBytes: Math.min(SIDE_BOUNDS.valueBytes, share),
@@ -41,29 +41,29 @@ export function sideBoundsOf(count: number): SideBounds {
 }
 
 /** Returns `explanation` itself if it is small enough. */
-export function cutExplanation(
+export function truncateExplanation(
   explanation: ConflictExplanation,
   bounds: SideBounds,
 ): ConflictExplanation {
-  const base = explanation.base && cutSide(explanation.base, bounds)
-  const theirs = explanation.theirs && cutSide(explanation.theirs, bounds)
-  const mine = cutSide(explanation.mine, bounds)
+  const base = explanation.base && truncateSide(explanation.base, bounds)
+  const theirs = explanation.theirs && truncateSide(explanation.theirs, bounds)
+  const mine = truncateSide(explanation.mine, bounds)
   const isWhole =
     base === explanation.base && theirs === explanation.theirs && mine === explanation.mine
   return isWhole ? explanation : { ...explanation, base, theirs, mine }
 }
 
 /** Returns `side` itself if it is small enough. */
-export function cutSide(side: ConflictSide, bounds: SideBounds): ConflictSide {
-  const value = side.value && cutValue(side.value, bounds.valueBytes)
-  const clock = cutClock(side.clock, bounds.clockActors)
+export function truncateSide(side: ConflictSide, bounds: SideBounds): ConflictSide {
+  const value = side.value && truncateValue(side.value, bounds.valueBytes)
+  const clock = truncateClock(side.clock, bounds.clockActors)
   return value === side.value && clock === side.clock
     ? side
     : { ...side, value, clock, truncated: true }
 }
 
 /** Keeps the `limit` newest events of a clock. */
-function cutClock(clock: VectorClock, limit: number): VectorClock {
+function truncateClock(clock: VectorClock, limit: number): VectorClock {
   const { actors, counters, dropped } = clock
   if (actors.length <= limit) return clock
   const newest = actors
@@ -79,6 +79,6 @@ function cutClock(clock: VectorClock, limit: number): VectorClock {
 }
 
 /** Returns `value` itself if it is small enough, otherwise the longest prefix that fits. */
-function cutValue(value: Value, limit: number): Value {
-  return valueBytes(value) <= limit ? value : typeOf(value).cut(value, limit)
+function truncateValue(value: Value, limit: number): Value {
+  return valueBytes(value) <= limit ? value : typeOf(value).truncate(value, limit)
 }

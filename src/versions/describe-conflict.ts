@@ -83,7 +83,7 @@ export function describeConflict(
     '',
     ...describeSides(explanation, words),
     '',
-    ...describeKnowledge(explanation),
+    ...describeUnseenWrites(explanation),
     `  relation  ${relation}`,
     `  reason    ${reason}: ${describeReason(explanation)}`,
     ...describeOverlap(explanation),
@@ -152,7 +152,7 @@ function newestEvent({ actors, counters }: VectorClock) {
 
 // ---- unseen writes ------------------------------------------------------------------------------
 
-function describeKnowledge({ relation, theirs, mine }: ConflictExplanation): string[] {
+function describeUnseenWrites({ relation, theirs, mine }: ConflictExplanation): string[] {
   // An unknown context shows nothing about what the writer has seen, and a failed precondition does
   // not depend on it.
   if (theirs === undefined || relation === 'EXISTS' || relation === 'UNKNOWN') return []

@@ -47,7 +47,7 @@ import type {
   Version,
 } from './version.ts'
 
-export { restamp } from './store-version.ts'
+export { redateVersion } from './store-version.ts'
 
 export type Evaluation =
   /** Call again with the version at this timestamp as `base`. */
@@ -82,19 +82,19 @@ const CONTEXT_OF_NOTHING: Context = { incarnation: '', timestamp: NEVER, clock: 
 export function evaluateWrite(input: WriteInput): Evaluation {
   const { current, incoming } = input
   assert(
-    current === undefined || input.stamp > current.timestamp,
-    () => `write timestamp ${input.stamp} is not above the head's ${current?.timestamp ?? 0}`,
+    current === undefined || input.writeTimestamp > current.timestamp,
+    () => `write timestamp ${input.writeTimestamp} is not above the head's ${current?.timestamp ?? 0}`,
   )
   const { context, ownDots } = incoming
   if (ownDots.length > 0) {
     const malformed = ownDotsProblem(incoming)
-    if (malformed !== undefined) return refuse('INVALID_ARGUMENT', malformed)
+    if (malformed !== undefined) return reject('INVALID_ARGUMENT', malformed)
     if (isDuplicate(current, incoming.actor, ownDots)) {
       return { kind: 'duplicate', version: current! }
     }
-    const ahead = ownDots.at(-1)! - input.stamp
+    const ahead = ownDots.at(-1)! - input.writeTimestamp
     if (ahead > input.clockMaxAheadMicros) {
-      return refuse('CLOCK_AHEAD', `the edit is dated ${ahead} µs ahead of the store's clock`)
+      return reject('CLOCK_AHEAD', `the edit is dated ${ahead} µs ahead of the store's clock`)
     }
   }
   if (incoming.ifAbsent && current?.value !== undefined) {
@@ -105,7 +105,7 @@ export function evaluateWrite(input: WriteInput): Evaluation {
   const seen = seenBy(incoming, input.incarnation)
   if (typeof seen === 'string') return unknownContext(input, seen)
   if (ownDots.length > 0 && ownDots[0]! <= greatestCounter(seen.context.clock)) {
-    return refuse('INVALID_ARGUMENT', 'an own dot must be above every counter of its context')
+    return reject('INVALID_ARGUMENT', 'an own dot must be above every counter of its context')
   }
   return actOn(input, seen, compare(input, seen))
 }
@@ -145,7 +145,7 @@ function actOnMissed(input: WriteInput, seen: Seen, comparison: MissedComparison
   }
   // The key is deleted, so the precondition is satisfied.
   if (incoming.ifAbsent) return follow(input)
-  return settle(input, seen, { head, relation, base: base === 'gone' ? undefined : base })
+  return applyPolicy(input, seen, { head, relation, base: base === 'gone' ? undefined : base })
 }
 
 /** The base that the caller passed (possibly `unfetched`), or `gone` if there cannot be one. */
@@ -162,13 +162,13 @@ function baseOf(input: WriteInput, seen: Seen, head: Version): WriteInput['base'
   return base
 }
 
-function settle(input: WriteInput, seen: Seen, missed: Missed): Evaluation {
-  const { incoming, policy, stamp } = input
+function applyPolicy(input: WriteInput, seen: Seen, missed: Missed): Evaluation {
+  const { incoming, policy, writeTimestamp } = input
   const { head } = missed
   const ownDot = ownDotOf(incoming)
   const mine = {
     value: incoming.value,
-    dot: ownDot ?? nextStoreDot(head.clock, stamp, input.incarnation),
+    dot: ownDot ?? nextStoreDot(head.clock, writeTimestamp, input.incarnation),
   }
   const base = mergeBaseOf(input, seen, missed)
   const resolution = resolveConflict(policy, base, head, mine, input.valueByteLimit)
@@ -196,7 +196,7 @@ function mergeBaseOf(input: WriteInput, seen: Seen, missed: Missed): MergeBase {
   const { actor } = input.incoming
   if (actor !== '' && mayHaveLaterDot(head.clock, base?.clock ?? EMPTY_CLOCK, actor)) return 'gone'
   if (base === undefined) return seen.context.timestamp === 0 ? undefined : 'gone'
-  if (base.value !== undefined && base.expiry !== 0 && base.expiry <= input.stamp) return 'gone'
+  if (base.value !== undefined && base.expiry !== 0 && base.expiry <= input.writeTimestamp) return 'gone'
   return base.value
 }
 
@@ -232,25 +232,25 @@ export function blindVersion(
   current: Predecessor | undefined,
   value: Value | undefined,
   expiry: Timestamp,
-  stamp: Timestamp,
+  writeTimestamp: Timestamp,
   incarnation: string,
   author: string,
 ): Version {
   const head = current?.timestamp ?? NEVER
-  assert(stamp > head, () => `write timestamp ${stamp} is not above the head's ${head}`)
+  assert(writeTimestamp > head, () => `write timestamp ${writeTimestamp} is not above the head's ${head}`)
   const until = value === undefined ? NEVER : expiry
-  return storeVersion(current?.clock, stamp, incarnation, author, until, value)
+  return storeVersion(current?.clock, writeTimestamp, incarnation, author, until, value)
 }
 
 function newVersion(input: WriteInput, ownDot: Dot | undefined): Version {
-  const { current, incoming, stamp, incarnation } = input
+  const { current, incoming, writeTimestamp, incarnation } = input
   const { author, value, expiry } = incoming
   if (ownDot === undefined) {
-    return blindVersion(current, value, expiry, stamp, incarnation, author)
+    return blindVersion(current, value, expiry, writeTimestamp, incarnation, author)
   }
   const clock = clockWithOwnDot(input)
   const until = value === undefined ? NEVER : expiry
-  return { timestamp: stamp, clock, dot: ownDot, author, expiry: until, value }
+  return { timestamp: writeTimestamp, clock, dot: ownDot, author, expiry: until, value }
 }
 
 /**
@@ -260,14 +260,14 @@ function newVersion(input: WriteInput, ownDot: Dot | undefined): Version {
 function keptVersion(input: WriteInput, head: Version): Version {
   const { dot, author, value } = head
   const expiry = value === undefined ? NEVER : head.expiry
-  return { timestamp: input.stamp, clock: clockWithOwnDot(input), dot, author, expiry, value }
+  return { timestamp: input.writeTimestamp, clock: clockWithOwnDot(input), dot, author, expiry, value }
 }
 
 function mergedVersion(input: WriteInput, head: Version, value: Value | undefined): Version {
-  const { incoming, stamp, incarnation } = input
+  const { incoming, writeTimestamp, incarnation } = input
   const clock = incoming.ownDots.length === 0 ? head.clock : clockWithOwnDot(input)
   const expiry = value === undefined ? NEVER : incoming.expiry
-  return storeVersion(clock, stamp, incarnation, incoming.author, expiry, value)
+  return storeVersion(clock, writeTimestamp, incarnation, incoming.author, expiry, value)
 }
 
 /**
@@ -334,6 +334,6 @@ function unknownContext(input: WriteInput, cause: UnknownCause): Evaluation {
   return { kind: 'conflict', explanation: explainUnknown(input, cause) }
 }
 
-function refuse(code: 'CLOCK_AHEAD' | 'INVALID_ARGUMENT', message: string): Evaluation {
+function reject(code: 'CLOCK_AHEAD' | 'INVALID_ARGUMENT', message: string): Evaluation {
   return { kind: 'refuse', code, message }
 }

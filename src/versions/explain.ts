@@ -59,11 +59,11 @@ export function sideOf({ timestamp, clock, value, author }: Version): ConflictSi
 }
 
 /** The incoming write as a side of a conflict, with the events that its writer has seen. */
-function mySide({ incoming, stamp }: WriteInput): ConflictSide {
+function mySide({ incoming, writeTimestamp }: WriteInput): ConflictSide {
   const { context, value, author } = incoming
   const known = typeof context === 'string' ? EMPTY_CLOCK : context.clock
   const dot = ownDotOf(incoming)
   const isNew = dot !== undefined && dot.counter > greatestCounter(known)
   const clock = isNew ? advanceClock(known, dot.actor, dot.counter) : known
-  return { timestamp: stamp, clock, value, author }
+  return { timestamp: writeTimestamp, clock, value, author }
 }

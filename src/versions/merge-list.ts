@@ -11,7 +11,7 @@
  * have enqueued the same job. The result depends only on which dot is higher, not on which side is
  * *theirs* and which is *mine*.
  */
-import { merged, refused, type MergeResult } from './merge-result.ts'
+import { merged, unmergeable, type MergeResult } from './merge-result.ts'
 import { diffSequences, Interner, WORK_STEPS_MAX, type Hunk } from './sequence-diff.ts'
 import type { Scalar } from './value.ts'
 
@@ -38,11 +38,11 @@ export function mergeLists(
     return hunks && { elements, numbers, hunks }
   }
   const [their, my] = [sideOf(theirs), sideOf(mine)]
-  if (their === undefined || my === undefined) return refused('WORK_BOUND')
+  if (their === undefined || my === undefined) return unmergeable('WORK_BOUND')
   const clash = firstClash(their, my)
-  if (clash !== undefined) return refused('OVERLAPPING_EDITS', { kind: 'overlap', ...clash })
+  if (clash !== undefined) return unmergeable('OVERLAPPING_EDITS', { kind: 'overlap', ...clash })
   const [higher, lower] = mineIsHigher ? [my, their] : [their, my]
-  return merged({ type: 'list', value: weave(base, higher, lower) })
+  return merged({ type: 'list', value: applyHunks(base, higher, lower) })
 }
 
 /** The range of base elements that the first two clashing hunks touch; undefined if none clash. */
@@ -78,7 +78,7 @@ function agree(a: Side, one: Hunk, b: Side, other: Hunk): boolean {
 }
 
 /** Applies both sides' hunks, which must not clash, to the base. */
-function weave(base: readonly Scalar[], higher: Side, lower: Side): readonly Scalar[] {
+function applyHunks(base: readonly Scalar[], higher: Side, lower: Side): readonly Scalar[] {
   const result: Scalar[] = []
   const insert = (side: Side, hunk: Hunk): void => {
     for (let i = hunk.from; i < hunk.to; i++) result.push(side.elements[i]!)

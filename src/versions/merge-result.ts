@@ -17,6 +17,6 @@ export function merged(value: Value | undefined): MergeResult {
   return { kind: 'merged', value }
 }
 
-export function refused(reason: ConflictReason, detail?: ConflictDetail): MergeResult {
+export function unmergeable(reason: ConflictReason, detail?: ConflictDetail): MergeResult {
   return { kind: 'refused', reason, detail }
 }

@@ -9,7 +9,7 @@
  * version.
  */
 import { diff3MergeRegions } from 'node-diff3'
-import { merged, refused, type MergeResult } from './merge-result.ts'
+import { merged, unmergeable, type MergeResult } from './merge-result.ts'
 import {
   diffSequences,
   Interner,
@@ -43,12 +43,12 @@ export function mergeTexts(base: string, theirs: string, mine: string): MergeRes
   const baseNumbers = baseLines.map(number)
   const theirHunks = diffSequences(baseNumbers, theirLines.map(number), budget)
   const myHunks = diffSequences(baseNumbers, myLines.map(number), budget)
-  if (theirHunks === undefined || myHunks === undefined) return refused('WORK_BOUND')
+  if (theirHunks === undefined || myHunks === undefined) return unmergeable('WORK_BOUND')
   const result: string[] = []
   let copied = 0
   for (const stretch of changedStretches(theirHunks, myHunks)) {
     append(result, baseLines, copied, stretch.base.start)
-    const refusal = mergeStretch(
+    const failure = mergeStretch(
       result,
       stretch.base.start,
       slice(baseLines, stretch.base),
@@ -56,7 +56,7 @@ export function mergeTexts(base: string, theirs: string, mine: string): MergeRes
       slice(myLines, stretch.mine),
       budget,
     )
-    if (refusal !== undefined) return refusal
+    if (failure !== undefined) return failure
     copied = stretch.base.end
   }
   append(result, baseLines, copied, baseLines.length)
@@ -75,18 +75,18 @@ function mergeStretch(
   mine: string[],
   budget: WorkBudget,
 ): MergeResult | undefined {
-  const settled = sameLines(base, theirs) ? mine : sameLines(base, mine) ? theirs : undefined
-  if (settled !== undefined) {
-    append(result, settled, 0, settled.length)
+  const onlyChanged = sameLines(base, theirs) ? mine : sameLines(base, mine) ? theirs : undefined
+  if (onlyChanged !== undefined) {
+    append(result, onlyChanged, 0, onlyChanged.length)
     return undefined
   }
   budget.steps -= libraryCost(base, theirs) + libraryCost(base, mine)
-  if (budget.steps < 0) return refused('WORK_BOUND')
+  if (budget.steps < 0) return unmergeable('WORK_BOUND')
   for (const region of diff3MergeRegions(theirs, base, mine)) {
     if (!region.stable && !sameLines(region.aContent, region.bContent)) {
       const from = start + region.oStart
       const detail = { kind: 'overlap', start: from, end: from + region.oLength } as const
-      return refused('OVERLAPPING_EDITS', detail)
+      return unmergeable('OVERLAPPING_EDITS', detail)
     }
     const content = region.stable ? region.bufferContent : region.aContent
     append(result, content, 0, content.length)

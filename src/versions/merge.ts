@@ -13,7 +13,7 @@
  * Ints and lists never merge without a live base, because setting 5 twice cannot be distinguished
  * from adding 5 twice.
  */
-import { merged, refused, type MergeResult } from './merge-result.ts'
+import { merged, unmergeable, type MergeResult } from './merge-result.ts'
 import { typeOf } from './types/index.ts'
 import type { MergeRules } from './types/type.ts'
 import type { Value } from './value.ts'
@@ -34,23 +34,23 @@ export function mergeValues(
   if (theirs === undefined || mine === undefined) return mergeDeletion(base, theirs ?? mine)
   const type = typeOf(theirs)
   if (type.agreesWhenEqual && valuesEqual(theirs, mine)) return merged(mine)
-  if (theirs.type !== mine.type) return refused('INCOMPATIBLE_TYPES')
-  if (base === 'gone') return refused('BASE_GONE')
-  if (base === undefined) return refused('INCOMPATIBLE')
-  if (base.type !== theirs.type) return refused('INCOMPATIBLE_TYPES')
+  if (theirs.type !== mine.type) return unmergeable('INCOMPATIBLE_TYPES')
+  if (base === 'gone') return unmergeable('BASE_GONE')
+  if (base === undefined) return unmergeable('INCOMPATIBLE')
+  if (base.type !== theirs.type) return unmergeable('INCOMPATIBLE_TYPES')
   const result = type.merge(base, theirs, mine, rules)
   const tooLarge =
     result.kind === 'merged' &&
     result.value !== undefined &&
     valueBytes(result.value) > rules.valueByteLimit
-  return tooLarge ? refused('WORK_BOUND') : result
+  return tooLarge ? unmergeable('WORK_BOUND') : result
 }
 
 /** Merges when at least one side is deleted. `other` is the other side's value, if it has one. */
 function mergeDeletion(base: MergeBase, other: Value | undefined): MergeResult {
   if (other === undefined) return merged(undefined)
-  if (base === 'gone') return refused('BASE_GONE')
+  if (base === 'gone') return unmergeable('BASE_GONE')
   return base !== undefined && valuesEqual(base, other)
     ? merged(undefined)
-    : refused('INCOMPATIBLE')
+    : unmergeable('INCOMPATIBLE')
 }

@@ -18,7 +18,7 @@ const ZERO: Value = { type: 'int', value: 0n }
 const NO_ELEMENTS: Value = { type: 'list', value: [] }
 
 /** The value that each operation starts from if the key is absent or deleted. */
-const BEGINNINGS: { readonly [Op in Edit['op']]: Value } = {
+const INITIAL_VALUES: { readonly [Op in Edit['op']]: Value } = {
   increment: ZERO,
   append: NO_ELEMENTS,
   prepend: NO_ELEMENTS,
@@ -37,12 +37,12 @@ export function editValue(
   edit: Edit,
   valueByteLimit: number,
 ): EditResult {
-  const beginning = BEGINNINGS[edit.op]
-  const value = before ?? beginning
+  const initial = INITIAL_VALUES[edit.op]
+  const value = before ?? initial
   const type = typeOf(value)
   const result = type.edit(value, edit, valueByteLimit)
   if (result !== undefined) return result
-  const message = `${edit.op} needs ${typeOf(beginning).noun}, but the key holds ${type.noun}`
+  const message = `${edit.op} needs ${typeOf(initial).noun}, but the key holds ${type.noun}`
   return { kind: 'refused', code: 'TYPE_MISMATCH', message }
 }
 
@@ -55,14 +55,14 @@ export function editValue(
 export function editedVersion(
   current: Version | undefined,
   value: Value,
-  stamp: Timestamp,
+  writeTimestamp: Timestamp,
   incarnation: string,
   author: string,
 ): Version {
   assert(
-    current === undefined || stamp > current.timestamp,
-    () => `write timestamp ${stamp} is not above the head's ${current?.timestamp ?? 0}`,
+    current === undefined || writeTimestamp > current.timestamp,
+    () => `write timestamp ${writeTimestamp} is not above the head's ${current?.timestamp ?? 0}`,
   )
   const expiry = current?.value === undefined ? NEVER : current.expiry
-  return storeVersion(current?.clock, stamp, incarnation, author, expiry, value)
+  return storeVersion(current?.clock, writeTimestamp, incarnation, author, expiry, value)
 }

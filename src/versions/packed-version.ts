@@ -12,7 +12,7 @@ import { ByteReader, ByteWriter } from '../base/bytes.ts'
 import { timestamp, type Timestamp } from '../base/ids.ts'
 import { valueBytes, withOwnBytes } from './value-codec.ts'
 import {
-  areUsualFlags,
+  areSimpleFlags,
   flagsOf,
   readVersion,
   TIMESTAMP_END,
@@ -75,13 +75,13 @@ export function timestampOf(packed: PackedVersion): Timestamp {
  * its clock is one event of the store at its timestamp. Most versions are simple, and a write can
  * replace them without unpacking them.
  */
-export function isUsual(packed: PackedVersion): boolean {
-  return typeof packed === 'string' && areUsualFlags(packed.charCodeAt(0))
+export function isSimple(packed: PackedVersion): boolean {
+  return typeof packed === 'string' && areSimpleFlags(packed.charCodeAt(0))
 }
 
 /** Whether the version would be simple once packed (see `isSimple`). */
-export function packsAsUsual(version: Version, incarnation: string): boolean {
-  return areUsualFlags(flagsOf(version, incarnation)) && !isLarge(version)
+export function packsAsSimple(version: Version, incarnation: string): boolean {
+  return areSimpleFlags(flagsOf(version, incarnation)) && !isLarge(version)
 }
 
 /** Estimated memory, in bytes, of a version packed as a string of this length. */
@@ -93,6 +93,6 @@ export function stringBytes(length: number): number {
  * Estimated memory of a packed version, in bytes.
  * @param encodedValueBytes encoded size of its value
  */
-export function packedBytes(packed: PackedVersion, ofValue: number): number {
-  return typeof packed === 'string' ? stringBytes(packed.length) : DECODED_BYTES + ofValue
+export function packedBytes(packed: PackedVersion, encodedValueBytes: number): number {
+  return typeof packed === 'string' ? stringBytes(packed.length) : DECODED_BYTES + encodedValueBytes
 }

@@ -8,7 +8,7 @@
  */
 import { unreachable } from '../base/assert.ts'
 import { mergeValues, type MergeBase } from './merge.ts'
-import { refused, type MergeResult } from './merge-result.ts'
+import { unmergeable, type MergeResult } from './merge-result.ts'
 import type { Value } from './value.ts'
 import { compareDots } from './vector-clock.ts'
 import type { Dot, Policy } from './version.ts'
@@ -38,7 +38,7 @@ export function resolveConflict(
     case 'lww':
       return { kind: mineIsHigher ? 'won' : 'lost' }
     case 'abort':
-      return refused('POLICY_ABORT')
+      return unmergeable('POLICY_ABORT')
     default:
       return unreachable(policy)
   }

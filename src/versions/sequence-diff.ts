@@ -173,9 +173,9 @@ class Middle {
       const down =
         diagonal === -edits ||
         (diagonal !== edits &&
-          seconds(before, edits, diagonal - 1) < seconds(before, edits, diagonal + 1))
+          pointOn(before, edits, diagonal - 1) < pointOn(before, edits, diagonal + 1))
       const previous = down ? diagonal + 1 : diagonal - 1
-      const fromX = seconds(before, edits, previous)
+      const fromX = pointOn(before, edits, previous)
       const fromY = fromX - previous
       const runStart = down ? fromX : fromX + 1
       if (runStart < x) {
@@ -224,6 +224,6 @@ function everySecond(all: Int32Array, start: number, count: number): Int32Array 
 }
 
 /** The entry of `diagonal` in the points that `everySecond` returned before round `edits`. */
-function seconds(taken: Int32Array, edits: number, diagonal: number): number {
+function pointOn(taken: Int32Array, edits: number, diagonal: number): number {
   return taken[(diagonal + edits - 1) / 2]!
 }

@@ -13,8 +13,8 @@ import { advanceClock, greatestCounter } from './vector-clock.ts'
 import type { Dot, VectorClock, Version } from './version.ts'
 
 /** The store's next dot on a key with `clock`. */
-export function nextStoreDot(clock: VectorClock, stamp: Timestamp, incarnation: string): Dot {
-  const counter = Math.max(stamp, greatestCounter(clock) + 1)
+export function nextStoreDot(clock: VectorClock, writeTimestamp: Timestamp, incarnation: string): Dot {
+  const counter = Math.max(writeTimestamp, greatestCounter(clock) + 1)
   return { actor: storeActor(incarnation), counter }
 }
 
@@ -24,7 +24,7 @@ export function nextStoreDot(clock: VectorClock, stamp: Timestamp, incarnation: 
  */
 export function storeVersion(
   clock: VectorClock | undefined,
-  stamp: Timestamp,
+  writeTimestamp: Timestamp,
   incarnation: string,
   author: string,
   expiry: Timestamp,
@@ -32,13 +32,13 @@ export function storeVersion(
 ): Version {
   const store = storeActor(incarnation)
   if (clock === undefined || (clock instanceof StoreEvent && clock.actor === store)) {
-    const counter = clock === undefined ? stamp : Math.max(stamp, clock.counter + 1)
+    const counter = clock === undefined ? writeTimestamp : Math.max(writeTimestamp, clock.counter + 1)
     const event = new StoreEvent(store, counter)
-    return { timestamp: stamp, clock: event, dot: event, author, expiry, value }
+    return { timestamp: writeTimestamp, clock: event, dot: event, author, expiry, value }
   }
-  const dot = nextStoreDot(clock, stamp, incarnation)
+  const dot = nextStoreDot(clock, writeTimestamp, incarnation)
   const next = advanceClock(clock, dot.actor, dot.counter)
-  return { timestamp: stamp, clock: next, dot, author, expiry, value }
+  return { timestamp: writeTimestamp, clock: next, dot, author, expiry, value }
 }
 
 /**
@@ -46,7 +46,7 @@ export function storeVersion(
  * version's dot is the store's, the dot moves to `at` too. Other dots stay unchanged.
  * @param at must not be below the version's timestamp
  */
-export function restamp(
+export function redateVersion(
   version: Version,
   at: Timestamp,
   storeDot: boolean,

@@ -42,7 +42,7 @@ export const TIMESTAMP_END = 9
 const NEVER = timestamp(0)
 
 /** Whether a version with these flags is plain, has a value and never expires. */
-export function areUsualFlags(flags: number): boolean {
+export function areSimpleFlags(flags: number): boolean {
   return (flags & ~FLAG_AUTHOR) === FLAG_PLAIN
 }
 

@@ -31,7 +31,7 @@ export interface WriteInput {
   readonly incoming: IncomingWrite
   readonly policy: Policy
   /** Timestamp of the new version. It must be above the head's. */
-  readonly stamp: Timestamp
+  readonly writeTimestamp: Timestamp
   /** The shard's incarnation. */
   readonly incarnation: string
   /** Maximum number of entries in a clock; at least 2. */

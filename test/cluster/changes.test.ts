@@ -136,7 +136,7 @@ describe('changes of a shard', () => {
   it('are resolved only up to the applied state', async () => {
     await write('a', '1')
     const begun = await changes(0, 0, 1_000)
-    assert.equal(begun.readAt, leader.machine.lastStamp)
+    assert.equal(begun.readAt, leader.machine.lastTimestamp)
     assert.equal(begun.end, TOKEN_END)
     const at: Timestamp = begun.readAt
     const pending = changes(at, begun.sent, 1_000)

@@ -181,8 +181,8 @@ describe('follower reads', () => {
     beforeEach(async () => {
       await cluster.settled(cluster.client(follower.id).put(key, 'old'))
       const reply = await cluster.settled(submit(prepare(id, [put(key, 'new')])))
-      assert(reply.kind === 'participant' && reply.answer.kind === 'prepared')
-      preparedAt = reply.answer.stamp
+      assert(reply.kind === 'participant' && reply.response.kind === 'prepared')
+      preparedAt = reply.response.prepareTimestamp
       await cluster.time.pass(BEATS_MS)
       assert.ok(replicaOf(follower).closedUpTo >= preparedAt)
     })
@@ -253,7 +253,7 @@ describe('follower reads', () => {
     await cluster.time.pass(500)
     const { replica } = cluster.leader(shard)
     const closed = replica.closesUpTo()
-    assert.equal(closed, replica.machine.ceiling, 'nothing was written since')
+    assert.equal(closed, replica.machine.readBound, 'nothing was written since')
     assert.ok(closed < leader.node.node.clock.peek())
   })
 })

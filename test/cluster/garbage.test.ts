@@ -75,7 +75,7 @@ async function assertLiveSet(cluster: RigCluster, heads: number): Promise<void> 
     for (const { machine } of node.node.store.replicas()) {
       assert.equal(machine.outcomeBytes, 0)
       for (const { historyBytes } of machine.usage()) assert.equal(historyBytes, 0, 'still counted')
-      assert(!machine.hasLeftovers)
+      assert(!machine.hasExpiringState)
     }
   }
   for (const shard of cluster.shards) await cluster.assertEqualReplicas(shard)

@@ -37,7 +37,7 @@ async function startCluster(seed: number, settings = {}) {
 function logged(cluster: RigCluster): number {
   return cluster.shards.reduce((sum, shard) => {
     const { machine } = cluster.leader(shard).replica
-    return sum + machine.internals.outcomes.views(machine.lastStamp).length
+    return sum + machine.internals.outcomes.views(machine.lastTimestamp).length
   }, 0)
 }
 

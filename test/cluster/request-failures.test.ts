@@ -90,7 +90,7 @@ describe('an exception while a request is served', () => {
   })
 
   it('leaves a transaction whose coordinator fails to recovery, which commits it everywhere', async () => {
-    sinon.stub(Coordinator.prototype, 'answer').throws(BUG)
+    sinon.stub(Coordinator.prototype, 'onResponse').throws(BUG)
     const { name } = await send(leader, { transact: { then: keys.map(put) } })
     assert.equal(name, 'OUTCOME_UNKNOWN')
     for (const key of keys) assert.equal(await get(key), 'new')

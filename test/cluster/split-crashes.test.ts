@@ -115,9 +115,9 @@ describe('garbage lists', () => {
     assert.deepEqual(store.replica(grandchild)!.machine.inherits, [child, shard])
     const { garbage } = store.replica(shard!)!.machine
     garbage.listsCopied(child)
-    assert(garbage.isKept)
+    assert(garbage.isRetainedForSplit)
     garbage.listsCopied(grandchild)
-    assert(!garbage.isKept)
+    assert(!garbage.isRetainedForSplit)
   })
 })
 

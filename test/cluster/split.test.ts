@@ -194,7 +194,7 @@ describe('a transaction', () => {
     const participants = [{ shard: shard!, token: tokenOfName(low) }]
     const held = prepare(id, [put(low, 'held', { keyspace: DEFAULT_KEYSPACE })], { participants })
     const vote = await cluster.settled(submit(cluster, shard!, held))
-    assert.equal(vote.kind === 'participant' && vote.answer.kind, 'prepared')
+    assert.equal(vote.kind === 'participant' && vote.response.kind, 'prepared')
     const child = await splitShard(cluster, shard!)
     // All participants had voted yes, so it is committed.
     assert.equal(await cluster.settled(cluster.client(2).get(low)), 'held')

@@ -62,7 +62,7 @@ describe('one wrong clock', () => {
       if (!node.peers.time.known) continue
       near(node.clock.peek(), `the clock of node ${id}`)
       for (const { shard, machine } of node.store.replicas()) {
-        const latest = Math.max(machine.lastStamp, machine.ceiling)
+        const latest = Math.max(machine.lastTimestamp, machine.readBound)
         assert.ok(latest <= trueMicros() + BOUND + 100_000, `shard ${shard} on node ${id} is ahead`)
       }
     }

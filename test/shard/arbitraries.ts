@@ -24,12 +24,12 @@ import {
 import type { CommandReply, Read, ReadReply, ReadRow } from '../../src/shard/messages/request.ts'
 import type { ConflictRecord } from '../../src/shard/rows/conflict-codec.ts'
 import type {
-  MetConflict,
+  DetectedConflict,
   Participant,
-  ParticipantAnswer,
+  ParticipantResponse,
   RangeCheck,
   ReadCheck,
-  Refusal,
+  Rejection,
   WriteResult,
 } from '../../src/txn/types.ts'
 import type { Scalar, Value } from '../../src/versions/value.ts'
@@ -238,8 +238,8 @@ const someRules = plain({
 }) as fc.Arbitrary<KeyspaceRules>
 
 export const aBatch: fc.Arbitrary<Batch> = plain({
-  stamp: aTimestamp,
-  ceiling: aTimestamp,
+  writeTimestamp: aTimestamp,
+  readBound: aTimestamp,
   rangeEpoch: fc.nat(),
   evaluationVersion: fc.integer({ min: 1, max: EVALUATION_VERSION }),
   limits: fc.constant(LIMITS),
@@ -333,7 +333,7 @@ const anExplanation: fc.Arbitrary<ConflictExplanation> = fc
   })
   .map(({ detail, ...rest }) => (detail === undefined ? rest : { ...rest, detail }))
 
-const aMetConflict: fc.Arbitrary<MetConflict> = plain({
+const aMetConflict: fc.Arbitrary<DetectedConflict> = plain({
   ...keyed,
   policy: fc.constantFrom(...POLICIES),
   outcome: fc.option(anOutcome, { nil: undefined }),
@@ -347,7 +347,7 @@ export const aLoggedConflict: fc.Arbitrary<ConflictRecord> = fc
 
 const aCode = fc.constantFrom(...(Object.keys(ERROR_TABLE) as ErrorCode[]))
 
-const aRefusal: fc.Arbitrary<Refusal> = plain({
+const aRefusal: fc.Arbitrary<Rejection> = plain({
   code: aCode,
   message: aText,
   conflicts: few(plain({ ...keyed, conflict: anExplanation, newest: someBytes })),
@@ -356,7 +356,7 @@ const aRefusal: fc.Arbitrary<Refusal> = plain({
 const anAnswer = fc.oneof(
   plain({
     kind: fc.constant('prepared'),
-    stamp: aTimestamp,
+    prepareTimestamp: aTimestamp,
     leastExpiry: aTimestamp,
     succeeded: fc.boolean(),
     plan: aTimestamp,
@@ -370,7 +370,7 @@ const anAnswer = fc.oneof(
     participants: few(aParticipant),
     outcomes: few(anOutcome),
   }),
-  plain({ kind: fc.constant('refused'), refusal: aRefusal }),
+  plain({ kind: fc.constant('refused'), rejection: aRefusal }),
   plain({ kind: fc.constant('other-list'), participants: few(aParticipant) }),
   plain({
     kind: fc.constant('no-vote'),
@@ -378,7 +378,7 @@ const anAnswer = fc.oneof(
   }),
   plain({ kind: fc.constant('locked'), holder: anId }),
   fc.constantFrom({ kind: 'gone' }, { kind: 'stale-epoch' }),
-) as fc.Arbitrary<ParticipantAnswer>
+) as fc.Arbitrary<ParticipantResponse>
 
 export const aReply = fc.oneof(
   plain({ kind: fc.constant('written'), result: aResult }),
@@ -395,8 +395,8 @@ export const aReply = fc.oneof(
     at: aTimestamp,
     id: anId,
   }),
-  plain({ kind: fc.constant('refused'), refusal: aRefusal, recorded: fc.boolean() }),
-  plain({ kind: fc.constant('participant'), answer: anAnswer }),
+  plain({ kind: fc.constant('refused'), rejection: aRefusal, recorded: fc.boolean() }),
+  plain({ kind: fc.constant('participant'), response: anAnswer }),
   plain({ kind: fc.constant('locked'), holder: anId, age: aTimestamp, ...keyed }),
   fc.constantFrom({ kind: 'stale-epoch' }, { kind: 'done' }),
   plain({ kind: fc.constant('range-deleted'), deleted: fc.nat(), timestamp: aTimestamp }),

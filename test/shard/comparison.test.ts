@@ -90,8 +90,8 @@ function outcomeOf(reply: CommandReply): WriteOutcome {
 }
 
 function refusedWith(reply: CommandReply) {
-  assert(reply.kind === 'refused' && reply.refusal.code === 'CONFLICT', kindOf(reply))
-  const [refused] = reply.refusal.conflicts
+  assert(reply.kind === 'refused' && reply.rejection.code === 'CONFLICT', kindOf(reply))
+  const [refused] = reply.rejection.conflicts
   assert(refused !== undefined)
   return refused.conflict
 }

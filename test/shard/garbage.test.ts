@@ -76,7 +76,7 @@ describe('garbage', () => {
     shard.one(write(id(), put('a', '2')))
     shard.replica.flush()
     shard.collect()
-    const between = shard.machine.lastStamp
+    const between = shard.machine.lastTimestamp
     shard.one(write(id(), put('a', '3')))
     shard.replica.sweep()
     assert.deepEqual(rows(shard), { heads: 1, history: 1, lists: 1 })
@@ -87,7 +87,7 @@ describe('garbage', () => {
     const shard = new TestShard()
     shard.one(write(id(), put('a', '1')))
     shard.one(write(id(), put('a', '2')))
-    const between = shard.machine.lastStamp
+    const between = shard.machine.lastTimestamp
     shard.one(write(id(), put('a', '3')))
     shard.one({ kind: 'collect', keyspace: KEYSPACE, point: between })
     shard.replica.sweep()
@@ -113,7 +113,7 @@ describe('garbage', () => {
       const lists = shard.replica.engine.read(sweep.bounds)
       for (const list of lists) garbage.take(sweep, list)
       garbage.takenAll(sweep)
-      const keys = garbage.ask(sweep)
+      const keys = garbage.requestHeads(sweep)
       const values = keys.map((key) => shard.replica.engine.get(key))
       if (moment === 'while heads are read') {
         // Flushed and then evicted from the cache.
@@ -191,7 +191,7 @@ describe('garbage', () => {
     const shard = new TestShard()
     const transaction = id()
     shard.one(prepare(transaction, [put('a', 'late')]))
-    const prepared = shard.machine.lastStamp
+    const prepared = shard.machine.lastTimestamp
     shard.pass(100 * SECOND)
     shard.collect()
     assert.equal(shard.machine.gcPoint(KEYSPACE), prepared - 1)

@@ -42,9 +42,9 @@ import {
 } from './replica.ts'
 import type { CommandReply } from '../../src/shard/messages/request.ts'
 
-function refusalOf(reply: CommandReply): Extract<CommandReply, { kind: 'refused' }>['refusal'] {
+function refusalOf(reply: CommandReply): Extract<CommandReply, { kind: 'refused' }>['rejection'] {
   assert(reply.kind === 'refused', kindOf(reply))
-  return reply.refusal
+  return reply.rejection
 }
 
 function versionsDigest(replica: TestReplica, engine = replica.engine): string {
@@ -248,7 +248,7 @@ describe('shard machine', () => {
     const bytes = rows[0]!.reduce((sum, { key, value: row }) => sum + key.length + row.length, 0)
     assert(bytes <= 256 * 1024 && bytes > 200 * 1024, `${bytes} bytes`)
     const newest = decodeConflict(rows[0]!.at(-1)!.key, rows[0]!.at(-1)!.value)
-    assert.equal(newest.at, shard.machine.lastStamp)
+    assert.equal(newest.at, shard.machine.lastTimestamp)
     assert.equal(stateDigest(restarted.machine), stateDigest(shard.machine))
   })
 
@@ -292,8 +292,8 @@ describe('shard machine', () => {
         }),
       ].map((command) => {
         const reply = shard.one(command)
-        assert(reply.kind === 'participant' && reply.answer.kind === 'refused')
-        return reply.answer.refusal.code
+        assert(reply.kind === 'participant' && reply.response.kind === 'refused')
+        return reply.response.rejection.code
       })
       assert.deepEqual(codes, ['TXN_TOO_LARGE', 'TXN_TOO_LARGE', 'TXN_TOO_LARGE'])
     })
@@ -329,9 +329,9 @@ describe('shard machine', () => {
       const shard = new TestShard()
       const id = operationId(2)
       const reply = shard.one(prepare(id, [put('n', int(5)), increment('n'), increment('n')]))
-      assert(reply.kind === 'participant' && reply.answer.kind === 'prepared')
+      assert(reply.kind === 'participant' && reply.response.kind === 'prepared')
       assert.deepEqual(
-        reply.answer.results.map(({ value }) => plain(value)),
+        reply.response.results.map(({ value }) => plain(value)),
         [undefined, '6', '7'],
       )
       shard.replica.flush()
@@ -455,8 +455,8 @@ describe('shard machine', () => {
       const then = [put('a', 'x'), increment('t')]
       const reply = shard.one(transact(2, { then }))
       assert(reply.kind === 'refused')
-      assert.equal(reply.refusal.code, 'TYPE_MISMATCH')
-      assert.match(reply.refusal.message, /^key "t": .*holds a string/, 'which of its keys it was')
+      assert.equal(reply.rejection.code, 'TYPE_MISMATCH')
+      assert.match(reply.rejection.message, /^key "t": .*holds a string/, 'which of its keys it was')
       assert.equal(shard.row('a').timestamp, 0)
     })
 
@@ -648,7 +648,7 @@ describe('shard machine', () => {
       assert.equal(shard.row('a').timestamp, deleted)
       shard.one({ kind: 'collect', keyspace: KEYSPACE, point: timestamp(deleted) })
       assert.equal(shard.row('a').timestamp, 0)
-      const before = shard.machine.lastStamp
+      const before = shard.machine.lastTimestamp
       shard.one(write(operationId(3), put('a', 'y')))
       shard.replica.flush()
       // The key did not exist between the collection and the new value, although the old value's
@@ -662,7 +662,7 @@ describe('shard machine', () => {
       const { machine } = shard
       shard.one({ kind: 'collect', keyspace: KEYSPACE, point: timestamp(Number.MAX_SAFE_INTEGER) })
       const point = machine.internals.gcPoint(KEYSPACE)
-      assert.equal(point, machine.lastStamp - 1)
+      assert.equal(point, machine.lastTimestamp - 1)
       shard.one({ kind: 'collect', keyspace: KEYSPACE, point: timestamp(5) })
       assert.equal(machine.internals.gcPoint(KEYSPACE), point)
     })

@@ -5,7 +5,7 @@ import { changeMembership, membershipOf } from '../../src/raft/membership.ts'
 import { Progress } from '../../src/raft/progress.ts'
 import {
   descriptorProblem,
-  settledDescriptor,
+  finalizedDescriptor,
   type Descriptor,
   type ReplicaRole,
 } from '../../src/shard/descriptor.ts'
@@ -54,14 +54,14 @@ describe("a shard's members", () => {
     const left = applied(joint, 'leave')
     assert.equal(membersOf(left), '4@9 voter, 2@2 voter, 3@3 voter')
     assert.ok(!left.settled)
-    assert.ok(settledDescriptor(left).settled)
+    assert.ok(finalizedDescriptor(left).settled)
   })
 
   it('also grow and shrink through joint consensus', () => {
     const joined = applied(FOUNDED, { kind: 'add-learner', node: nodeId(9) })
     const more = applied(applied(joined, { kind: 'swap', add: replicaId(4), remove: 0 }), 'leave')
     assert.equal(membersOf(more), '1@1 voter, 2@2 voter, 3@3 voter, 4@9 voter')
-    const settled = settledDescriptor(more)
+    const settled = finalizedDescriptor(more)
     const joint = applied(settled, { kind: 'swap', add: 0, remove: replicaId(2) })
     assert.ok(!joint.settled)
     assert.equal(membersOf(applied(joint, 'leave')), '1@1 voter, 3@3 voter, 4@9 voter')

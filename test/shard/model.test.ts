@@ -337,11 +337,11 @@ function say(reply: CommandReply): string {
     case 'recorded':
       return `recorded ${reply.at}`
     case 'refused':
-      return reply.refusal.code
+      return reply.rejection.code
     case 'participant': {
-      const { answer } = reply
-      if (answer.kind === 'prepared') return `prepared ${answer.stamp}`
-      return answer.kind === 'committed' ? `committed ${answer.at}` : answer.kind
+      const { response } = reply
+      if (response.kind === 'prepared') return `prepared ${response.prepareTimestamp}`
+      return response.kind === 'committed' ? `committed ${response.at}` : response.kind
     }
     default:
       return reply.kind

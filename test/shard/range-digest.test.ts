@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { timestamp, TOKEN_END, type Key } from '../../src/base/ids.ts'
 import {
   placeAfter,
-  settledState,
+  resolvedState,
   type DigestRequest,
   type KeyPlace,
 } from '../../src/shard/range-digest.ts'
@@ -38,7 +38,7 @@ function filled(): TestShard {
 
 function requestOf({ machine }: TestShard, parts: Partial<DigestRequest> = {}): DigestRequest {
   return {
-    ...settledState(machine),
+    ...resolvedState(machine),
     ...{ shard: SHARD, keyspace: KEYSPACE, rangeEpoch: machine.descriptor.epoch.range },
     ...{ start: START, end: undefined, cutBytes: 0, collectedUpTo: timestamp(0) },
     ...parts,
@@ -64,7 +64,7 @@ describe('the digest of a range', () => {
     const shard = filled()
     const id = operationId(100, T0 + 100 * SECOND)
     shard.one(prepare(id, [put('key-1', 'prepared')]))
-    const at = shard.machine.lastStamp
+    const at = shard.machine.lastTimestamp
     shard.one(write(operationId(101, T0 + 100 * SECOND), put('key-2', 'later')))
     shard.replica.flush()
     const request = requestOf(shard)

@@ -226,7 +226,7 @@ export class TestReplica {
   seal(): WriteBatch {
     const batch = new WriteBatch()
     this.sequence += 1
-    this.machine.seal(this.sequence, batch)
+    this.machine.stage(this.sequence, batch)
     return batch
   }
 
@@ -263,7 +263,7 @@ export class TestReplica {
     replica.sequence = this.sequence + 1
     if (!written) return replica
     const batch = this.seal()
-    replica.machine.seal(this.sequence, batch)
+    replica.machine.stage(this.sequence, batch)
     this.written(batch)
     replica.machine.cleanUpTo(this.sequence)
     return replica
@@ -278,7 +278,7 @@ export class TestReplica {
       const rows = this.engine.read(sweep.bounds, lists)
       const end = rows.findIndex((row) => !garbage.take(sweep, row))
       if (end < 0 && rows.length < lists) garbage.takenAll(sweep)
-      for (const key of garbage.ask(sweep)) garbage.fill(sweep, [this.engine.get(key)])
+      for (const key of garbage.requestHeads(sweep)) garbage.fill(sweep, [this.engine.get(key)])
       garbage.finish(sweep)
       this.flush()
       if (lists !== Infinity) break
@@ -347,14 +347,14 @@ export class TestShard {
   }
 
   entry(...commands: Command[]): Buffer {
-    const { lastStamp, clockFloor, descriptor } = this.machine
-    this.now = Math.max(this.now, lastStamp + 1, clockFloor + 1)
+    const { lastTimestamp, maxCommitTimestamp, descriptor } = this.machine
+    this.now = Math.max(this.now, lastTimestamp + 1, maxCommitTimestamp + 1)
     for (const command of commands) {
       if (command.kind === 'commit') this.now = Math.max(this.now, command.at + 1)
     }
     const header = {
-      stamp: timestamp(this.now),
-      ceiling: timestamp(this.now + 100_000),
+      writeTimestamp: timestamp(this.now),
+      readBound: timestamp(this.now + 100_000),
       rangeEpoch: descriptor.epoch.range,
       evaluationVersion: EVALUATION_VERSION,
       limits: LIMITS,
@@ -517,7 +517,7 @@ export function commit(id: OperationId, at: number): Command {
 }
 
 export function abort(id: OperationId, participants = PARTICIPANTS): Command {
-  return { kind: 'abort', id, participants, refusal: { code: 'RETRY', message: 'lost' } }
+  return { kind: 'abort', id, participants, abortRecord: { code: 'RETRY', message: 'lost' } }
 }
 
 export function resolve(
@@ -555,13 +555,13 @@ export function scanOf(parts: Partial<ScanRead> = {}): ScanRead {
 
 /** The prepare timestamp of a yes vote. */
 export function stampOf(reply: CommandReply | undefined): Timestamp {
-  assert(reply?.kind === 'participant' && reply.answer.kind === 'prepared', kindOf(reply))
-  return reply.answer.stamp
+  assert(reply?.kind === 'participant' && reply.response.kind === 'prepared', kindOf(reply))
+  return reply.response.prepareTimestamp
 }
 
 /** A reply in one word. */
 export function kindOf(reply: CommandReply | undefined): string {
   if (reply === undefined) return 'nothing'
-  if (reply.kind === 'participant') return reply.answer.kind
-  return reply.kind === 'refused' ? reply.refusal.code : reply.kind
+  if (reply.kind === 'participant') return reply.response.kind
+  return reply.kind === 'refused' ? reply.rejection.code : reply.kind
 }

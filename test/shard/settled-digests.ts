@@ -9,7 +9,7 @@ import {
   headsBetween,
   historyBetween,
   RangeDigest,
-  settledState,
+  resolvedState,
   type DigestRequest,
 } from '../../src/shard/range-digest.ts'
 import { metaKey } from '../../src/shard/rows/keys.ts'
@@ -35,7 +35,7 @@ export class SettledDigests {
    */
   look(replicas: readonly TestReplica[]): void {
     const { machine } = replicas[0]!
-    const settled = settledState(machine)
+    const settled = resolvedState(machine)
     for (const collectedUpTo of [machine.gcPoint(KEYSPACE), settled.settledAt]) {
       const range = { start: { token: 0, key: '' as Key }, end: undefined, cutBytes: 0 }
       const shard = { shard: SHARD, keyspace: KEYSPACE, rangeEpoch: machine.descriptor.epoch.range }

@@ -263,9 +263,9 @@ describe('both halves of a split', () => {
     shard.machine.closeTimestamp(timestamp(at), shard.machine.appliedIndex)
     const child = splitShard(shard)
     const { machine } = child
-    assert.equal(machine.lastStamp, shard.machine.lastStamp)
-    assert.equal(machine.clockFloor, at + 50)
-    assert.equal(machine.ceiling, shard.machine.ceiling)
+    assert.equal(machine.lastTimestamp, shard.machine.lastTimestamp)
+    assert.equal(machine.maxCommitTimestamp, at + 50)
+    assert.equal(machine.readBound, shard.machine.readBound)
     assert.equal(machine.closedUpTo, at)
     assert.equal(machine.gcPoint(KEYSPACE), shard.machine.gcPoint(KEYSPACE))
     assert.notEqual(machine.gcPoint(KEYSPACE), 0)

@@ -75,8 +75,8 @@ describe('messages stored in abort records', () => {
   /** Applies the command and returns the message in its abort record. */
   function storedBy(command: Command): string {
     shard.one(command)
-    const { outcomes, lastStamp } = shard.replica.machine.internals
-    const outcome = outcomes.find(ID, lastStamp)
+    const { outcomes, lastTimestamp } = shard.replica.machine.internals
+    const outcome = outcomes.find(ID, lastTimestamp)
     assert(outcome?.kind === 'refused', 'the command left no abort record')
     return outcome.message
   }

@@ -113,12 +113,12 @@ describe('a value with an expiry', () => {
     run(put('k', 'v', { expiry: EXPIRY }))
     const reads = [readCheck('k', shard.row('k').timestamp, shard.now)]
     const prepared = shard.one(prepare(operationId(++sequence), [], { reads }))
-    assert(prepared.kind === 'participant' && prepared.answer.kind === 'prepared')
-    assert.equal(prepared.answer.leastExpiry, EXPIRY)
+    assert(prepared.kind === 'participant' && prepared.response.kind === 'prepared')
+    assert.equal(prepared.response.leastExpiry, EXPIRY)
     expire()
     const late = shard.one(prepare(operationId(++sequence), [], { reads }))
-    assert(late.kind === 'participant' && late.answer.kind === 'refused')
-    assert.equal(late.answer.refusal.code, 'RETRY')
+    assert(late.kind === 'participant' && late.response.kind === 'refused')
+    assert.equal(late.response.rejection.code, 'RETRY')
   })
 
   it('stays valid if it had already expired when it was read', () => {
@@ -126,8 +126,8 @@ describe('a value with an expiry', () => {
     expire()
     const reads = [readCheck('k', shard.row('k').timestamp, EXPIRY)]
     const prepared = shard.one(prepare(operationId(++sequence), [], { reads }))
-    assert(prepared.kind === 'participant' && prepared.answer.kind === 'prepared')
-    assert.equal(prepared.answer.leastExpiry, 0)
+    assert(prepared.kind === 'participant' && prepared.response.kind === 'prepared')
+    assert.equal(prepared.response.leastExpiry, 0)
   })
 
   it('is a tombstone immediately if it is written with an expiry in the past', () => {

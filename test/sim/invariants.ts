@@ -220,7 +220,7 @@ export class Invariants {
     const digest = entry.index % digestEvery === 0 ? stateDigest(machine) : ''
     if (show?.shard === shard && show.index === entry.index) show.text(stateText(machine))
     if (known === undefined) {
-      const { lastStamp: stamp, ceiling } = machine
+      const { lastTimestamp: stamp, readBound } = machine
       const before = group.applied.get(entry.index - 1)
       if (before !== undefined) {
         assert(
@@ -228,24 +228,24 @@ export class Invariants {
           `shard ${shard}: the write timestamp decreases at ${entry.index}`,
         )
         assert(
-          ceiling >= before.ceiling,
+          readBound >= before.ceiling,
           `shard ${shard}: the read-timestamp bound decreases at ${entry.index}`,
         )
       }
       const { term } = entry
-      group.applied.set(entry.index, { term, entry: hash, replies, digest, stamp, ceiling })
+      group.applied.set(entry.index, { term, entry: hash, replies, digest, stamp, ceiling: readBound })
       this.trace.note('applied', shard, entry.index, hash)
       return
     }
     const where = `shard ${shard}, entry ${entry.index}`
     assert.equal(replies, known.replies, `${where}: two replicas reply differently`)
     assert.equal(
-      machine.lastStamp,
+      machine.lastTimestamp,
       known.stamp,
       `${where}: two replicas have different write timestamps`,
     )
     assert.equal(
-      machine.ceiling,
+      machine.readBound,
       known.ceiling,
       `${where}: two replicas have different read-timestamp bounds`,
     )
@@ -322,20 +322,20 @@ function wrapReplicas(): void {
 /** Everything that a replica's in-memory digest covers, one item per line. */
 export function stateText(machine: ShardMachine): string {
   const { internals, confState, descriptor } = machine
-  const { lastStamp, clockFloor, ceiling, gcPoints, outcomes, prepared, conflicts } = internals
+  const { lastTimestamp, maxCommitTimestamp, readBound, gcPoints, outcomes, prepared, conflicts } = internals
   const { appliedIndex, appliedTerm } = internals
   const meta = {
     appliedIndex,
     appliedTerm,
-    lastStamp,
-    clockFloor,
-    ceiling,
+    lastStamp: lastTimestamp,
+    clockFloor: maxCommitTimestamp,
+    ceiling: readBound,
     conflicts: conflicts.size,
   }
   return [
     { ...meta, gcPoints: [...gcPoints], confState, descriptor },
-    ...outcomes.views(lastStamp),
-    ...outcomes.marks(lastStamp),
+    ...outcomes.views(lastTimestamp),
+    ...outcomes.marks(lastTimestamp),
     ...prepared.all(),
   ]
     .map((fact) => shown(fact))

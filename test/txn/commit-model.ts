@@ -9,13 +9,13 @@ import { shardId, timestamp, token, type OperationId, type Timestamp } from '../
 import { SeededRandom } from '../../src/base/random.ts'
 import { Coordinator, type CoordinatorActions } from '../../src/txn/coordinator.ts'
 import { Recovery } from '../../src/txn/recovery.ts'
-import type { AbortRefusal, Outcome } from '../../src/txn/recovery-actions.ts'
+import type { AbortRecord, Outcome } from '../../src/txn/recovery-actions.ts'
 import { TRANSACTION_TIMING, type TransactionTiming } from '../../src/txn/round.ts'
 import {
   NO_PLAN,
   type Participant,
-  type ParticipantAnswer,
-  type Refusal,
+  type ParticipantResponse,
+  type Rejection,
 } from '../../src/txn/types.ts'
 import { sameParticipants } from '../../src/txn/votes.ts'
 
@@ -27,7 +27,7 @@ export function participant(index: number): Participant {
   return { shard: shardId(index + 1), token: token(index * 100) }
 }
 
-export function refusal(code: Refusal['code'], message = 'said the participant'): Refusal {
+export function refusal(code: Rejection['code'], message = 'said the participant'): Rejection {
   return { code, message, conflicts: [] }
 }
 
@@ -43,18 +43,18 @@ type Request =
   | {
       readonly kind: 'abort'
       readonly list: readonly Participant[]
-      readonly refusal: AbortRefusal
+      readonly refusal: AbortRecord
     }
 
 /**
  * A result of a request: a response from the log, a bare acknowledgment, or an unlogged rejection.
  */
-type Reply = ParticipantAnswer | { readonly kind: 'done' | 'lost' | 'hint' }
+type Reply = ParticipantResponse | { readonly kind: 'done' | 'lost' | 'hint' }
 
 type Row =
-  | { readonly kind: 'prepared'; readonly answer: Extract<ParticipantAnswer, { kind: 'prepared' }> }
+  | { readonly kind: 'prepared'; readonly answer: Extract<ParticipantResponse, { kind: 'prepared' }> }
   | { readonly kind: 'committed'; readonly at: Timestamp; readonly list: readonly Participant[] }
-  | { readonly kind: 'refused'; readonly refusal: Refusal }
+  | { readonly kind: 'refused'; readonly refusal: Rejection }
 
 /** One shard's replicated state for the id. Each call is an applied log entry. */
 export class ModelShard {
@@ -100,7 +100,7 @@ export class ModelShard {
     }
   }
 
-  private prepare(list: readonly Participant[]): ParticipantAnswer {
+  private prepare(list: readonly Participant[]): ParticipantResponse {
     if (this.row !== undefined) return this.recorded(list)!
     if (this.expired) return { kind: 'no-vote', code: 'OUTCOME_EXPIRED' }
     if (this.random.float() < 0.1) return this.refuse(refusal('CONFLICT'))
@@ -109,7 +109,7 @@ export class ModelShard {
       this.random.float() < 0.8 ? timestamp(0) : timestamp(stamp + this.random.integer(1, 60))
     const answer = {
       kind: 'prepared',
-      stamp,
+      prepareTimestamp: stamp,
       leastExpiry,
       participants: list,
       succeeded: BRANCH,
@@ -123,8 +123,8 @@ export class ModelShard {
   private commit(at: Timestamp): Reply {
     assert.notEqual(this.row?.kind, 'refused', 'ATOM: a commit found an abort record')
     if (this.row?.kind === 'prepared') {
-      const { stamp, leastExpiry } = this.row.answer
-      assert.ok(at >= stamp, 'TS: commit below a prepare timestamp')
+      const { prepareTimestamp, leastExpiry } = this.row.answer
+      assert.ok(at >= prepareTimestamp, 'TS: commit below a prepare timestamp')
       assert.ok(leastExpiry === 0 || at < leastExpiry, 'committed past an expiry that it built on')
       this.row = { kind: 'committed', at, list: this.row.answer.participants }
       this.clock = Math.max(this.clock, at)
@@ -133,7 +133,7 @@ export class ModelShard {
     return this.random.float() < 0.5 ? { kind: 'done' } : (this.recorded([]) ?? { kind: 'done' })
   }
 
-  private abort(list: readonly Participant[], why: AbortRefusal): ParticipantAnswer {
+  private abort(list: readonly Participant[], why: AbortRecord): ParticipantResponse {
     if (this.row?.kind === 'prepared' && sameParticipants(this.row.answer.participants, list)) {
       return this.refuse({ ...why, conflicts: [] }, true)
     }
@@ -141,27 +141,27 @@ export class ModelShard {
   }
 
   /** The response from the outcome table; undefined if an abort record must be written. */
-  private recorded(list: readonly Participant[]): ParticipantAnswer | undefined {
+  private recorded(list: readonly Participant[]): ParticipantResponse | undefined {
     const { row } = this
     if (row === undefined) return this.expired ? { kind: 'gone' } : undefined
     if (row.kind === 'committed') {
       const { at, list: participants } = row
       return { kind: 'committed', at, succeeded: BRANCH, participants, outcomes: [] }
     }
-    if (row.kind === 'refused') return { kind: 'refused', refusal: row.refusal }
+    if (row.kind === 'refused') return { kind: 'refused', rejection: row.refusal }
     const { participants } = row.answer
     return list.length === 0 || sameParticipants(list, participants)
       ? row.answer
       : { kind: 'other-list', participants }
   }
 
-  private refuse(why: Refusal, dropsRecord = false): ParticipantAnswer {
+  private refuse(why: Rejection, dropsRecord = false): ParticipantResponse {
     assert.ok(
       this.row === undefined || dropsRecord,
       'an abort record must not overwrite another record',
     )
     this.row = { kind: 'refused', refusal: why }
-    return { kind: 'refused', refusal: why }
+    return { kind: 'refused', rejection: why }
   }
 }
 
@@ -210,7 +210,7 @@ export class World {
         new Coordinator(
           {
             ...this.common(this.random.integer(200, 6_000)),
-            ...{ participants: this.list, plan: NO_PLAN, witness: 'any' },
+            ...{ participants: this.list, plan: NO_PLAN, anchor: 'any' },
           },
           actions,
           this.nowMs,
@@ -224,7 +224,7 @@ export class World {
         new Recovery(
           {
             ...this.common(this.random.integer(200, 6_000)),
-            ...{ participants, askedBy, witness: 'all' },
+            ...{ participants, lookupBy: askedBy, anchor: 'all' },
           },
           actions,
           this.nowMs,
@@ -394,17 +394,17 @@ export class World {
         break
       case 'hint':
         if (machine instanceof Recovery) machine.failed(nowMs, ticket)
-        else machine.refusedUnlogged(nowMs, ticket, refusal('OVERLOADED'))
+        else machine.rejectedUnlogged(nowMs, ticket, refusal('OVERLOADED'))
         break
       case 'stale-epoch':
         if (machine instanceof Coordinator && this.random.float() < 0.5) {
           machine.rerouted(nowMs, ticket, this.random.float() < 0.5)
         } else {
-          machine.answer(nowMs, ticket, reply)
+          machine.onResponse(nowMs, ticket, reply)
         }
         break
       default:
-        machine.answer(nowMs, ticket, reply)
+        machine.onResponse(nowMs, ticket, reply)
     }
   }
 

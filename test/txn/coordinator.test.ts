@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { DEFAULT_KEYSPACE, keyOfText, timestamp } from '../../src/base/ids.ts'
-import type { Refusal } from '../../src/txn/types.ts'
+import type { Rejection } from '../../src/txn/types.ts'
 import type { ConflictSide } from '../../src/versions/version.ts'
 import { refusal, TIMING } from './commit-model.ts'
 import { committed, CoordinatorScript, GONE, list, listOf, prepared } from './script.ts'
@@ -31,7 +31,7 @@ describe('coordinator', () => {
     script.machine.acknowledged(0, script.ticketOf(1))
     script.machine.acknowledged(0, script.ticketOf(1))
     assert.deepEqual(script.take(), [])
-    assert.equal(script.machine.over, false)
+    assert.equal(script.machine.isDone, false)
     assert.deepEqual(script.answer(0, committed(30, PAIR)), ['applied [0 1]', 'done'])
     assert.equal(script.machine.wakeAtMs, Infinity)
   })
@@ -44,7 +44,7 @@ describe('coordinator', () => {
       assert.deepEqual(script.wake(), ['commit 1 at 30'])
       times.push(script.nowMs)
     }
-    assert.ok(times[0]! >= TIMING.answerTimeoutMs)
+    assert.ok(times[0]! >= TIMING.responseTimeoutMs)
     assert.ok(times[1]! - times[0]! > times[0]!)
     script.machine.failed(script.nowMs, script.ticketOf(1))
     assert.deepEqual(script.wake(), ['commit 1 at 30'])
@@ -61,7 +61,7 @@ describe('coordinator', () => {
   })
 
   describe('when a participant rejects with a conflict', () => {
-    const conflict = (key: string): Refusal => ({
+    const conflict = (key: string): Rejection => ({
       ...refusal('CONFLICT'),
       conflicts: [
         {
@@ -84,9 +84,9 @@ describe('coordinator', () => {
     it('waits for the other votes and reports all conflicts', () => {
       const script = new CoordinatorScript(3)
       script.take()
-      assert.deepEqual(script.answer(1, { kind: 'refused', refusal: conflict('b') }), [])
+      assert.deepEqual(script.answer(1, { kind: 'refused', rejection: conflict('b') }), [])
       assert.deepEqual(script.answer(0, prepared(20, list(3))), [])
-      assert.deepEqual(script.answer(2, { kind: 'refused', refusal: conflict('c') }), [
+      assert.deepEqual(script.answer(2, { kind: 'refused', rejection: conflict('c') }), [
         'decided aborted CONFLICT',
         'abort 0 [0 1 2] CONFLICT',
       ])
@@ -96,8 +96,8 @@ describe('coordinator', () => {
     it('waits only briefly', () => {
       const script = new CoordinatorScript(3)
       script.take()
-      script.answer(1, { kind: 'refused', refusal: conflict('b') })
-      script.answer(1, { kind: 'refused', refusal: conflict('b') })
+      script.answer(1, { kind: 'refused', rejection: conflict('b') })
+      script.answer(1, { kind: 'refused', rejection: conflict('b') })
       const told = script.wake()
       assert.ok(script.nowMs < TIMING.voteTimeoutMs, `${script.nowMs} ms`)
       assert.equal(told[0], 'decided aborted CONFLICT')
@@ -107,8 +107,8 @@ describe('coordinator', () => {
     it('stops waiting when a participant responds with something other than a vote', () => {
       const script = new CoordinatorScript(2)
       script.take()
-      script.answer(1, { kind: 'refused', refusal: conflict('b') })
-      script.machine.refusedUnlogged(0, script.ticketOf(0), refusal('OVERLOADED'))
+      script.answer(1, { kind: 'refused', rejection: conflict('b') })
+      script.machine.rejectedUnlogged(0, script.ticketOf(0), refusal('OVERLOADED'))
       assert.equal(script.take()[0], 'decided aborted CONFLICT')
     })
   })
@@ -117,39 +117,39 @@ describe('coordinator', () => {
     const script = new CoordinatorScript(3)
     script.answer(0, prepared(20, list(3)))
     script.take()
-    const told = script.answer(1, { kind: 'refused', refusal: refusal('CONFLICT') })
+    const told = script.answer(1, { kind: 'refused', rejection: refusal('CONFLICT') })
     assert.deepEqual(told, [
       'decided aborted CONFLICT',
       'abort 0 [0 1 2] CONFLICT',
       'abort 2 [0 1 2] CONFLICT',
     ])
-    script.answer(0, { kind: 'refused', refusal: refusal('CONFLICT') })
+    script.answer(0, { kind: 'refused', rejection: refusal('CONFLICT') })
     assert.deepEqual(script.answer(2, GONE), ['done'])
   })
 
   it('ignores a yes vote that arrives after the decision to abort', () => {
     const script = new CoordinatorScript(2)
-    script.answer(0, { kind: 'refused', refusal: refusal('RETRY') })
+    script.answer(0, { kind: 'refused', rejection: refusal('RETRY') })
     assert.deepEqual(script.answer(1, prepared(20, PAIR)), [])
     assert.deepEqual(script.answer(0, prepared(20, PAIR)), [])
-    assert.equal(script.machine.over, false)
+    assert.equal(script.machine.isDone, false)
   })
 
   it('fences after an unlogged rejection, and reports aborted only if the fence succeeds', () => {
     const script = new CoordinatorScript(2)
     script.answer(0, prepared(20, PAIR))
-    script.machine.refusedUnlogged(0, script.ticketOf(1), refusal('TYPE_MISMATCH', 'not a list'))
+    script.machine.rejectedUnlogged(0, script.ticketOf(1), refusal('TYPE_MISMATCH', 'not a list'))
     // This must be a resolve, not an abort: an earlier copy of the prepare may be in the log, and
     // then all have voted yes.
     assert.deepEqual(script.take(), ['resolve 1 [0 1]'])
-    const told = script.answer(1, { kind: 'refused', refusal: refusal('RETRY', 'fenced') })
+    const told = script.answer(1, { kind: 'refused', rejection: refusal('RETRY', 'fenced') })
     assert.deepEqual(told, ['decided aborted TYPE_MISMATCH', 'abort 0 [0 1] TYPE_MISMATCH'])
   })
 
   it('commits if the fence after an unlogged rejection finds a yes vote', () => {
     const script = new CoordinatorScript(2)
     script.answer(0, prepared(20, PAIR))
-    script.machine.refusedUnlogged(0, script.ticketOf(1), refusal('OVERLOADED'))
+    script.machine.rejectedUnlogged(0, script.ticketOf(1), refusal('OVERLOADED'))
     script.take()
     const told = script.answer(1, prepared(25, PAIR))
     assert.equal(told[0], 'decided committed at 25')
@@ -157,7 +157,7 @@ describe('coordinator', () => {
 
   it('keeps waiting for the other votes while it fences one participant', () => {
     const script = new CoordinatorScript(3)
-    script.machine.refusedUnlogged(0, script.ticketOf(1), refusal('OVERLOADED'))
+    script.machine.rejectedUnlogged(0, script.ticketOf(1), refusal('OVERLOADED'))
     script.take()
     assert.deepEqual(script.answer(0, prepared(20, list(3))), [])
     assert.deepEqual(script.answer(1, prepared(21, list(3))), [])
@@ -166,16 +166,16 @@ describe('coordinator', () => {
 
   it('never advises retrying with an id that a fence has consumed', () => {
     const script = new CoordinatorScript(2)
-    script.machine.refusedUnlogged(0, script.ticketOf(1), refusal('OVERLOADED'))
+    script.machine.rejectedUnlogged(0, script.ticketOf(1), refusal('OVERLOADED'))
     script.take()
-    const told = script.answer(1, { kind: 'refused', refusal: refusal('RETRY', 'fenced') })
+    const told = script.answer(1, { kind: 'refused', rejection: refusal('RETRY', 'fenced') })
     assert.equal(told[0], 'decided aborted RETRY')
   })
 
   it('does not resend a prepare without a response, because it may be waiting for locks', () => {
     const script = new CoordinatorScript(2)
     script.take()
-    script.machine.tick(TIMING.answerTimeoutMs + TIMING.answerTimeoutMs / 2)
+    script.machine.tick(TIMING.responseTimeoutMs + TIMING.responseTimeoutMs / 2)
     assert.deepEqual(script.take(), [])
   })
 
@@ -221,7 +221,7 @@ describe('coordinator', () => {
     const script = new CoordinatorScript(2)
     script.machine.rerouted(0, script.ticketOf(1), false)
     script.take()
-    const told = script.answer(1, { kind: 'refused', refusal: refusal('RETRY', 'fenced') })
+    const told = script.answer(1, { kind: 'refused', rejection: refusal('RETRY', 'fenced') })
     assert.equal(told[0], 'decided aborted RETRY')
   })
 
@@ -288,7 +288,7 @@ describe('coordinator', () => {
   describe('when an earlier attempt of the request chose another branch', () => {
     const WITNESS = 0
     const first = listOf(0, 1)
-    const REFUSED = { kind: 'refused', refusal: refusal('RETRY', 'changed') } as const
+    const REFUSED = { kind: 'refused', rejection: refusal('RETRY', 'changed') } as const
 
     const sentAgain = () => {
       const script = new CoordinatorScript(4, WITNESS)
@@ -349,7 +349,7 @@ describe('coordinator', () => {
 
   it('reports a contradiction if a participant disagrees with the decision', () => {
     const script = committing()
-    const seen = script.answer(0, { kind: 'refused', refusal: refusal('RETRY') })
+    const seen = script.answer(0, { kind: 'refused', rejection: refusal('RETRY') })
     assert.deepEqual(seen, ['contradiction'])
   })
 })

@@ -19,7 +19,7 @@ const id = (sequence: number): OperationId => ({ client: 'c', sequence, expiry: 
 const holder = (sequence: number, age = sequence, stamp = 100): LockHolder => ({
   id: id(sequence),
   age: timestamp(age),
-  stamp: timestamp(stamp),
+  prepareTimestamp: timestamp(stamp),
 })
 const point = (key: Key): { keyspace: typeof KEYSPACE; key: Key; token: typeof TOKEN } => ({
   keyspace: KEYSPACE,
@@ -117,7 +117,7 @@ describe('lock table', () => {
   it('a transaction may read and write one key, and releases both locks', () => {
     const table = new LockTable()
     table.acquire(holder(1), footprint({ writes: [point(A)], reads: [point(A), point(A)] }))
-    assert(table.holds(id(1)))
+    assert(table.isHolder(id(1)))
     const released = table.release(id(1))
     assert.deepEqual(released?.writes, [point(A)])
     assert(table.isEmpty)

@@ -55,9 +55,9 @@ function transact(
   }
 }
 
-function answerOf(reply: CommandReply): Extract<CommandReply, { kind: 'participant' }>['answer'] {
+function answerOf(reply: CommandReply): Extract<CommandReply, { kind: 'participant' }>['response'] {
   assert(reply.kind === 'participant', kindOf(reply))
-  return reply.answer
+  return reply.response
 }
 
 /** A shard in which a transaction was prepared and committed, and the transaction's id. */
@@ -91,7 +91,7 @@ describe('participant: rules that the model checker proved necessary', () => {
       shard.one(write(operationId(3), remove('a')))
       const again = shard.one(write(operationId(2), increment('a')))
       assert(again.kind === 'refused' && again.recorded)
-      assert.equal(again.refusal.code, 'TYPE_MISMATCH')
+      assert.equal(again.rejection.code, 'TYPE_MISMATCH')
       assert.equal(shard.value('a'), undefined)
     })
   })
@@ -192,10 +192,10 @@ describe('participant: rules that the model checker proved necessary', () => {
       const shard = new TestShard()
       const id = operationId(1)
       shard.one(resolve(id))
-      shard.batchFields = { ceiling: timestamp(EXPIRY + SECOND) }
+      shard.batchFields = { readBound: timestamp(EXPIRY + SECOND) }
       shard.one({ kind: 'raise-ceiling' })
       shard.batchFields = {}
-      assert.equal(shard.machine.ceiling, EXPIRY + SECOND)
+      assert.equal(shard.machine.readBound, EXPIRY + SECOND)
       assert.equal(kindOf(shard.one(transfer(id))), 'refused')
     })
   })
@@ -474,18 +474,18 @@ describe('participant: rules that the model checker proved necessary', () => {
       const id = operationId(1)
       const stamp = stampOf(shard.one(prepare(id, [], { reads: [readCheck('a', 0, T0)] })))
       shard.one(commit(id, stamp + 5 * SECOND))
-      assert.equal(shard.machine.clockFloor, stamp + 5 * SECOND)
+      assert.equal(shard.machine.maxCommitTimestamp, stamp + 5 * SECOND)
       shard.one(commit(operationId(77), stamp + 9 * SECOND))
-      assert.equal(shard.machine.clockFloor, stamp + 9 * SECOND)
+      assert.equal(shard.machine.maxCommitTimestamp, stamp + 9 * SECOND)
       assert.equal(kindOf(shard.one(resolve(id))), 'committed')
     })
 
     it('a write timestamp at or below an applied commit timestamp fails an assertion', () => {
       const shard = new TestShard()
       const stamp = stampOf(shard.one(transfer(operationId(1))))
-      shard.batchFields = { stamp: timestamp(stamp + 1) }
+      shard.batchFields = { writeTimestamp: timestamp(stamp + 1) }
       shard.one(commit(operationId(1), stamp + 1000))
-      shard.batchFields = { stamp: timestamp(stamp + 1000) }
+      shard.batchFields = { writeTimestamp: timestamp(stamp + 1000) }
       assert.throws(() => shard.one(write(operationId(3), put('z', 'x'))), /not above/)
     })
 
@@ -493,26 +493,26 @@ describe('participant: rules that the model checker proved necessary', () => {
       const { shard, at } = committed()
       shard.replica.flush()
       const { machine } = shard.replica.restarted()
-      assert.equal(machine.clockFloor, at)
-      assert.equal(machine.ceiling, shard.machine.ceiling)
-      assert.equal(machine.lastStamp, shard.machine.lastStamp)
+      assert.equal(machine.maxCommitTimestamp, at)
+      assert.equal(machine.readBound, shard.machine.readBound)
+      assert.equal(machine.lastTimestamp, shard.machine.lastTimestamp)
     })
   })
 
   describe('the read bound', () => {
     it('comes from the applied log and never decreases', () => {
       const shard = new TestShard()
-      shard.batchFields = { ceiling: timestamp(T0 + SECOND) }
+      shard.batchFields = { readBound: timestamp(T0 + SECOND) }
       shard.one({ kind: 'raise-ceiling' })
-      shard.batchFields = { ceiling: timestamp(T0 + 2) }
+      shard.batchFields = { readBound: timestamp(T0 + 2) }
       shard.one({ kind: 'raise-ceiling' })
-      assert.equal(shard.machine.ceiling, T0 + SECOND)
+      assert.equal(shard.machine.readBound, T0 + SECOND)
     })
 
     it('caps the closed timestamp, which takes effect once its index is applied', () => {
       const shard = new TestShard()
       const { machine } = shard
-      shard.batchFields = { ceiling: timestamp(T0 + SECOND) }
+      shard.batchFields = { readBound: timestamp(T0 + SECOND) }
       shard.one({ kind: 'raise-ceiling' })
       const at = timestamp(T0 + SECOND)
       machine.closeTimestamp(at, machine.appliedIndex + 1)
@@ -682,7 +682,7 @@ describe('participant: rules that the model checker proved necessary', () => {
       )
       assert.deepEqual(replies.map(kindOf), ['stale-epoch', 'stale-epoch', 'stale-epoch'])
       assert.equal(shard.machine.outcomeBytes, 0)
-      assert(shard.machine.lastStamp > T0)
+      assert(shard.machine.lastTimestamp > T0)
     })
   })
 })

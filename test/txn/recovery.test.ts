@@ -4,7 +4,7 @@ import { refusal, TIMING } from './commit-model.ts'
 import { committed, GONE, list, listOf, prepared, RecoveryScript } from './script.ts'
 
 const PAIR = list(2)
-const FENCED = { kind: 'refused', refusal: refusal('RETRY', 'fenced') } as const
+const FENCED = { kind: 'refused', rejection: refusal('RETRY', 'fenced') } as const
 
 describe('recovery', () => {
   it('queries all participants, and commits at the highest timestamp if all are prepared', () => {
@@ -155,7 +155,7 @@ describe('recovery', () => {
 
     it('gives up after a few lists', () => {
       const script = new RecoveryScript(PAIR)
-      for (let shard = 2; !script.machine.over; shard++) {
+      for (let shard = 2; !script.machine.isDone; shard++) {
         assert.ok(shard < 20, 'the recovery never ends')
         script.answer(shard === 2 ? 1 : shard - 1, {
           kind: 'other-list',

@@ -32,7 +32,7 @@ describe('an abort record', () => {
   it('is written by a fence before the expiry in shard time, even if the read bound is past it', () => {
     const shard = new TestShard()
     const id = operationId(1)
-    shard.batchFields = { ceiling: timestamp(EXPIRY + SECOND) }
+    shard.batchFields = { readBound: timestamp(EXPIRY + SECOND) }
     shard.one({ kind: 'raise-ceiling' })
     shard.batchFields = {}
     assert.equal(kindOf(shard.one(resolve(id))), 'refused', 'and not gone: a prepare may come yet')

@@ -7,8 +7,8 @@ import { timestamp } from '../../src/base/ids.ts'
 import { SeededRandom } from '../../src/base/random.ts'
 import { Coordinator, type CoordinatorActions } from '../../src/txn/coordinator.ts'
 import { Recovery } from '../../src/txn/recovery.ts'
-import type { Outcome, Witness } from '../../src/txn/recovery-actions.ts'
-import { NO_PLAN, type Participant, type ParticipantAnswer } from '../../src/txn/types.ts'
+import type { Outcome, AnchorParticipant } from '../../src/txn/recovery-actions.ts'
+import { NO_PLAN, type Participant, type ParticipantResponse } from '../../src/txn/types.ts'
 import { ID, participant, TIMING } from './commit-model.ts'
 
 const DEADLINE_MS = 5_000
@@ -65,7 +65,7 @@ abstract class Script {
   /** Keeps waking the machine, without responding, until it finishes. */
   wakeToTheEnd(): string[] {
     const seen: string[] = []
-    for (let wakes = 0; !this.machine.over; wakes++) {
+    for (let wakes = 0; !this.machine.isDone; wakes++) {
       assert.ok(wakes < 10_000, 'the machine never ends')
       seen.push(...this.wake())
     }
@@ -81,18 +81,18 @@ abstract class Script {
 export class CoordinatorScript extends Script {
   readonly machine: Coordinator
 
-  constructor(size: number, witness: Witness = 'any') {
+  constructor(size: number, witness: AnchorParticipant = 'any') {
     super()
     const options = {
-      ...{ id: ID, participants: list(size), plan: NO_PLAN, witness },
+      ...{ id: ID, participants: list(size), plan: NO_PLAN, anchor: witness },
       ...{ deadlineMs: DEADLINE_MS, timing: TIMING },
     }
     this.machine = new Coordinator({ ...options, random: new SeededRandom(1) }, this.actions, 0)
     this.machine.start(0)
   }
 
-  answer(index: number, response: ParticipantAnswer): string[] {
-    this.machine.answer(this.nowMs, this.ticketOf(index), response)
+  answer(index: number, response: ParticipantResponse): string[] {
+    this.machine.onResponse(this.nowMs, this.ticketOf(index), response)
     return this.take()
   }
 }
@@ -104,19 +104,19 @@ export class RecoveryScript extends Script {
     participants: readonly Participant[],
     askedBy: 'list' | 'keys' = 'list',
     start = (machine: Recovery) => machine.start(0),
-    witness: Witness = 'any',
+    witness: AnchorParticipant = 'any',
   ) {
     super()
     const options = {
-      ...{ id: ID, participants, askedBy, witness },
+      ...{ id: ID, participants, lookupBy: askedBy, anchor: witness },
       ...{ deadlineMs: DEADLINE_MS, timing: TIMING },
     }
     this.machine = new Recovery({ ...options, random: new SeededRandom(1) }, this.actions, 0)
     start(this.machine)
   }
 
-  answer(index: number, response: ParticipantAnswer, ticket = this.ticketOf(index)): string[] {
-    this.machine.answer(this.nowMs, ticket, response)
+  answer(index: number, response: ParticipantResponse, ticket = this.ticketOf(index)): string[] {
+    this.machine.onResponse(this.nowMs, ticket, response)
     return this.take()
   }
 }
@@ -134,10 +134,10 @@ export function prepared(
   participants: readonly Participant[],
   leastExpiry = 0,
   plan = NO_PLAN,
-): ParticipantAnswer {
+): ParticipantResponse {
   return {
     kind: 'prepared',
-    stamp: timestamp(stamp),
+    prepareTimestamp: timestamp(stamp),
     leastExpiry: timestamp(leastExpiry),
     participants,
     succeeded: true,
@@ -146,11 +146,11 @@ export function prepared(
   }
 }
 
-export function committed(at: number, participants: readonly Participant[]): ParticipantAnswer {
+export function committed(at: number, participants: readonly Participant[]): ParticipantResponse {
   return { kind: 'committed', at: timestamp(at), succeeded: true, participants, outcomes: [] }
 }
 
-export const GONE: ParticipantAnswer = { kind: 'gone' }
+export const GONE: ParticipantResponse = { kind: 'gone' }
 
 function names(participants: readonly Participant[]): string {
   return `[${participants.map(({ shard }) => shard - 1).join(' ')}]`
@@ -158,5 +158,5 @@ function names(participants: readonly Participant[]): string {
 
 function outcomeText(outcome: Outcome): string {
   if (outcome.kind === 'committed') return `committed at ${outcome.at}`
-  return outcome.kind === 'aborted' ? `aborted ${outcome.refusal.code}` : outcome.kind
+  return outcome.kind === 'aborted' ? `aborted ${outcome.rejection.code}` : outcome.kind
 }

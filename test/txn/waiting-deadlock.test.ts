@@ -134,7 +134,7 @@ class LockWorld {
       const holder: LockHolder = {
         id: transaction.id,
         age: timestamp(transaction.age),
-        stamp: timestamp(1),
+        prepareTimestamp: timestamp(1),
       }
       shard.locks.acquire(holder, {
         writes: part.writes.map((key) => ({ keyspace: DEFAULT_KEYSPACE, key, token: TOKEN })),
@@ -160,7 +160,7 @@ class LockWorld {
     // turn.
     if (waiter.arrival > 0) return undefined
     for (const key of [...part.writes, ...part.reads]) {
-      const holder = shard.queues.lineHolder(DEFAULT_KEYSPACE, key)
+      const holder = shard.queues.queueHolder(DEFAULT_KEYSPACE, key)
       if (holder !== undefined) return { key, holder }
     }
     return undefined

@@ -21,7 +21,7 @@ class Lines {
   }
 
   lineHolder(key: string): string | undefined {
-    return this.queues.lineHolder(DEFAULT_KEYSPACE, keyOfText(key))?.id
+    return this.queues.queueHolder(DEFAULT_KEYSPACE, keyOfText(key))?.id
   }
 
   release(id: string): string[] {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { timestamp } from '../../src/base/ids.ts'
-import { evaluateWrite, restamp, type Evaluation } from '../../src/versions/evaluate.ts'
+import { evaluateWrite, redateVersion, type Evaluation } from '../../src/versions/evaluate.ts'
 import { counterOf } from '../../src/versions/vector-clock.ts'
 import {
   assertSame,
@@ -575,7 +575,7 @@ describe('the version of a transaction at commit', () => {
   it("moves the store's dot to the commit timestamp", () => {
     const { life } = readOnce()
     const { version, storeDot } = life.written({ value: int(1), author: 'ada' })
-    const moved = restamp(version, at, storeDot, 'f00d')
+    const moved = redateVersion(version, at, storeDot, 'f00d')
     assertSame(moved, {
       ...version,
       timestamp: at,
@@ -591,7 +591,7 @@ describe('the version of a transaction at commit', () => {
       const prepared = life.evaluate({ value: int(2) }, 1200)
       const direct = life.evaluate({ value: int(2) }, commit)
       assert.ok(prepared.kind === 'write' && direct.kind === 'write')
-      const moved = restamp(prepared.version, timestamp(commit), true, 'f00d')
+      const moved = redateVersion(prepared.version, timestamp(commit), true, 'f00d')
       assert.deepEqual(moved, direct.version)
     }
   })
@@ -600,12 +600,12 @@ describe('the version of a transaction at commit', () => {
     const { life, context } = readOnce()
     const edit = { value: int(1), context, actor: 'tablet', ownDots: [1011] }
     const { version, storeDot } = life.written(edit)
-    assert.deepEqual(restamp(version, at, storeDot, 'f00d'), { ...version, timestamp: at })
+    assert.deepEqual(redateVersion(version, at, storeDot, 'f00d'), { ...version, timestamp: at })
   })
 
   it('never moves to an earlier timestamp', () => {
     const { life } = readOnce()
-    assert.throws(() => restamp(life.head!, timestamp(5), true, 'f00d'), /commit timestamp 5 /)
+    assert.throws(() => redateVersion(life.head!, timestamp(5), true, 'f00d'), /commit timestamp 5 /)
   })
 })
 
@@ -625,7 +625,7 @@ describe('evaluation', () => {
         author: '',
       },
       policy: 'auto' as const,
-      stamp: timestamp(5000),
+      writeTimestamp: timestamp(5000),
       incarnation: 'f00d',
       clockActors: 64,
       clockMaxAheadMicros: 500,

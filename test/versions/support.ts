@@ -171,7 +171,7 @@ export class KeyLife {
       current: this.head,
       incoming,
       policy: part.policy ?? this.options.policy ?? 'auto',
-      stamp: timestamp(stamp),
+      writeTimestamp: timestamp(stamp),
       incarnation: INCARNATION,
       clockActors: this.options.clockActors ?? 64,
       clockMaxAheadMicros: 500,

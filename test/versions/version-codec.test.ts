@@ -9,7 +9,7 @@ import {
   writeVersion,
 } from '../../src/versions/version-codec.ts'
 import {
-  isUsual,
+  isSimple,
   packVersion,
   timestampOf,
   unpackVersion,
@@ -206,7 +206,7 @@ describe('a packed version', () => {
 
   it('is simple only if its timestamp determines all that a blind write needs', () => {
     const isWith = (change: Partial<Version>): boolean =>
-      isUsual(packVersion({ ...plain(7), ...change }, INCARNATION))
+      isSimple(packVersion({ ...plain(7), ...change }, INCARNATION))
     assert.ok(isWith({}) && isWith({ author: 'ada' }))
     assert.ok(!isWith({ value: undefined }))
     assert.ok(!isWith({ expiry: timestamp(9) }))

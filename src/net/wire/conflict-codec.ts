@@ -5,8 +5,8 @@
 import { keyBytes, timestamp, type KeyspaceId } from '../../base/ids.ts'
 import type { ConflictRecord } from '../../shard/rows/conflict-codec.ts'
 import type { Read } from '../../shard/messages/request.ts'
-import type { RefusedWrite } from '../../txn/types.ts'
-import { cutExplanation, sideBoundsOf } from '../../versions/cut-explanation.ts'
+import type { RejectedWrite } from '../../txn/types.ts'
+import { truncateExplanation, sideBoundsOf } from '../../versions/cut-explanation.ts'
 import type { ConflictExplanation, ConflictSide, VectorClock } from '../../versions/version.ts'
 import { encodeOperationId } from './operation-id-codec.ts'
 import { wire } from './protobuf.ts'
@@ -24,12 +24,12 @@ const CONFLICTS_DEFAULT = 20
 const CONFLICTS_MAX = 1000
 
 export function encodeRefusedWrites(
-  refused: readonly RefusedWrite[],
+  refused: readonly RejectedWrite[],
   keyspaceName: KeyspaceNames,
 ): wire.Conflict.$Properties[] {
   const bounds = sideBoundsOf(refused.length)
   return refused.map(({ keyspace, key, conflict, newest }) => ({
-    ...encodeExplanation(cutExplanation(conflict, bounds)),
+    ...encodeExplanation(truncateExplanation(conflict, bounds)),
     keyspace: keyspaceName(keyspace),
     key: keyBytes(key),
     newestContext: newest,

@@ -7,7 +7,7 @@ import { type status, Metadata } from '@grpc/grpc-js'
 import { ERROR_TABLE, errorCodeOfWire, RingKvError } from '../../base/errors.ts'
 import type { OperationId } from '../../base/ids.ts'
 import { truncated, wellFormed } from '../../base/text.ts'
-import type { RefusedWrite } from '../../txn/types.ts'
+import type { RejectedWrite } from '../../txn/types.ts'
 import { encodeRefusedWrites, type KeyspaceNames } from './conflict-codec.ts'
 import { encodeOperationId } from './operation-id-codec.ts'
 import { encodeMessage, wire } from './protobuf.ts'
@@ -16,7 +16,7 @@ import { statusDetails } from './status-details.ts'
 /** The contents of `RingKvError.details` on a server; all fields are optional. */
 interface ErrorDetails {
   /** For `CONFLICT`: one explanation per key that could not be resolved. */
-  readonly conflicts?: readonly RefusedWrite[]
+  readonly conflicts?: readonly RejectedWrite[]
   /** For `OVERLOADED`: the suggested retry delay, in milliseconds. */
   readonly retryAfterMs?: number
   /** For `OUTCOME_UNKNOWN`: the id to resolve, if the gateway generated it. */

@@ -40,7 +40,7 @@ export async function decideTransaction(
   const at = parts.map(({ preparedAt }) => preparedAt).reduce((a, b) => (a > b ? a : b))
   const refusal = { code: 'RETRY', message: 'an administrator aborted the transaction' } as const
   for (const { id, token } of parts) {
-    const abort: Command = { kind: 'abort', id, participants: [], refusal }
+    const abort: Command = { kind: 'abort', id, participants: [], abortRecord: refusal }
     await submit(node, token, commit ? { kind: 'commit', id, at } : abort)
   }
   return { shards: parts.map(({ shard }) => shard) }

@@ -25,10 +25,10 @@ import type {
 import type { Descriptor } from '../../shard/descriptor.ts'
 import {
   comparePlaces,
-  settledState,
+  resolvedState,
   type DigestRequest,
   type KeyPlace,
-  type SettledState,
+  type ResolvedState,
 } from '../../shard/range-digest.ts'
 import { ownCall } from '../calls/calls.ts'
 import type { ShardSettings } from '../cluster/shard-settings.ts'
@@ -129,14 +129,14 @@ export class ShardCheck {
   }
 
   /** Commits a no-op entry and returns the state after it, which all replicas then compare. */
-  private logged(): Promise<SettledState> {
+  private logged(): Promise<ResolvedState> {
     const { replica, rangeEpoch } = this
     return new Promise((resolve, reject) => {
       replica.submit({
         ...ownCall({ kind: 'raise-ceiling' }, rangeEpoch, () => undefined),
         answered: (outcome) => {
           const isApplied = outcome.kind === 'reply' && outcome.reply.kind === 'done'
-          if (isApplied) resolve(settledState(replica.machine))
+          if (isApplied) resolve(resolvedState(replica.machine))
           else reject(new GivenUp('the shard could not commit the check request'))
         },
       })
@@ -144,7 +144,7 @@ export class ShardCheck {
   }
 
   /** Returns the state used for the last range, which is newer than `from` after a retry. */
-  private async compareKeyspace(keyspace: KeyspaceId, from: SettledState): Promise<SettledState> {
+  private async compareKeyspace(keyspace: KeyspaceId, from: ResolvedState): Promise<ResolvedState> {
     const { machine } = this.replica
     let settled = from
     let renewals = 0
@@ -171,7 +171,7 @@ export class ShardCheck {
   }
 
   /** The timestamp up to which replicas may garbage collect while they compute their digests. */
-  private collectedUpTo(keyspace: KeyspaceId, { settledAt }: SettledState): Timestamp {
+  private collectedUpTo(keyspace: KeyspaceId, { settledAt }: ResolvedState): Timestamp {
     const { now, settings } = this.options
     const retention = settings().keyspaces.get(keyspace)?.retentionMicros ?? 0
     const soon = now() - retention + READING_MICROS

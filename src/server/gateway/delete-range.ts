@@ -12,7 +12,7 @@ import type { DeleteRange } from '../../net/wire/delete-range-codec.ts'
 import { encodeOperationId } from '../../net/wire/operation-id-codec.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import type { Requester } from '../../net/session/request-handler.ts'
-import { tooManyRows } from '../../shard/commands/delete-range.ts'
+import { rangeTooLargeMessage } from '../../shard/commands/delete-range.ts'
 import type { Command } from '../../shard/messages/command.ts'
 import type { GatewayContext, Identified } from './context.ts'
 import { errorOfRefusal, expectReply } from './replies.ts'
@@ -77,8 +77,8 @@ export class DeleteRangeRun {
     const { id, lowWater, author } = this.identified
     const limit = this.context.cluster.limits.transactionOperations
     if (this.found > limit) {
-      const refusal = { code: 'TXN_TOO_LARGE', message: tooManyRows(this.found, limit) } as const
-      this.log({ kind: 'abort', id, participants: [], refusal })
+      const refusal = { code: 'TXN_TOO_LARGE', message: rangeTooLargeMessage(this.found, limit) } as const
+      this.log({ kind: 'abort', id, participants: [], abortRecord: refusal })
     } else if (next !== undefined) this.look(next)
     else this.log({ kind: 'delete-range', id, lowWater, author, ...this.range })
   }
@@ -114,11 +114,11 @@ export class DeleteRangeRun {
         this.answer(reply.at, undefined)
         break
       case 'refused':
-        this.fail(errorOfRefusal(reply.refusal))
+        this.fail(errorOfRefusal(reply.rejection))
         break
       case 'participant':
-        if (reply.answer.kind === 'committed') this.answer(reply.answer.at, undefined)
-        else if (reply.answer.kind === 'refused') this.fail(errorOfRefusal(reply.answer.refusal))
+        if (reply.response.kind === 'committed') this.answer(reply.response.at, undefined)
+        else if (reply.response.kind === 'refused') this.fail(errorOfRefusal(reply.response.rejection))
         else {
           const message =
             'the operation id has expired or its outcome was acknowledged; this request had no effect'

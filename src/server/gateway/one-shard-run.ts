@@ -49,7 +49,7 @@ export class OneShardRun implements RoutedRequest {
     }
     const reply = expectReply(result, 'transacted', 'recorded', 'participant', 'refused')
     if (reply instanceof RingKvError) this.call.caller.fail(reply)
-    else if (reply.kind === 'refused') this.call.refused(errorOfRefusal(reply.refusal))
+    else if (reply.kind === 'refused') this.call.refused(errorOfRefusal(reply.rejection))
     else if (reply.kind === 'transacted') {
       const { succeeded, results, timestamp } = reply
       const resultsTooLarge = lacksResults(reply, this.command)

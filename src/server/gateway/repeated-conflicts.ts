@@ -10,9 +10,9 @@
 import { operationKey, timestamp, type OperationId, type Timestamp } from '../../base/ids.ts'
 import { RingKvError } from '../../base/errors.ts'
 import type { WriteOperation } from '../../shard/messages/command.ts'
-import { conflictRefusal } from '../../shard/evaluation/conflict-refusal.ts'
+import { conflictRejection } from '../../shard/evaluation/conflict-refusal.ts'
 import type { Read } from '../../shard/messages/request.ts'
-import type { RefusedWrite } from '../../txn/types.ts'
+import type { RejectedWrite } from '../../txn/types.ts'
 import type { GatewayContext } from './context.ts'
 import type { RoutedResult } from '../routing/routed-request.ts'
 import { locatedKey } from './parts.ts'
@@ -47,12 +47,12 @@ export function explainConflicts(
   }
   const named = (write: WriteOperation) => [locatedKey(write.keyspace, write.key), write] as const
   const byKey = new Map(writes.filter(mayConflict).map(named))
-  const tell = (conflicts: readonly RefusedWrite[]): void => {
-    done(conflicts.length > 0 ? errorOfRefusal(conflictRefusal(conflicts)) : error)
+  const tell = (conflicts: readonly RejectedWrite[]): void => {
+    done(conflicts.length > 0 ? errorOfRefusal(conflictRejection(conflicts)) : error)
   }
-  const { conflicts: told } = (error.details ?? {}) as { conflicts?: readonly RefusedWrite[] }
+  const { conflicts: told } = (error.details ?? {}) as { conflicts?: readonly RejectedWrite[] }
   if (told !== undefined) {
-    const ofKey = new Map<string, RefusedWrite>()
+    const ofKey = new Map<string, RejectedWrite>()
     for (const one of told) {
       const name = locatedKey(one.keyspace, one.key)
       if (!ofKey.has(name)) ofKey.set(name, one)
@@ -61,7 +61,7 @@ export function explainConflicts(
     return
   }
   const wanted = [...byKey.values()].slice(0, KEYS_MAX)
-  const found = new Array<RefusedWrite | undefined>(wanted.length).fill(undefined)
+  const found = new Array<RejectedWrite | undefined>(wanted.length).fill(undefined)
   let open = wanted.length
   if (open === 0) done(error)
   wanted.forEach((write, i) => {
@@ -77,7 +77,7 @@ function findAgain(
   id: OperationId,
   { keyspace, key }: WriteOperation,
   deadlineMs: number,
-  done: (refused: RefusedWrite | undefined) => void,
+  done: (refused: RejectedWrite | undefined) => void,
 ): void {
   if (context.cluster.rules(keyspace) === undefined) {
     done(undefined)

@@ -12,7 +12,7 @@ import { RingKvError } from '../../base/errors.ts'
 import { timestamp, type OperationId, type Timestamp } from '../../base/ids.ts'
 import type { TransactOperation, WriteOperation } from '../../shard/messages/command.ts'
 import type { ReadRow } from '../../shard/messages/request.ts'
-import type { Participant, ParticipantAnswer, WriteResult } from '../../txn/types.ts'
+import type { Participant, ParticipantResponse, WriteResult } from '../../txn/types.ts'
 import { editValue } from '../../versions/operations.ts'
 import type { Value } from '../../versions/value.ts'
 import type { WriteOutcome } from '../../versions/version.ts'
@@ -84,7 +84,7 @@ export class RepeatedResults {
         step: false,
         done: (result) => {
           const reply = expectReply(result, 'participant')
-          const answer = reply instanceof RingKvError ? undefined : reply.answer
+          const answer = reply instanceof RingKvError ? undefined : reply.response
           placeOutcomes(outcomes, positions, outcomesOf(answer))
           if (--open > 0) return
           done(outcomes.includes(undefined) ? undefined : (outcomes as Outcomes))
@@ -138,7 +138,7 @@ export class RepeatedResults {
 }
 
 /** The outcome of each write; undefined if the shard has no record of the transaction. */
-function outcomesOf(answer: ParticipantAnswer | undefined): Outcomes | undefined {
+function outcomesOf(answer: ParticipantResponse | undefined): Outcomes | undefined {
   if (answer?.kind === 'committed') return answer.outcomes
   return answer?.kind === 'prepared' ? answer.results.map(({ outcome }) => outcome) : undefined
 }

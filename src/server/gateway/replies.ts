@@ -4,7 +4,7 @@
 import { rejectionError, RingKvError, type ErrorCode } from '../../base/errors.ts'
 import type { CommandReply, ReadReply } from '../../shard/messages/request.ts'
 import { clientMessageOf } from '../../txn/stored-messages.ts'
-import type { Refusal } from '../../txn/types.ts'
+import type { Rejection } from '../../txn/types.ts'
 import type { RoutedResult } from '../routing/routed-request.ts'
 
 type Reply = CommandReply | ReadReply
@@ -29,7 +29,7 @@ export function expectReply<Kind extends Reply['kind']>(
     : unexpectedReply(is)
 }
 
-export function errorOfRefusal(refusal: Refusal): RingKvError {
+export function errorOfRefusal(refusal: Rejection): RingKvError {
   const { code, message, conflicts } = refusal
   const details = conflicts.length > 0 ? { conflicts } : undefined
   return rejectionError(code, clientMessageOf(message), details)

@@ -4,11 +4,11 @@
  */
 import { RingKvError } from '../../base/errors.ts'
 import { timestamp, type Timestamp } from '../../base/ids.ts'
-import { conflictRefusal } from '../../shard/evaluation/conflict-refusal.ts'
+import { conflictRejection } from '../../shard/evaluation/conflict-refusal.ts'
 import type { TransactOperation, WriteOperation } from '../../shard/messages/command.ts'
 import type { ReadRow } from '../../shard/messages/request.ts'
 import type { Outcome } from '../../txn/recovery.ts'
-import type { RefusedWrite, WriteResult } from '../../txn/types.ts'
+import type { RejectedWrite, WriteResult } from '../../txn/types.ts'
 import type { Value } from '../../versions/value.ts'
 import { locatedKey, type Part } from './parts.ts'
 import { errorOfRefusal } from './replies.ts'
@@ -93,14 +93,14 @@ function rowAfter(
  */
 export function errorOfOutcome(
   outcome: Exclude<Outcome, { kind: 'committed' }>,
-  conflicts: readonly RefusedWrite[],
+  conflicts: readonly RejectedWrite[],
 ): RingKvError {
   switch (outcome.kind) {
     case 'aborted':
       return errorOfRefusal(
-        outcome.refusal.code === 'CONFLICT' && conflicts.length > 0
-          ? conflictRefusal(conflicts)
-          : outcome.refusal,
+        outcome.rejection.code === 'CONFLICT' && conflicts.length > 0
+          ? conflictRejection(conflicts)
+          : outcome.rejection,
       )
     case 'expired':
       return new RingKvError(

@@ -15,10 +15,10 @@
 import { timestamp, type Timestamp, type Token } from '../../base/ids.ts'
 import type { RingKvError } from '../../base/errors.ts'
 import type { TransactOutcome } from '../../net/wire/transaction-codec.ts'
-import { compareHolds } from '../../shard/evaluation/compare.ts'
+import { evaluateCompare } from '../../shard/evaluation/compare.ts'
 import type { Command, Compare, TransactOperation } from '../../shard/messages/command.ts'
 import type { ReadRow } from '../../shard/messages/request.ts'
-import type { Witness } from '../../txn/recovery.ts'
+import type { AnchorParticipant } from '../../txn/recovery.ts'
 import { NO_PLAN, type Plan, type RangeCheck, type ReadCheck } from '../../txn/types.ts'
 import {
   areTogether,
@@ -51,7 +51,7 @@ export interface SeveralPlan {
   readonly succeeded: boolean
   /** Digest of the reads from which the branch was chosen. */
   readonly digest: Plan
-  readonly witness: Witness
+  readonly witness: AnchorParticipant
   /** The operations of the chosen branch. */
   readonly operations: readonly TransactOperation[]
   /** The rows read for the branch's gets. */
@@ -130,7 +130,7 @@ export function planBranch(
 ): OneShardPlan | SeveralPlan | ConfirmPlan {
   const { rows } = found
   const succeeded = compares.every((compare) =>
-    compareHolds(compare, rows.get(locatedKey(compare.keyspace, compare.key))),
+    evaluateCompare(compare, rows.get(locatedKey(compare.keyspace, compare.key))),
   )
   const operations = succeeded ? then : otherwise
   const checks = checksOf(compares, operations, found)

@@ -17,13 +17,13 @@ import type { CommandReply } from '../../shard/messages/request.ts'
 import { Coordinator } from '../../txn/coordinator.ts'
 import {
   Recovery,
-  type AbortRefusal,
+  type AbortRecord,
   type Outcome,
   type RecoveryActions,
-  type Witness,
+  type AnchorParticipant,
 } from '../../txn/recovery.ts'
 import { TRANSACTION_TIMING } from '../../txn/round.ts'
-import type { Participant, Plan, Refusal, RefusedWrite, WriteResult } from '../../txn/types.ts'
+import type { Participant, Plan, Rejection, RejectedWrite, WriteResult } from '../../txn/types.ts'
 import { Deadlines, type Expiring } from '../calls/deadlines.ts'
 import type { RoutedResult } from '../routing/routed-request.ts'
 import type { ShardRouter } from '../routing/shard-router.ts'
@@ -62,7 +62,7 @@ export interface TransactionResult {
    */
   readonly results: readonly (readonly WriteResult[] | undefined)[]
   /** The conflicts that made participants vote no. */
-  readonly conflicts: readonly RefusedWrite[]
+  readonly conflicts: readonly RejectedWrite[]
 }
 
 /** A transaction that is ready to be prepared. */
@@ -72,7 +72,7 @@ export interface PlannedTransaction {
   readonly participants: readonly Participant[]
   /** The read digest that every prepare carries. */
   readonly plan: Plan
-  readonly witness: Witness
+  readonly witness: AnchorParticipant
   readonly parts: readonly TransactionPart[]
 }
 
@@ -135,7 +135,7 @@ export class TransactionRunner {
     this.committing++
     run.ended = () => this.committing--
     const coordinator = new Coordinator(
-      { id, participants, plan, witness, deadlineMs, timing: TRANSACTION_TIMING, random },
+      { id, participants, plan, anchor: witness, deadlineMs, timing: TRANSACTION_TIMING, random },
       run,
       now,
     )
@@ -217,8 +217,8 @@ export class TransactionRunner {
     const { id } = run
     return new Recovery(
       {
-        ...{ id, participants, askedBy, deadlineMs },
-        witness: 'all',
+        ...{ id, participants, lookupBy: askedBy, deadlineMs },
+        anchor: 'all',
         timing: TRANSACTION_TIMING,
         random,
       },
@@ -361,7 +361,7 @@ class Run implements RecoveryActions, Expiring {
     // Allow time for the new shard map to arrive.
     this.runner.options.scheduler.after(REROUTE_PAUSE_MS, () => {
       const { machine } = this
-      if (machine.over || !(machine instanceof Coordinator)) return
+      if (machine.isDone || !(machine instanceof Coordinator)) return
       const whole = this.parts[index]!.whole()
       this.event(() => machine.rerouted(this.now, ticket, whole))
     })
@@ -380,9 +380,9 @@ class Run implements RecoveryActions, Expiring {
     ticket: number,
     participant: Participant,
     list: readonly Participant[],
-    refusal: AbortRefusal,
+    refusal: AbortRecord,
   ): void {
-    this.send(ticket, participant, { kind: 'abort', id: this.id, participants: list, refusal })
+    this.send(ticket, participant, { kind: 'abort', id: this.id, participants: list, abortRecord: refusal })
   }
 
   decided(outcome: Outcome): void {
@@ -425,8 +425,8 @@ class Run implements RecoveryActions, Expiring {
     const { machine, now } = this
     if (result.kind === 'reply') this.replied(ticket, result.reply)
     else if (result.kind === 'failed' && isRefusal(result) && machine instanceof Coordinator) {
-      const refusal: Refusal = { code: result.code, message: result.message, conflicts: [] }
-      machine.refusedUnlogged(now, ticket, refusal)
+      const refusal: Rejection = { code: result.code, message: result.message, conflicts: [] }
+      machine.rejectedUnlogged(now, ticket, refusal)
     } else machine.failed(now, ticket)
   }
 
@@ -434,18 +434,18 @@ class Run implements RecoveryActions, Expiring {
     const { machine, now } = this
     switch (reply.kind) {
       case 'participant':
-        machine.answer(now, ticket, reply.answer)
+        machine.onResponse(now, ticket, reply.response)
         break
       case 'done':
       case 'range-deleted':
         machine.acknowledged(now, ticket)
         break
       case 'stale-epoch':
-        machine.answer(now, ticket, { kind: 'stale-epoch' })
+        machine.onResponse(now, ticket, { kind: 'stale-epoch' })
         break
       case 'refused':
         // The shard rejected the whole prepare, because of a limit or an unknown keyspace.
-        if (machine instanceof Coordinator) machine.refusedUnlogged(now, ticket, reply.refusal)
+        if (machine instanceof Coordinator) machine.rejectedUnlogged(now, ticket, reply.rejection)
         else machine.failed(now, ticket)
         break
       case 'written':

@@ -11,7 +11,7 @@ import { decodePut, encodeWriteResult } from '../../net/wire/write-codec.ts'
 import { RingKvError } from '../../base/errors.ts'
 import type { Command, WriteOperation } from '../../shard/messages/command.ts'
 import type { CommandReply } from '../../shard/messages/request.ts'
-import type { Refusal, WriteResult } from '../../txn/types.ts'
+import type { Rejection, WriteResult } from '../../txn/types.ts'
 import { DeleteRangeRun } from './delete-range.ts'
 import type { GatewayContext, Identified } from './context.ts'
 import { errorOfRefusal, expectReply } from './replies.ts'
@@ -198,10 +198,10 @@ class Write implements RoutedRequest {
     if (reply instanceof RingKvError) this.settle(reply)
     else if (reply.kind === 'written') this.settle(reply.result)
     else if (reply.kind === 'recorded') this.recorded(reply)
-    else this.refused(reply.refusal)
+    else this.refused(reply.rejection)
   }
 
-  private refused(refusal: Refusal): void {
+  private refused(refusal: Rejection): void {
     const { command, deadlineMs } = this
     const request = { id: command.id, writes: [this.write], deadlineMs }
     explainConflicts(this.context, request, errorOfRefusal(refusal), this.settle)

@@ -60,7 +60,7 @@ export class GarbageKeeper {
 
   /** Call when the replica has staged a batch, or is new on this node. */
   note(replica: KvReplica): void {
-    if (replica.machine.hasLeftovers) this.replicas.add(replica)
+    if (replica.machine.hasExpiringState) this.replicas.add(replica)
   }
 
   /**
@@ -73,7 +73,7 @@ export class GarbageKeeper {
   /** Call once a second. */
   tick(): void {
     for (const replica of this.replicas) {
-      if (!this.isHere(replica) || !replica.machine.hasLeftovers) this.replicas.delete(replica)
+      if (!this.isHere(replica) || !replica.machine.hasExpiringState) this.replicas.delete(replica)
       else if (replica.serving) this.points.advance(replica)
     }
     if (!this.sweeping) void this.sweepAll()
@@ -118,7 +118,7 @@ export class GarbageKeeper {
     }
     if (taken === lists.length && taken < LISTS_MAX) garbage.takenAll(sweep)
     await this.rate.take(sweep.bytes + ROW_BYTES * sweep.rows)
-    const keys = garbage.ask(sweep)
+    const keys = garbage.requestHeads(sweep)
     for (let from = 0; from < keys.length; from += KEYS_AT_ONCE) {
       garbage.fill(sweep, await engine.multiGet(keys.slice(from, from + KEYS_AT_ONCE)))
     }
@@ -153,7 +153,7 @@ export class GarbageKeeper {
       else await engine.write(new WriteBatch().deleteRange(bounds.gte, bounds.lt))
     }
     if (replicaOf(shard)?.machine !== machine) return
-    machine.inherited()
+    machine.markGarbageListsCopied()
     unsealed(shard)
   }
 

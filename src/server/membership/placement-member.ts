@@ -210,7 +210,7 @@ function splitsThrough(router: ShardRouter, clock: Clock): AskSplit {
         done: (result) => {
           if (result.kind === 'failed') resolve(result.message)
           else if (result.kind === 'reply' && result.reply.kind === 'refused') {
-            resolve(result.reply.refusal.message)
+            resolve(result.reply.rejection.message)
           } else resolve('')
         },
       })

@@ -91,7 +91,7 @@ export class Measures {
     const now = time.wallMicros()
     let most: { shard: ShardId; aheadMicros: number } | undefined
     for (const { shard, machine } of store.replicas()) {
-      const aheadMicros = Math.max(machine.lastStamp, machine.clockFloor, machine.ceiling) - now
+      const aheadMicros = Math.max(machine.lastTimestamp, machine.maxCommitTimestamp, machine.readBound) - now
       if (aheadMicros > (most?.aheadMicros ?? 0)) most = { shard, aheadMicros }
     }
     return most

@@ -79,8 +79,8 @@ export class ForeseenLocks {
 
   private take(command: Prepare): void {
     const { id, age } = command
-    if (!this.taken.holds(id)) {
-      this.taken.acquire({ id, age, stamp: NO_STAMP }, this.footprintOf(command))
+    if (!this.taken.isHolder(id)) {
+      this.taken.acquire({ id, age, prepareTimestamp: NO_STAMP }, this.footprintOf(command))
     }
   }
 

@@ -75,10 +75,10 @@ export class GcPoints {
     }
     // Counts are kept per time span, and the last span may end after the last garbage.
     for (const [keyspace, due] of machine.countsDue()) this.collect(replica, keyspace, due, now)
-    const { outcomesUntil, lastStamp } = machine
+    const { outcomesUntil, lastTimestamp } = machine
     const over = outcomesUntil + FORGET_MICROS
     const stamp = this.options.clock.peek()
-    if (outcomesUntil > 0 && lastStamp <= over && stamp > over + FORGET_MICROS) {
+    if (outcomesUntil > 0 && lastTimestamp <= over && stamp > over + FORGET_MICROS) {
       this.propose(replica, `${replica.shard}`, { kind: 'raise-ceiling' })
     }
   }

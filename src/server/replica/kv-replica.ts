@@ -27,7 +27,7 @@ import { confStateOf, descriptorAfter } from '../../shard/membership.ts'
 import type { ShardMachine } from '../../shard/machine.ts'
 import { decodeBatch } from '../../shard/entries/command-codec.ts'
 import type { Batch } from '../../shard/messages/command.ts'
-import { isOfAnyReplica, type Read } from '../../shard/messages/request.ts'
+import { allowsFollowerRead, type Read } from '../../shard/messages/request.ts'
 import type { RowFetch } from '../../shard/reads/row-fetch.ts'
 import type { WriteBatch } from '../../storage/write-batch.ts'
 import type { CommandCall, ReadCall } from '../calls/calls.ts'
@@ -122,11 +122,11 @@ export class KvReplica implements Replica, ReplicatedState, LedReplica {
   }
 
   get unsealedRows(): number {
-    return this.machine.unsealedRows
+    return this.machine.pendingRows
   }
 
   get unsealedBytes(): number {
-    return this.machine.unsealedBytes
+    return this.machine.pendingBytes
   }
 
   /** Whether this replica is the leader and ready to serve requests. */
@@ -196,7 +196,7 @@ export class KvReplica implements Replica, ReplicatedState, LedReplica {
 
   /** Whether this replica can serve the read as a follower read. */
   private holds(read: Read): boolean {
-    if (this.closed || this.node.isRetired || !isOfAnyReplica(read)) return false
+    if (this.closed || this.node.isRetired || !allowsFollowerRead(read)) return false
     return read.at !== 0 && read.at <= this.machine.closedUpTo
   }
 
@@ -211,7 +211,7 @@ export class KvReplica implements Replica, ReplicatedState, LedReplica {
 
   /** The greatest timestamp that a leader may close, given its applied read-timestamp bound. */
   private get closable(): Timestamp {
-    return timestamp(Math.min(this.environment.clock.peek(), this.machine.ceiling))
+    return timestamp(Math.min(this.environment.clock.peek(), this.machine.readBound))
   }
 
   /**
@@ -374,8 +374,8 @@ export class KvReplica implements Replica, ReplicatedState, LedReplica {
   seal(sequence: number, batch: WriteBatch): void {
     const { largeBytes } = this.environment.conditions.settings
     if (largeBytes !== undefined) this.machine.storeLargeFrom(largeBytes)
-    this.machine.seal(sequence, batch)
-    for (const child of this.unborn.splice(0)) child.seal(sequence, batch)
+    this.machine.stage(sequence, batch)
+    for (const child of this.unborn.splice(0)) child.stage(sequence, batch)
     this.environment.tell({ kind: 'staged', shard: this.shard })
   }
 
@@ -407,6 +407,6 @@ export class KvReplica implements Replica, ReplicatedState, LedReplica {
    * Keeps the hybrid clock ahead of the log, so that the next leader assigns greater timestamps.
    */
   private follow(batch: Batch): void {
-    this.environment.clock.merge(timestamp(batch.stamp + batch.commands.length))
+    this.environment.clock.merge(timestamp(batch.writeTimestamp + batch.commands.length))
   }
 }

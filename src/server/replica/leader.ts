@@ -283,5 +283,5 @@ export class ShardLeader {
 
 /** Whether the prepare has acquired its locks. */
 function tookHold(reply: CommandReply): boolean {
-  return reply.kind === 'participant' && reply.answer.kind === 'prepared'
+  return reply.kind === 'participant' && reply.response.kind === 'prepared'
 }

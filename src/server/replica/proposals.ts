@@ -196,7 +196,7 @@ export class Proposals {
   followLog(): void {
     if (this.hasFollowed) return
     const { machine, environment } = this.replica
-    const floor = Math.max(machine.lastStamp, machine.clockFloor, machine.ceiling)
+    const floor = Math.max(machine.lastTimestamp, machine.maxCommitTimestamp, machine.readBound)
     environment.clock.merge(timestamp(floor))
     this.hasFollowed = true
   }
@@ -336,8 +336,8 @@ export class Proposals {
     const stamp = clock.reserve(calls.length)
     const ceiling = Math.max(stamp + calls.length + CEILING_AHEAD_MICROS, this.ceilingWanted)
     const batch: Batch = {
-      stamp,
-      ceiling: timestamp(ceiling),
+      writeTimestamp: stamp,
+      readBound: timestamp(ceiling),
       rangeEpoch: machine.descriptor.epoch.range,
       evaluationVersion,
       limits,

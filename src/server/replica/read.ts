@@ -190,7 +190,7 @@ export class ShardRead {
       this.awaitTime(2 * clockMaxAheadMicros)
       return
     }
-    if (machine.ceiling < this.at) {
+    if (machine.readBound < this.at) {
       this.place.wait(this, 'readBound')
       return
     }
@@ -230,7 +230,7 @@ export class ShardRead {
     const now = environment.clock.pin()
     const result = machine.getNewest(read, rules, now, this.fetched)
     if (result.kind !== 'rows') this.lacks(result)
-    else if (expiredBeyond(result.rows, machine.ceiling, now)) this.place.wait(this, 'readBound')
+    else if (expiredBeyond(result.rows, machine.readBound, now)) this.place.wait(this, 'readBound')
     else this.vouchForNewest(result.rows, now)
   }
 

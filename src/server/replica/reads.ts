@@ -63,7 +63,7 @@ export class LeaderReads implements ReadPlace {
     // Membership change entries have no batch.
     for (let index = machine.appliedIndex + 1; index <= node.lastIndex; index++) {
       const batch = this.proposals.peek(index, node.term)
-      if (batch !== undefined) return batch.stamp
+      if (batch !== undefined) return batch.writeTimestamp
     }
     return Infinity
   }

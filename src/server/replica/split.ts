@@ -94,7 +94,7 @@ export class SplitProposal {
     } else {
       const before = (clock.peek() - LEFTOVER_MICROS) as Timestamp
       for (const record of machine.preparedRecords()) {
-        if (record.stamp < before) environment.tell({ kind: 'overdue', record })
+        if (record.prepareTimestamp < before) environment.tell({ kind: 'overdue', record })
       }
     }
   }

@@ -67,7 +67,7 @@ export class Sweeps {
       const metMs = this.metMs.get(record)
       if (metMs === undefined) this.metMs.set(record, nowMs)
       const isKnownLong = metMs !== undefined && nowMs - metMs >= OVERDUE_MS
-      if (isKnownLong || record.stamp < before) environment.tell({ kind: 'overdue', record })
+      if (isKnownLong || record.prepareTimestamp < before) environment.tell({ kind: 'overdue', record })
     }
   }
 

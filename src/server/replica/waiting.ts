@@ -67,7 +67,7 @@ export class WaitingCommands {
    */
   joinLine(call: CommandCall): boolean {
     for (const { keyspace, key } of writesOf(call.command)) {
-      const holder = this.queues.lineHolder(keyspace, key)
+      const holder = this.queues.queueHolder(keyspace, key)
       // A duplicate prepare must not wait for itself.
       if (holder === undefined || holder.id === this.waiterOf(call).id) continue
       this.stand(call, keyspace, key, holder)

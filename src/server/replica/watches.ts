@@ -164,8 +164,8 @@ export class Watches {
    */
   private moveOn(nowMs: number): void {
     const { machine, environment } = this.replica
-    if (machine.lastStamp !== this.stillAt) {
-      this.stillAt = machine.lastStamp
+    if (machine.lastTimestamp !== this.stillAt) {
+      this.stillAt = machine.lastTimestamp
       this.stillSinceMs = nowMs
     } else if (this.watchers.size > 0 && nowMs - this.stillSinceMs >= STILL_MS) {
       this.proposals.raiseCeiling(environment.clock.peek())
@@ -206,8 +206,8 @@ export class Watches {
     const { machine, environment } = this.replica
     const { watched } = environment
     const { range } = machine.descriptor
-    if (read.at !== 0 && read.at < machine.beganAnewAt) {
-      call.readAnswered(beganAnew(read.at, machine.beganAnewAt))
+    if (read.at !== 0 && read.at < machine.replacedAt) {
+      call.readAnswered(beganAnew(read.at, machine.replacedAt))
       return undefined
     }
     if (!rangeContains(range, read.range.start as Parameters<typeof rangeContains>[1])) {

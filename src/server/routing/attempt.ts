@@ -24,7 +24,7 @@ import { encodeCommand } from '../../shard/entries/command-codec.ts'
 import type { Command } from '../../shard/messages/command.ts'
 import { decodeCommandReply, decodeReadReply } from '../../shard/messages/reply-codec.ts'
 import { encodeRead } from '../../shard/messages/request-codec.ts'
-import { isOfAnyReplica, type CommandReply, type Read } from '../../shard/messages/request.ts'
+import { allowsFollowerRead, type CommandReply, type Read } from '../../shard/messages/request.ts'
 import type { CommandCall, CommandOutcome, ReadCall, ReadOutcome, Refused } from '../calls/calls.ts'
 import type { ClusterState } from '../cluster/cluster-state.ts'
 import type { KnownLeader } from '../cluster/leader-table.ts'
@@ -177,7 +177,7 @@ export class Attempt implements CommandCall, ReadCall, WaitingRequest {
   /** Whether the request is a read that the local replica can serve at its closed timestamp. */
   private isHeldHere(shard: ShardId): boolean {
     const { read } = this.request
-    if (read === undefined || !isOfAnyReplica(read)) return false
+    if (read === undefined || !allowsFollowerRead(read)) return false
     return read.at !== 0 && read.at <= this.routing.options.local.closedUpTo(shard)
   }
 

@@ -6,7 +6,7 @@
 import { assert } from '../../base/assert.ts'
 import type { ShardId, Timestamp } from '../../base/ids.ts'
 import type { Descriptor } from '../../shard/descriptor.ts'
-import { heirMeta, ownRowsOf, versionsOutside } from '../../shard/heir.ts'
+import { replacementMeta, ownRowsOf, versionsOutside } from '../../shard/heir.ts'
 import { metaKey, stagedMetaKey, underShard } from '../../shard/rows/keys.ts'
 import { decodeMeta, encodeMeta } from '../../shard/state/meta-row.ts'
 import { scanPages, type Engine } from '../../storage/engine.ts'
@@ -39,7 +39,7 @@ export async function handDown(
       await engine.write(batch)
     }
   }
-  const meta = encodeMeta(heirMeta(before, heir, at))
+  const meta = encodeMeta(replacementMeta(before, heir, at))
   const last = new WriteBatch().delete(metaKey(lost)).delete(stagedMetaKey(lost))
   for (const { gte, lt } of [...owned, ...versionsOutside(before, heir)]) last.deleteRange(gte, lt)
   await engine.write(last.put(metaKey(heir.shard), meta))

@@ -85,8 +85,8 @@ export class LostShards {
     }
     if (this.telling.has(shard)) return
     this.telling.add(shard)
-    const { lastStamp, clockFloor, ceiling, descriptor } = machine
-    clock.merge(timestamp(Math.max(lastStamp, clockFloor, ceiling)))
+    const { lastTimestamp, maxCommitTimestamp, readBound, descriptor } = machine
+    clock.merge(timestamp(Math.max(lastTimestamp, maxCommitTimestamp, readBound)))
     void propose({
       kind: 'replace-lost-shard',
       at: clock.now(),
@@ -117,8 +117,8 @@ function undecidedIn(machine: ShardMachine): UndecidedTransaction[] {
   const { shard, descriptor } = machine
   return [...machine.preparedRecords()]
     .filter(({ inherited }) => inherited === true)
-    .map(({ id, stamp, participants, intents }) => ({
-      ...{ shard, id, preparedAt: stamp },
+    .map(({ id, prepareTimestamp, participants, intents }) => ({
+      ...{ shard, id, preparedAt: prepareTimestamp },
       token: participants.find((one) => rangeContains(descriptor.range, one.token))!.token,
       keys: intents.slice(0, KEYS_SHOWN).map(({ key }) => key),
       keyCount: intents.length,

@@ -204,7 +204,7 @@ export class Store extends Replicas implements ReplicaOwner {
   remove(replica: KvReplica | PlacementReplica): boolean {
     if (this.closed || this.receiver.isBusy(replica.shard)) return false
     if (replica instanceof KvReplica) {
-      if (replica.owesRows || replica.machine.garbage.isKept) return false
+      if (replica.owesRows || replica.machine.garbage.isRetainedForSplit) return false
       // It will never copy its parents' garbage lists now.
       this.births.releaseLists(replica.machine)
     }
@@ -224,7 +224,7 @@ export class Store extends Replicas implements ReplicaOwner {
    */
   inherit(replica: KvReplica, heir: Descriptor, at: Timestamp): boolean {
     const { machine, shard } = replica
-    const isBusy = replica.owesRows || machine.garbage.isKept || machine.inherits.length > 0
+    const isBusy = replica.owesRows || machine.garbage.isRetainedForSplit || machine.inherits.length > 0
     if (isBusy || this.receiver.isBusy(shard) || this.closed) return false
     this.births.inherit(replica, heir, at).catch((error: unknown) => {
       if (!this.closed) this.options.fatal(error)
@@ -279,7 +279,7 @@ export class Store extends Replicas implements ReplicaOwner {
   async installSnapshot(replica: Replica, snapshot: Snapshot): Promise<Replica> {
     const { shard, node } = replica
     const before = replica instanceof KvReplica ? replica.machine : undefined
-    const meta = await this.receiver.activate(shard, before?.garbage.isKept === true)
+    const meta = await this.receiver.activate(shard, before?.garbage.isRetainedForSplit === true)
     if (before !== undefined) this.births.releaseLists(before)
     this.options.raftLog.clearSnapshotMark(shard, snapshot.index)
     replica.close()

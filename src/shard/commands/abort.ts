@@ -4,7 +4,7 @@
  */
 import { ABORT_CODES } from '../../txn/abort-codes.ts'
 import { voteOf } from '../../txn/participant.ts'
-import { fence, outcomeAnswer, participantReply, refuseForGood } from '../evaluation/answers.ts'
+import { fence, outcomeResponse, participantReply, writeAbortRecord } from '../evaluation/answers.ts'
 import type { EntryContext } from '../evaluation/entry-context.ts'
 import type { CommandOf } from '../messages/command.ts'
 import type { CommandReply } from '../messages/request.ts'
@@ -27,13 +27,13 @@ export const abort: CommandDefinition<Abort> = {
   encode(writer, command) {
     writeOperationId(writer, command.id)
     writeList(writer, command.participants, writeParticipant)
-    writer.u8(ABORT_CODES.indexOf(command.refusal.code)).utf8(command.refusal.message)
+    writer.u8(ABORT_CODES.indexOf(command.abortRecord.code)).utf8(command.abortRecord.message)
   },
   decode: (reader) => ({
     kind: 'abort',
     id: readOperationId(reader),
     participants: readList(reader, readParticipant),
-    refusal: { code: readMember(reader, ABORT_CODES, 'refusal'), message: reader.utf8() },
+    abortRecord: { code: readMember(reader, ABORT_CODES, 'refusal'), message: reader.utf8() },
   }),
   visit: () => undefined,
   apply: applyAbort,
@@ -41,14 +41,14 @@ export const abort: CommandDefinition<Abort> = {
 
 function applyAbort(context: EntryContext, command: Abort): CommandReply {
   const { id, participants } = command
-  const held = context.state.prepared.find(id)
-  if (held !== undefined) {
-    const vote = voteOf(held, participants)
+  const prepared = context.state.prepared.find(id)
+  if (prepared !== undefined) {
+    const vote = voteOf(prepared, participants)
     if (vote.kind === 'other-list') return participantReply(vote)
-    context.release(held)
-    return refuseForGood(context, id, command.refusal.code, command.refusal.message)
+    context.release(prepared)
+    return writeAbortRecord(context, id, command.abortRecord.code, command.abortRecord.message)
   }
-  const found = context.state.outcomes.find(id, context.stamp)
-  if (found !== undefined) return participantReply(outcomeAnswer(found))
-  return fence(context, id, command.refusal.code, command.refusal.message)
+  const found = context.state.outcomes.find(id, context.writeTimestamp)
+  if (found !== undefined) return participantReply(outcomeResponse(found))
+  return fence(context, id, command.abortRecord.code, command.abortRecord.message)
 }

@@ -4,8 +4,8 @@
  */
 import { assert } from '../../base/assert.ts'
 import { keyText, type Timestamp } from '../../base/ids.ts'
-import type { MetConflict, WriteResult } from '../../txn/types.ts'
-import { restamp } from '../../versions/evaluate.ts'
+import type { DetectedConflict, WriteResult } from '../../txn/types.ts'
+import { redateVersion } from '../../versions/evaluate.ts'
 import type { WriteOutcome } from '../../versions/version.ts'
 import { APPLIED_ONCE, DONE } from '../evaluation/answers.ts'
 import type { EntryContext } from '../evaluation/entry-context.ts'
@@ -35,35 +35,35 @@ export const commit: CommandDefinition<Commit> = {
 }
 
 function applyCommit(context: EntryContext, command: Commit): CommandReply {
-  const { state, index, stamp } = context
+  const { state, index, writeTimestamp } = context
   const { id, at } = command
   // Advance this even if nothing is prepared here: another participant may already have served
   // reads at `at`.
-  if (at > state.clockFloor) state.clockFloor = at
-  const held = state.prepared.find(id)
-  if (held === undefined) return DONE
+  if (at > state.maxCommitTimestamp) state.maxCommitTimestamp = at
+  const prepared = state.prepared.find(id)
+  if (prepared === undefined) return DONE
   assert(
-    at >= held.stamp,
-    () => `commit timestamp ${at} is below the prepare timestamp ${held.stamp}`,
+    at >= prepared.prepareTimestamp,
+    () => `commit timestamp ${at} is below the prepare timestamp ${prepared.prepareTimestamp}`,
   )
   assert(
-    held.leastExpiry === 0 || at < held.leastExpiry,
+    prepared.leastExpiry === 0 || at < prepared.leastExpiry,
     () =>
-      `commit timestamp ${at} is not below ${held.leastExpiry}, when a value that was read expires`,
+      `commit timestamp ${at} is not below ${prepared.leastExpiry}, when a value that was read expires`,
   )
-  for (const intent of held.intents) {
+  for (const intent of prepared.intents) {
     const entry = state.heads.get(intent.keyspace, intent.key)
     assert(entry !== undefined, () => `head of ${keyText(intent.key)} was not fetched`)
     const before = entry.timestamp ?? 0
     assert(before < at, () => `commit timestamp ${at} is not above the head's timestamp ${before}`)
-    state.writeHead(entry, restamp(intent.version, at, intent.storeDot, state.incarnation))
+    state.writeHead(entry, redateVersion(intent.version, at, intent.storeDot, state.incarnation))
   }
-  for (const conflict of held.conflicts) context.noteConflict(madeAt(conflict, at))
-  const { participants, succeeded, results } = held
+  for (const conflict of prepared.conflicts) context.recordConflict(withCommitTimestamp(conflict, at))
+  const { participants, succeeded, results } = prepared
   const outcomes = outcomesOf(results)
-  context.release(held)
+  context.release(prepared)
   const outcome = { kind: 'committed', at, succeeded, participants, outcomes } as const
-  state.outcomes.record(index, held.id, 0, outcome, stamp)
+  state.outcomes.record(index, prepared.id, 0, outcome, writeTimestamp)
   return DONE
 }
 
@@ -73,7 +73,7 @@ function outcomesOf(results: readonly WriteResult[]): readonly WriteOutcome[] {
 }
 
 /** Moves the merged version of a conflict that was resolved at prepare to the commit timestamp. */
-function madeAt(conflict: MetConflict, at: Timestamp): MetConflict {
+function withCommitTimestamp(conflict: DetectedConflict, at: Timestamp): DetectedConflict {
   const { merged } = conflict
   return merged === undefined ? conflict : { ...conflict, merged: { ...merged, timestamp: at } }
 }

@@ -10,9 +10,9 @@
 import { timestamp, token, type Key } from '../../base/ids.ts'
 import { partitionOf } from '../../base/token.ts'
 import { blindVersion } from '../../versions/evaluate.ts'
-import { knownReply, lockedReply, record, refuse } from '../evaluation/answers.ts'
+import { knownReply, lockedReply, record, reject } from '../evaluation/answers.ts'
 import { rangeContains } from '../descriptor.ts'
-import { refusal, unknownKeyspace, type EntryContext } from '../evaluation/entry-context.ts'
+import { makeRejection, unknownKeyspace, type EntryContext } from '../evaluation/entry-context.ts'
 import type { CommandOf } from '../messages/command.ts'
 import { writeIdentity } from '../messages/operation-codec.ts'
 import type { CommandReply } from '../messages/request.ts'
@@ -53,45 +53,45 @@ export const deleteRange: CommandDefinition<DeleteRange> = {
 function applyDeleteRange(context: EntryContext, command: DeleteRange): CommandReply {
   const known = knownReply(context, command.id)
   if (known !== undefined) return known
-  const { state, stamp, batch } = context
+  const { state, writeTimestamp, batch } = context
   const { keyspace } = command
   const rules = context.rules(keyspace)
-  if (rules === undefined) return refuse(context, command, unknownKeyspace(keyspace))
+  if (rules === undefined) return reject(context, command, unknownKeyspace(keyspace))
   if (!rangeContains(state.descriptor.range, command.token)) return { kind: 'stale-epoch' }
   const { locks } = state.prepared
   const inside = locks.rangeBlocker(command, Infinity)
   if (inside !== undefined) return lockedReply(inside)
   const gcPoint = state.gcPoint(keyspace)
   const heads = headsInRange(state, command, context.fetched)
-  const doomed: Key[] = []
+  const toDelete: Key[] = []
   for (const key of [...heads.keys()].sort()) {
-    if (versionAt(heads.get(key)!, stamp, gcPoint)?.value === undefined) continue
+    if (versionAt(heads.get(key)!, writeTimestamp, gcPoint)?.value === undefined) continue
     if (partitionOf(key, rules.partition) !== command.partition) continue
     const block = locks.writeBlocker(keyspace, key, command.token)
     if (block !== undefined) return lockedReply(block)
-    doomed.push(key)
+    toDelete.push(key)
   }
   const limit = batch.limits.transactionOperations
-  if (doomed.length > limit) {
-    return refuse(context, command, refusal('TXN_TOO_LARGE', tooManyRows(doomed.length, limit)))
+  if (toDelete.length > limit) {
+    return reject(context, command, makeRejection('TXN_TOO_LARGE', rangeTooLargeMessage(toDelete.length, limit)))
   }
-  for (const key of doomed) {
+  for (const key of toDelete) {
     const entry = state.heads.ensure({ keyspace, key, token: command.token }, heads.get(key)!)
     const { incarnation } = state
     const current = context.head(entry)
     state.writeHead(
       entry,
-      blindVersion(current, undefined, NEVER, stamp, incarnation, command.author),
+      blindVersion(current, undefined, NEVER, writeTimestamp, incarnation, command.author),
     )
   }
-  record(context, command, { kind: 'applied', at: stamp, succeeded: true, outcomes: [] })
-  return { kind: 'range-deleted', deleted: doomed.length, timestamp: stamp }
+  record(context, command, { kind: 'applied', at: writeTimestamp, succeeded: true, outcomes: [] })
+  return { kind: 'range-deleted', deleted: toDelete.length, timestamp: writeTimestamp }
 }
 
 /**
  * The rejection message for a range with too many keys. It is stored in abort records and must not
  * change (see txn/stored-messages.ts).
  */
-export function tooManyRows(found: number, limit: number): string {
+export function rangeTooLargeMessage(found: number, limit: number): string {
   return `the range holds ${found} keys or more, and one call deletes at most ${limit}: divide it, as the SDK does`
 }

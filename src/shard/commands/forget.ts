@@ -15,8 +15,8 @@ export const forget: CommandDefinition<CommandOf<'forget'>> = {
   },
   decode: (reader) => ({ kind: 'forget', ids: readList(reader, readOperationId) }),
   visit: () => undefined,
-  apply({ state, stamp }, { ids }) {
-    for (const id of ids) state.outcomes.forget(id, stamp)
+  apply({ state, writeTimestamp }, { ids }) {
+    for (const id of ids) state.outcomes.forget(id, writeTimestamp)
     return DONE
   },
 }

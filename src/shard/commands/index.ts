@@ -13,9 +13,9 @@ import { deleteRange } from './delete-range.ts'
 import { dropKeyspaces } from './drop-keyspaces.ts'
 import { forget } from './forget.ts'
 import { prepare } from './prepare.ts'
-import { raiseCeiling } from './raise-ceiling.ts'
+import { raiseReadBound } from './raise-ceiling.ts'
 import { resolve } from './resolve.ts'
-import { settle } from './settle.ts'
+import { finalizeMembership } from './settle.ts'
 import { split } from './split.ts'
 import { transact } from './transact.ts'
 import { write } from './write.ts'
@@ -28,12 +28,12 @@ const COMMANDS: { readonly [Kind in CommandKind]: CommandDefinition<CommandOf<Ki
   abort,
   resolve,
   forget,
-  'raise-ceiling': raiseCeiling,
+  'raise-ceiling': raiseReadBound,
   collect,
   'drop-keyspaces': dropKeyspaces,
   'delete-range': deleteRange,
   split,
-  settle,
+  settle: finalizeMembership,
 }
 
 /** The definitions, indexed by command number. */

@@ -82,16 +82,16 @@ function applyPrepare(context: EntryContext, command: Prepare): CommandReply {
   if (stop !== undefined) {
     const reply = stopReply(context, command, stop)
     return reply.kind === 'refused'
-      ? participantReply({ kind: 'refused', refusal: reply.refusal })
+      ? participantReply({ kind: 'refused', rejection: reply.rejection })
       : reply
   }
-  const promise: PrepareRecord = {
+  const prepareRecord: PrepareRecord = {
     id: command.id,
     age: command.age,
     participants: command.participants,
     succeeded: command.succeeded,
     plan: command.plan,
-    stamp: context.stamp,
+    prepareTimestamp: context.writeTimestamp,
     leastExpiry: work.leastExpiry,
     reads: work.duplicates.length > 0 ? [...command.reads, ...work.duplicates] : command.reads,
     ranges: command.ranges,
@@ -100,7 +100,7 @@ function applyPrepare(context: EntryContext, command: Prepare): CommandReply {
     conflicts: context.takeConflicts(),
   }
   const { prepared, outcomes } = context.state
-  prepared.hold(promise)
-  outcomes.seen(command.id, command.lowWater, context.stamp)
-  return participantReply(voteOf(promise, command.participants))
+  prepared.add(prepareRecord)
+  outcomes.advanceMark(command.id, command.lowWater, context.writeTimestamp)
+  return participantReply(voteOf(prepareRecord, command.participants))
 }

@@ -7,7 +7,7 @@ import { DONE } from '../evaluation/answers.ts'
 import type { CommandOf } from '../messages/command.ts'
 import type { CommandDefinition } from './definition.ts'
 
-export const raiseCeiling: CommandDefinition<CommandOf<'raise-ceiling'>> = {
+export const raiseReadBound: CommandDefinition<CommandOf<'raise-ceiling'>> = {
   number: 7,
   recorded: false,
   encode: () => undefined,

@@ -5,7 +5,7 @@
  */
 import { token } from '../../base/ids.ts'
 import { voteOf } from '../../txn/participant.ts'
-import { fence, outcomeAnswer, participantReply, STALE_EPOCH } from '../evaluation/answers.ts'
+import { fence, outcomeResponse, participantReply, STALE_EPOCH } from '../evaluation/answers.ts'
 import type { EntryContext } from '../evaluation/entry-context.ts'
 import { rangeContains } from '../descriptor.ts'
 import type { CommandOf } from '../messages/command.ts'
@@ -41,15 +41,15 @@ export const resolve: CommandDefinition<Resolve> = {
 }
 
 function applyResolve(context: EntryContext, command: Resolve): CommandReply {
-  const { state, stamp } = context
+  const { state, writeTimestamp } = context
   const { id, participants, tokens } = command
   for (const each of tokens) {
     if (!rangeContains(state.descriptor.range, each)) return STALE_EPOCH
   }
-  const held = state.prepared.find(id)
-  if (held !== undefined) return participantReply(voteOf(held, participants))
-  const found = state.outcomes.find(id, stamp)
-  if (found !== undefined) return participantReply(outcomeAnswer(found))
+  const prepared = state.prepared.find(id)
+  if (prepared !== undefined) return participantReply(voteOf(prepared, participants))
+  const found = state.outcomes.find(id, writeTimestamp)
+  if (found !== undefined) return participantReply(outcomeResponse(found))
   // The message is stored in the abort record and must not change (see txn/stored-messages.ts).
   return fence(context, id, 'RETRY', 'the transaction was not prepared here when it was resolved')
 }

@@ -5,12 +5,12 @@
  * so it cannot act on an earlier membership, even after a restart. Once the command is committed,
  * this is true of a majority.
  */
-import { isJointMembership, settledDescriptor } from '../descriptor.ts'
+import { isJointMembership, finalizedDescriptor } from '../descriptor.ts'
 import { DONE } from '../evaluation/answers.ts'
 import type { CommandOf } from '../messages/command.ts'
 import type { CommandDefinition } from './definition.ts'
 
-export const settle: CommandDefinition<CommandOf<'settle'>> = {
+export const finalizeMembership: CommandDefinition<CommandOf<'settle'>> = {
   number: 12,
   recorded: false,
   encode: (writer, { config }) => void writer.varint(config),
@@ -21,7 +21,7 @@ export const settle: CommandDefinition<CommandOf<'settle'>> = {
     if (descriptor.epoch.config !== config || isJointMembership(descriptor)) {
       return { kind: 'stale-epoch' }
     }
-    if (!descriptor.settled) state.descriptor = settledDescriptor(descriptor)
+    if (!descriptor.settled) state.descriptor = finalizedDescriptor(descriptor)
     return DONE
   },
 }

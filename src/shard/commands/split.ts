@@ -22,7 +22,7 @@ import { replicaId, shardId, token, type KeyspaceId, type ReplicaId } from '../.
 import { NO_MEMBERS, type ConfState } from '../../raft/messages.ts'
 import type { CommandOf, KeyspaceShare } from '../messages/command.ts'
 import { sameEpoch, type Descriptor } from '../descriptor.ts'
-import { refusal, type EntryContext, type PlannedSplit } from '../evaluation/entry-context.ts'
+import { makeRejection, type EntryContext, type PlannedSplit } from '../evaluation/entry-context.ts'
 import type { MetaRow } from '../state/meta-row.ts'
 import type { CommandReply } from '../messages/request.ts'
 import { readKeyspace, readList, writeList } from '../rows/field-codecs.ts'
@@ -76,7 +76,7 @@ function applySplit(context: EntryContext, command: Split): CommandReply {
       `token ${command.token} is not a valid split point in ${range.start}–${range.end}`,
     )
   }
-  if (!isMembershipSettled(confState, descriptor))
+  if (!isMembershipStable(confState, descriptor))
     return notSplit('a membership change is in progress')
   if (state.prepared.size > 0) return notSplit(`${state.prepared.size} transactions are prepared`)
   const { parent, child, childConfState } = splitDescriptor(descriptor, confState, command)
@@ -106,13 +106,13 @@ function splitDescriptor(
     () => `split token ${token} is outside the range`,
   )
   const epoch = { config: descriptor.epoch.config, range: descriptor.epoch.range + 1 }
-  const heirs = new Map<ReplicaId, ReplicaId>()
-  replicas.forEach(({ replica }, i) => heirs.set(replica, replicaId(nextReplica + i)))
-  const heirsOf = (members: readonly ReplicaId[]): ReplicaId[] =>
+  const childIds = new Map<ReplicaId, ReplicaId>()
+  replicas.forEach(({ replica }, i) => childIds.set(replica, replicaId(nextReplica + i)))
+  const childIdsOf = (members: readonly ReplicaId[]): ReplicaId[] =>
     members.map((member) => {
-      const heir = heirs.get(member)
-      assert(heir !== undefined, () => `replica ${member} is not in the descriptor`)
-      return heir
+      const childId = childIds.get(member)
+      assert(childId !== undefined, () => `replica ${member} is not in the descriptor`)
+      return childId
     })
   return {
     parent: { ...descriptor, epoch, range: { start: range.start, end: token } },
@@ -120,29 +120,29 @@ function splitDescriptor(
       shard: child,
       epoch,
       range: { start: token, end: range.end },
-      replicas: replicas.map((place) => ({ ...place, replica: heirs.get(place.replica)! })),
+      replicas: replicas.map((place) => ({ ...place, replica: childIds.get(place.replica)! })),
       incarnation: descriptor.incarnation,
       nextReplica: nextReplica + replicas.length,
       settled: true,
     },
     childConfState: {
       ...NO_MEMBERS,
-      voters: heirsOf(confState.voters),
-      learners: heirsOf(confState.learners),
+      voters: childIdsOf(confState.voters),
+      learners: childIdsOf(confState.learners),
     },
   }
 }
 
 /** Whether the Raft membership matches the descriptor and no membership change is in progress. */
-function isMembershipSettled(confState: ConfState, { replicas }: Descriptor): boolean {
+function isMembershipStable(confState: ConfState, { replicas }: Descriptor): boolean {
   const { voters, votersOutgoing, learners, learnersNext } = confState
   if (votersOutgoing.length + learnersNext.length > 0) return false
   const members = new Set([...voters, ...learners])
   return members.size === replicas.length && replicas.every(({ replica }) => members.has(replica))
 }
 
-function notSplit(why: string): CommandReply {
-  return { kind: 'refused', refusal: refusal('CONFLICT', `not split: ${why}`), recorded: false }
+function notSplit(reason: string): CommandReply {
+  return { kind: 'refused', rejection: makeRejection('CONFLICT', `not split: ${reason}`), recorded: false }
 }
 
 /**
@@ -169,13 +169,13 @@ export function splitOff(context: EntryContext, planned: PlannedSplit): ShardSta
     outcomes: state.outcomes.copyFor(shard),
     conflicts: state.conflicts.copyFor(
       shard,
-      state.conflicts.whole(conflicts.found, conflicts.frozen),
+      state.conflicts.allRows(conflicts.found, conflicts.frozen),
     ),
   })
   child.purges = [...state.purges]
   state.garbage.keepListsFor(shard)
   for (const half of [state, child]) {
-    half.outcomes.forgetStrangers(half.descriptor.range, half.lastStamp)
+    half.outcomes.forgetForeignCommits(half.descriptor.range, half.lastTimestamp)
   }
   return child
 }

@@ -70,11 +70,11 @@ function applyTransact(context: EntryContext, command: Transact): CommandReply {
     work.read(command.reads, command.ranges) ??
     work.lockCompares(command.compares)
   if (stop !== undefined) return stopReply(context, command, stop)
-  const succeeded = command.compares.every((compare) => work.holds(compare))
+  const succeeded = command.compares.every((compare) => work.evaluateCondition(compare))
   const stopped = work.run(succeeded ? command.then : command.otherwise)
   if (stopped !== undefined) return stopReply(context, command, stopped)
   work.writeHeads()
-  const at = context.stamp
+  const at = context.writeTimestamp
   const outcomes = work.writeResults.map(({ outcome }) => outcome)
   record(context, command, { kind: 'applied', at, succeeded, outcomes })
   return { kind: 'transacted', succeeded, results: work.results, timestamp: at }

@@ -4,10 +4,10 @@ import {
   knownReply,
   lockedReply,
   record,
-  refuse,
+  reject,
   STALE_EPOCH,
 } from '../evaluation/answers.ts'
-import { conflictRefusal } from '../evaluation/conflict-refusal.ts'
+import { conflictRejection } from '../evaluation/conflict-refusal.ts'
 import type { EntryContext } from '../evaluation/entry-context.ts'
 import { evaluateOperation } from '../evaluation/evaluate-operation.ts'
 import { writeOverQuota } from '../evaluation/quota.ts'
@@ -45,8 +45,8 @@ function applyWrite(context: EntryContext, command: Write): CommandReply {
   const { write } = command
   const entry = context.locate(write.keyspace, write.key)
   if (entry === 'elsewhere') return STALE_EPOCH
-  if ('code' in entry) return refuse(context, command, entry)
-  const { state, stamp } = context
+  if ('code' in entry) return reject(context, command, entry)
+  const { state, writeTimestamp } = context
   const { locks } = state.prepared
   if (!locks.isEmpty) {
     const block = locks.writeBlocker(write.keyspace, write.key, entry.token)
@@ -59,13 +59,13 @@ function applyWrite(context: EntryContext, command: Write): CommandReply {
       const full = writeOverQuota(context, entry, version)
       if (full !== undefined) {
         context.dropResolved()
-        return refuse(context, command, full)
+        return reject(context, command, full)
       }
       state.writeHead(entry, version)
       const outcomes = outcome === 'APPLIED' ? APPLIED_ONCE : [outcome]
-      record(context, command, { kind: 'applied', at: stamp, succeeded: true, outcomes })
+      record(context, command, { kind: 'applied', at: writeTimestamp, succeeded: true, outcomes })
       const value = evaluated.returnsValue ? version.value : undefined
-      return { kind: 'written', result: { outcome, timestamp: stamp, value } }
+      return { kind: 'written', result: { outcome, timestamp: writeTimestamp, value } }
     }
     case 'duplicate': {
       const at = evaluated.version.timestamp
@@ -73,8 +73,8 @@ function applyWrite(context: EntryContext, command: Write): CommandReply {
       return { kind: 'written', result: { outcome: 'APPLIED', timestamp: at, value: undefined } }
     }
     case 'conflict':
-      return refuse(context, command, conflictRefusal([evaluated.refused]))
+      return reject(context, command, conflictRejection([evaluated.rejected]))
     case 'refused':
-      return refuse(context, command, evaluated.refusal)
+      return reject(context, command, evaluated.rejection)
   }
 }

@@ -58,8 +58,8 @@ export function encodeBatch(header: BatchHeader, commands: readonly Uint8Array[]
   const writer = batchWriter.reset()
   writer
     .u8(BATCH_FORMAT)
-    .varint(header.stamp)
-    .varint(header.ceiling)
+    .varint(header.writeTimestamp)
+    .varint(header.readBound)
     .varint(header.rangeEpoch)
     .varint(header.evaluationVersion)
   writeLimits(writer, header.limits)
@@ -79,24 +79,24 @@ export function encodeBatch(header: BatchHeader, commands: readonly Uint8Array[]
 export function decodeBatch(bytes: Uint8Array, newest = EVALUATION_VERSION): Batch {
   const reader = new ByteReader(bytes)
   const format = reader.u8()
-  if (format > BATCH_FORMAT) throw ofNewerSoftware('format', format, BATCH_FORMAT)
+  if (format > BATCH_FORMAT) throw newerReleaseError('format', format, BATCH_FORMAT)
   if (format !== BATCH_FORMAT) throw new MalformedBytes(`unknown entry format ${format}`)
-  const stamp = readTimestamp(reader)
-  const ceiling = readTimestamp(reader)
+  const writeTimestamp = readTimestamp(reader)
+  const readBound = readTimestamp(reader)
   const rangeEpoch = reader.varint()
   const evaluationVersion = reader.varint()
   // Check this first, because a newer version may contain commands that this release cannot decode.
   if (evaluationVersion > newest) {
-    throw ofNewerSoftware('evaluation version', evaluationVersion, newest)
+    throw newerReleaseError('evaluation version', evaluationVersion, newest)
   }
   const limits = readLimits(reader)
   const keyspaces = readList(reader, readKeyspaceRules)
   const commands = readList(reader, readDelimitedCommand)
   reader.expectEnd()
-  return { stamp, ceiling, rangeEpoch, evaluationVersion, limits, keyspaces, commands }
+  return { writeTimestamp, readBound, rangeEpoch, evaluationVersion, limits, keyspaces, commands }
 }
 
-function ofNewerSoftware(what: string, found: number, known: number): FatalError {
+function newerReleaseError(what: string, found: number, known: number): FatalError {
   return new FatalError(
     'format-unsupported',
     `the log contains an entry with ${what} ${found}, but this release supports only up to ${what} ${known}: ` +

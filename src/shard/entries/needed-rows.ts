@@ -25,7 +25,7 @@ import type { ShardState } from '../state/shard-state.ts'
  */
 export function missingHeads(state: ShardState, batch: Batch): RowFetch | undefined {
   const search = new RowSearch(state, batch, undefined)
-  search.lookFor('heads')
+  search.searchFor('heads')
   return search.fetch
 }
 
@@ -39,19 +39,19 @@ export function missingRows(
   fetched: RowFetch | undefined,
 ): RowFetch | undefined {
   const search = new RowSearch(state, batch, fetched)
-  search.lookFor('heads')
+  search.searchFor('heads')
   // The missing versions can be determined only once all heads are cached.
-  if (search.fetch !== undefined || search.headsAreAll) return search.fetch
-  search.lookFor('versions')
-  search.lookFor('ranges')
-  search.lookFor('conflicts')
+  if (search.fetch !== undefined || search.needsOnlyHeads) return search.fetch
+  search.searchFor('versions')
+  search.searchFor('ranges')
+  search.searchFor('conflicts')
   return search.isMissing ? search.fetch : undefined
 }
 
 /**
  * The kind of row that one pass over the commands searches for. A fetch lists rows in this order.
  */
-type Sought = 'heads' | 'versions' | 'ranges' | 'conflicts'
+type RowKind = 'heads' | 'versions' | 'ranges' | 'conflicts'
 
 /**
  * All versions and ranges of an entry come from a single fetch. Fetching them one by one could
@@ -63,8 +63,8 @@ class RowSearch implements CommandVisitor {
   fetch: RowFetch | undefined
   isMissing = false
   /** True if the pass over heads found nothing that needs the other passes. */
-  headsAreAll = true
-  private sought: Sought = 'heads'
+  needsOnlyHeads = true
+  private rowKind: RowKind = 'heads'
   private readonly state: ShardState
   private readonly batch: Batch
   /** The filled fetch of an earlier search, if any. */
@@ -76,8 +76,8 @@ class RowSearch implements CommandVisitor {
     this.fetched = fetched
   }
 
-  lookFor(sought: Sought): void {
-    this.sought = sought
+  searchFor(rowKind: RowKind): void {
+    this.rowKind = rowKind
     for (const command of this.batch.commands) definitionOf(command).visit(command, this)
   }
 
@@ -86,21 +86,21 @@ class RowSearch implements CommandVisitor {
   }
 
   read({ keyspace, key }: LockKey): void {
-    if (this.sought === 'heads') this.head(keyspace, key)
+    if (this.rowKind === 'heads') this.head(keyspace, key)
   }
 
   operation(operation: TransactOperation): void {
-    if (this.sought === 'heads') {
+    if (this.rowKind === 'heads') {
       this.head(operation.keyspace, operation.key)
-      if (hasContext(operation)) this.headsAreAll = false
-    } else if (this.sought === 'versions' && hasContext(operation)) {
+      if (hasContext(operation)) this.needsOnlyHeads = false
+    } else if (this.rowKind === 'versions' && hasContext(operation)) {
       this.base(operation)
     }
   }
 
   range(range: LockRange): void {
-    if (this.sought === 'heads') this.headsAreAll = false
-    if (this.sought !== 'ranges') return
+    if (this.rowKind === 'heads') this.needsOnlyHeads = false
+    if (this.rowKind !== 'ranges') return
     const { state } = this
     if (this.rules(range.keyspace) === undefined) return
     if (!rangeContains(state.descriptor.range, range.token)) return
@@ -113,7 +113,7 @@ class RowSearch implements CommandVisitor {
    * change into the cache.
    */
   prepared(id: OperationId): void {
-    if (this.sought !== 'heads') return
+    if (this.rowKind !== 'heads') return
     const { prepared, heads } = this.state
     for (const { keyspace, key, token } of prepared.find(id)?.intents ?? []) {
       if (heads.get(keyspace, key) === undefined) this.wanted().wantHead(keyspace, key, token)
@@ -121,8 +121,8 @@ class RowSearch implements CommandVisitor {
   }
 
   conflictLog(): void {
-    if (this.sought === 'heads') this.headsAreAll = false
-    if (this.sought !== 'conflicts') return
+    if (this.rowKind === 'heads') this.needsOnlyHeads = false
+    if (this.rowKind !== 'conflicts') return
     const { conflicts } = this.state
     const wanted = this.wanted()
     if (wanted.conflicts === undefined) {

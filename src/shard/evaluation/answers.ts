@@ -14,11 +14,11 @@
 import type { OperationId } from '../../base/ids.ts'
 import type { LockBlock } from '../../txn/locks.ts'
 import { voteOf } from '../../txn/participant.ts'
-import type { Participant, ParticipantAnswer, Refusal } from '../../txn/types.ts'
+import type { Participant, ParticipantResponse, Rejection } from '../../txn/types.ts'
 import type { WriteOutcome } from '../../versions/version.ts'
 import type { CommandReply } from '../messages/request.ts'
 import type { Outcome } from '../state/outcome-rows.ts'
-import { refusal, type EntryContext } from './entry-context.ts'
+import { makeRejection, type EntryContext } from './entry-context.ts'
 
 export const STALE_EPOCH: CommandReply = { kind: 'stale-epoch' }
 export const DONE: CommandReply = { kind: 'done' }
@@ -35,26 +35,26 @@ export const APPLIED_ONCE: readonly WriteOutcome[] = ['APPLIED']
 export function fence(
   context: EntryContext,
   id: OperationId,
-  code: Refusal['code'],
+  code: Rejection['code'],
   message: string,
 ): CommandReply {
-  const { state, stamp } = context
-  if (stamp > id.expiry || state.outcomes.isAnswered(id, stamp)) {
+  const { state, writeTimestamp } = context
+  if (writeTimestamp > id.expiry || state.outcomes.isAcknowledged(id, writeTimestamp)) {
     return participantReply({ kind: 'gone' })
   }
-  return refuseForGood(context, id, code, message)
+  return writeAbortRecord(context, id, code, message)
 }
 
 /** Writes an abort record, which no later command can change. */
-export function refuseForGood(
-  { state, index, stamp }: EntryContext,
+export function writeAbortRecord(
+  { state, index, writeTimestamp }: EntryContext,
   id: OperationId,
-  code: Refusal['code'],
+  code: Rejection['code'],
   message: string,
 ): CommandReply {
   const outcome = { kind: 'refused', code, message: recordable(message) } as const
-  state.outcomes.record(index, id, 0, outcome, stamp)
-  return participantReply(outcomeAnswer(outcome))
+  state.outcomes.record(index, id, 0, outcome, writeTimestamp)
+  return participantReply(outcomeResponse(outcome))
 }
 
 /**
@@ -62,21 +62,21 @@ export function refuseForGood(
  * command must be evaluated.
  */
 export function knownReply(context: EntryContext, id: OperationId): CommandReply | undefined {
-  const { state, stamp } = context
-  const found = state.outcomes.find(id, stamp)
+  const { state, writeTimestamp } = context
+  const found = state.outcomes.find(id, writeTimestamp)
   if (found !== undefined) return recordedReply(id, found)
-  const held = state.prepared.find(id)
-  if (held !== undefined) return participantReply(voteOf(held, held.participants))
-  const lost = lostCode(context, id)
+  const prepared = state.prepared.find(id)
+  if (prepared !== undefined) return participantReply(voteOf(prepared, prepared.participants))
+  const lost = unavailableOutcomeCode(context, id)
   if (lost === undefined) return undefined
-  return { kind: 'refused', refusal: lostRefusal(lost), recorded: true }
+  return { kind: 'refused', rejection: unavailableOutcomeRejection(lost), recorded: true }
 }
 
 function recordedReply(id: OperationId, outcome: Outcome): CommandReply {
   if (outcome.kind === 'refused') {
     return {
       kind: 'refused',
-      refusal: refusal(outcome.code, outcome.message),
+      rejection: makeRejection(outcome.code, outcome.message),
       recorded: true,
     }
   }
@@ -90,25 +90,25 @@ export function knownVote(
   id: OperationId,
   participants: readonly Participant[],
 ): CommandReply | undefined {
-  const { state, stamp } = context
-  const found = state.outcomes.find(id, stamp)
-  if (found !== undefined) return participantReply(outcomeAnswer(found))
-  const held = state.prepared.find(id)
-  if (held !== undefined) return participantReply(voteOf(held, participants))
-  const code = lostCode(context, id)
+  const { state, writeTimestamp } = context
+  const found = state.outcomes.find(id, writeTimestamp)
+  if (found !== undefined) return participantReply(outcomeResponse(found))
+  const prepared = state.prepared.find(id)
+  if (prepared !== undefined) return participantReply(voteOf(prepared, participants))
+  const code = unavailableOutcomeCode(context, id)
   return code === undefined ? undefined : participantReply({ kind: 'no-vote', code })
 }
 
-function lostCode(
-  { state, stamp }: EntryContext,
+function unavailableOutcomeCode(
+  { state, writeTimestamp }: EntryContext,
   id: OperationId,
 ): 'ALREADY_ANSWERED' | 'OUTCOME_EXPIRED' | undefined {
-  if (state.outcomes.isAnswered(id, stamp)) return 'ALREADY_ANSWERED'
-  return stamp > id.expiry ? 'OUTCOME_EXPIRED' : undefined
+  if (state.outcomes.isAcknowledged(id, writeTimestamp)) return 'ALREADY_ANSWERED'
+  return writeTimestamp > id.expiry ? 'OUTCOME_EXPIRED' : undefined
 }
 
-function lostRefusal(code: 'ALREADY_ANSWERED' | 'OUTCOME_EXPIRED'): Refusal {
-  return refusal(
+function unavailableOutcomeRejection(code: 'ALREADY_ANSWERED' | 'OUTCOME_EXPIRED'): Rejection {
+  return makeRejection(
     code,
     code === 'ALREADY_ANSWERED'
       ? 'the client has already acknowledged the outcome of this operation'
@@ -117,7 +117,7 @@ function lostRefusal(code: 'ALREADY_ANSWERED' | 'OUTCOME_EXPIRED'): Refusal {
 }
 
 /** Converts a recorded outcome to a response. An outcome is valid under any participant list. */
-export function outcomeAnswer(outcome: Outcome): ParticipantAnswer {
+export function outcomeResponse(outcome: Outcome): ParticipantResponse {
   switch (outcome.kind) {
     case 'applied':
     case 'committed': {
@@ -126,7 +126,7 @@ export function outcomeAnswer(outcome: Outcome): ParticipantAnswer {
       return { kind: 'committed', at, succeeded, participants, outcomes }
     }
     case 'refused':
-      return { kind: 'refused', refusal: refusal(outcome.code, outcome.message) }
+      return { kind: 'refused', rejection: makeRejection(outcome.code, outcome.message) }
   }
 }
 
@@ -136,18 +136,18 @@ interface Identified {
 }
 
 export function record(
-  { state, index, stamp }: EntryContext,
+  { state, index, writeTimestamp }: EntryContext,
   { id, lowWater }: Identified,
   outcome: Outcome,
 ): void {
-  state.outcomes.record(index, id, lowWater, outcome, stamp)
+  state.outcomes.record(index, id, lowWater, outcome, writeTimestamp)
 }
 
 /** Rejects a command and writes its abort record in the same entry. */
-export function refuse(context: EntryContext, command: Identified, refused: Refusal): CommandReply {
-  const { code, message } = refused
+export function reject(context: EntryContext, command: Identified, rejected: Rejection): CommandReply {
+  const { code, message } = rejected
   record(context, command, { kind: 'refused', code, message: recordable(message) })
-  return { kind: 'refused', refusal: refused, recorded: true }
+  return { kind: 'refused', rejection: rejected, recorded: true }
 }
 
 const MESSAGE_CHARACTERS_MAX = 200
@@ -164,6 +164,6 @@ export function lockedReply({ holder, keyspace, key }: LockBlock): CommandReply 
   return { kind: 'locked', holder: holder.id, age: holder.age, keyspace, key }
 }
 
-export function participantReply(answer: ParticipantAnswer): CommandReply {
-  return { kind: 'participant', answer }
+export function participantReply(response: ParticipantResponse): CommandReply {
+  return { kind: 'participant', response }
 }

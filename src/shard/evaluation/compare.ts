@@ -12,7 +12,7 @@ import type { Compare } from '../messages/command.ts'
  * @param head the key's newest version at the command's timestamp; a tombstone counts as absent but
  *   has a timestamp
  */
-export function compareHolds(
+export function evaluateCompare(
   compare: Compare,
   head: Pick<Version, 'timestamp' | 'value'> | undefined,
 ): boolean {

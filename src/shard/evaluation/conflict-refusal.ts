@@ -5,27 +5,27 @@
  */
 import { keyText } from '../../base/ids.ts'
 import { describeValue } from '../../base/shown.ts'
-import type { Refusal, RefusedWrite } from '../../txn/types.ts'
-import { cutExplanation, sideBoundsOf } from '../../versions/cut-explanation.ts'
+import type { Rejection, RejectedWrite } from '../../txn/types.ts'
+import { truncateExplanation, sideBoundsOf } from '../../versions/cut-explanation.ts'
 
 /** Maximum number of keys listed in the message, about as many as fit in an abort record. */
 const NAMED_MAX = 3
 
 /** @param rejected one item per key whose conflict could not be resolved; at least one */
-export function conflictRefusal(refused: readonly RefusedWrite[]): Refusal {
-  const bounds = sideBoundsOf(refused.length)
-  const conflicts = refused.map((each) => ({
+export function conflictRejection(rejected: readonly RejectedWrite[]): Rejection {
+  const bounds = sideBoundsOf(rejected.length)
+  const conflicts = rejected.map((each) => ({
     ...each,
-    conflict: cutExplanation(each.conflict, bounds),
+    conflict: truncateExplanation(each.conflict, bounds),
   }))
-  return { code: 'CONFLICT', message: messageOf(refused), conflicts }
+  return { code: 'CONFLICT', message: messageOf(rejected), conflicts }
 }
 
-function messageOf(refused: readonly RefusedWrite[]): string {
-  const names = refused.slice(0, NAMED_MAX).map(({ key }) => `"${describeValue(keyText(key))}"`)
-  const more = refused.length - names.length
+function messageOf(rejected: readonly RejectedWrite[]): string {
+  const names = rejected.slice(0, NAMED_MAX).map(({ key }) => `"${describeValue(keyText(key))}"`)
+  const more = rejected.length - names.length
   const keys = names.join(', ') + (more > 0 ? ` and ${more} more` : '')
-  return refused.length === 1
+  return rejected.length === 1
     ? `the write of key ${keys} conflicts with what is stored`
     : `the writes of keys ${keys} conflict with what is stored`
 }

@@ -14,7 +14,7 @@ import { keyText, timestamp, type Key, type KeyspaceId, type Timestamp } from '.
 import { tokenOf } from '../../base/token.ts'
 import type { ConfState } from '../../raft/messages.ts'
 import type { LockHolder, Footprint } from '../../txn/locks.ts'
-import type { MetConflict, PrepareRecord, Refusal } from '../../txn/types.ts'
+import type { DetectedConflict, PrepareRecord, Rejection } from '../../txn/types.ts'
 import type { Version } from '../../versions/version.ts'
 import type { Batch, Command, KeyspaceRules, KeyspaceShare } from '../messages/command.ts'
 import { rangeContains, type Descriptor } from '../descriptor.ts'
@@ -31,7 +31,7 @@ export interface ReleasedLocks {
 }
 
 /** Why a key cannot be accessed: it belongs to another shard, or the command is rejected. */
-export type Misplaced = 'elsewhere' | Refusal
+export type KeyUnavailable = 'elsewhere' | Rejection
 
 /** The right-hand shard to create once the split entry has been applied. */
 export interface PlannedSplit {
@@ -50,21 +50,21 @@ export class EntryContext {
    * Whether a caller waits for the replies. It differs between replicas, so no state may depend on
    * it.
    */
-  answers = true
+  needsReplies = true
   /** Set once a command has split the shard. */
   split: PlannedSplit | undefined = undefined
   /** Write timestamp of the current command. */
-  stamp: Timestamp = timestamp(0)
-  private conflicts: MetConflict[] = []
+  writeTimestamp: Timestamp = timestamp(0)
+  private conflicts: DetectedConflict[] = []
   /** The head cache's change counter at the start of the entry. */
-  private readonly began: number
+  private readonly changeCounterAtStart: number
 
   constructor(state: ShardState, batch: Batch, index: number, fetched: RowFetch | undefined) {
     this.state = state
     this.batch = batch
     this.index = index
     this.fetched = fetched
-    this.began = state.heads.changeCounter
+    this.changeCounterAtStart = state.heads.changeCounter
   }
 
   /**
@@ -88,7 +88,7 @@ export class EntryContext {
     const found = this.fetched === undefined ? 'missing' : this.fetched.found(keyspace, key, at)
     if (found !== 'missing') return found
     // The row search skips keys without a head, because all of their history has been collected.
-    const hadHead = hasHead && changed <= this.began
+    const hadHead = hasHead && changed <= this.changeCounterAtStart
     assert(!hadHead, () => `version ${at} of ${keyText(key)} was not fetched`)
     return undefined
   }
@@ -98,7 +98,7 @@ export class EntryContext {
   }
 
   /** Returns the key's cache entry, which must have been fetched already. */
-  locate(keyspace: KeyspaceId, key: Key): HeadEntry | Misplaced {
+  locate(keyspace: KeyspaceId, key: Key): HeadEntry | KeyUnavailable {
     const rules = this.rules(keyspace)
     if (rules === undefined) return unknownKeyspace(keyspace)
     const { state } = this
@@ -114,17 +114,17 @@ export class EntryContext {
 
   /** The head as the current command sees it. */
   head(entry: HeadEntry): Version | undefined {
-    return this.state.headAt(entry, this.stamp)
+    return this.state.headAt(entry, this.writeTimestamp)
   }
 
   /** Removes the prepare record of a finished transaction and releases its locks. */
-  release(held: PrepareRecord): void {
-    const footprint = this.state.prepared.release(held)
-    this.released.push({ holder: held, footprint })
+  release(prepared: PrepareRecord): void {
+    const footprint = this.state.prepared.release(prepared)
+    this.released.push({ holder: prepared, footprint })
   }
 
   /** Records a conflict that the current command encountered. */
-  noteConflict(conflict: MetConflict): void {
+  recordConflict(conflict: DetectedConflict): void {
     this.conflicts.push(conflict)
   }
 
@@ -137,7 +137,7 @@ export class EntryContext {
   }
 
   /** Returns the conflicts recorded for the current command and clears the list. */
-  takeConflicts(): readonly MetConflict[] {
+  takeConflicts(): readonly DetectedConflict[] {
     const taken = this.conflicts
     this.conflicts = []
     return taken
@@ -154,24 +154,24 @@ export class EntryContext {
     const sorted = this.conflicts.sort(byPlace)
     sorted.forEach((conflict, i) => {
       if (i > 0 && byPlace(sorted[i - 1]!, conflict) === 0) return
-      this.state.conflicts.add({ ...conflict, at: this.stamp, id })
+      this.state.conflicts.add({ ...conflict, at: this.writeTimestamp, id })
     })
     this.conflicts = []
   }
 }
 
-function byPlace(a: MetConflict, b: MetConflict): number {
+function byPlace(a: DetectedConflict, b: DetectedConflict): number {
   if (a.keyspace !== b.keyspace) return a.keyspace - b.keyspace
   if (a.key === b.key) return 0
   return a.key < b.key ? -1 : 1
 }
 
-export function refusal(code: Refusal['code'], message: string): Refusal {
+export function makeRejection(code: Rejection['code'], message: string): Rejection {
   return { code, message, conflicts: [] }
 }
 
-export function unknownKeyspace(keyspace: KeyspaceId): Refusal {
-  return refusal('KEYSPACE_UNKNOWN', droppedMessage(keyspace))
+export function unknownKeyspace(keyspace: KeyspaceId): Rejection {
+  return makeRejection('KEYSPACE_UNKNOWN', droppedMessage(keyspace))
 }
 
 /**
@@ -183,7 +183,7 @@ export function droppedMessage(keyspace: KeyspaceId): string {
 }
 
 /** The rejection for an invalid key, or undefined if the key is valid. */
-function keyProblem(key: Key, keyBytesMax: number): Refusal | undefined {
+function keyProblem(key: Key, keyBytesMax: number): Rejection | undefined {
   if (key.length >= 1 && key.length <= keyBytesMax) return undefined
-  return refusal('KEY_INVALID', `a key has 1 to ${keyBytesMax} bytes, this one has ${key.length}`)
+  return makeRejection('KEY_INVALID', `a key has 1 to ${keyBytesMax} bytes, this one has ${key.length}`)
 }

@@ -7,10 +7,10 @@
  */
 import { keyText, timestamp, type Timestamp } from '../../base/ids.ts'
 import { describeValue } from '../../base/shown.ts'
-import type { Refusal, RefusedWrite } from '../../txn/types.ts'
+import type { Rejection, RejectedWrite } from '../../txn/types.ts'
 import { lesserExpiry } from '../../txn/participant.ts'
 import { decodeContext, encodeContext } from '../../versions/context.ts'
-import { cutExplanation, SIDE_BOUNDS } from '../../versions/cut-explanation.ts'
+import { truncateExplanation, SIDE_BOUNDS } from '../../versions/cut-explanation.ts'
 import { blindVersion, evaluateWrite } from '../../versions/evaluate.ts'
 import { editedVersion, editValue } from '../../versions/operations.ts'
 import { valueBytes } from '../../versions/value-codec.ts'
@@ -18,7 +18,7 @@ import { sideOf } from '../../versions/explain.ts'
 import type { Context, Version, WriteOutcome } from '../../versions/version.ts'
 import type { WriteInput } from '../../versions/write-input.ts'
 import type { WriteOperation } from '../messages/command.ts'
-import { refusal, type EntryContext } from './entry-context.ts'
+import { makeRejection, type EntryContext } from './entry-context.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
 
 export type Evaluated =
@@ -34,8 +34,8 @@ export type Evaluated =
     }
   /** The write was already applied and has no effect. */
   | { readonly kind: 'duplicate'; readonly version: Version }
-  | { readonly kind: 'conflict'; readonly refused: RefusedWrite }
-  | { readonly kind: 'refused'; readonly refusal: Refusal }
+  | { readonly kind: 'conflict'; readonly rejected: RejectedWrite }
+  | { readonly kind: 'refused'; readonly rejection: Rejection }
 
 const NEVER = timestamp(0)
 const NO_CONTEXT = new Uint8Array(0)
@@ -49,33 +49,33 @@ export function evaluateOperation(
   write: WriteOperation,
   author: string,
   entry: HeadEntry,
-  staged: Version | undefined,
+  tentative: Version | undefined,
 ): Evaluated {
-  const { stamp, state, batch } = context
+  const { writeTimestamp, state, batch } = context
   switch (write.op) {
     case 'put': {
       const limit = batch.limits.valueBytes
       const size = valueBytes(write.value)
       if (size > limit)
-        return refused(
+        return rejected(
           write,
           'VALUE_TOO_LARGE',
           `a value has at most ${limit} bytes, this one ${size}`,
         )
-      return evaluateCompared(context, write, author, entry, staged)
+      return evaluateCompared(context, write, author, entry, tentative)
     }
     case 'delete':
-      return evaluateCompared(context, write, author, entry, staged)
+      return evaluateCompared(context, write, author, entry, tentative)
     case 'increment':
     case 'append':
     case 'prepend':
     case 'remove': {
-      const current = staged ?? context.head(entry)
+      const current = tentative ?? context.head(entry)
       const edited = editValue(current?.value, write, batch.limits.valueBytes)
-      if (edited.kind === 'refused') return refused(write, edited.code, edited.message)
+      if (edited.kind === 'refused') return rejected(write, edited.code, edited.message)
       return {
         kind: 'write',
-        version: editedVersion(current, edited.value, stamp, state.incarnation, author),
+        version: editedVersion(current, edited.value, writeTimestamp, state.incarnation, author),
         outcome: 'APPLIED',
         storeDot: true,
         returnsValue: true,
@@ -92,17 +92,17 @@ function evaluateCompared(
   write: Compared,
   author: string,
   entry: HeadEntry,
-  staged: Version | undefined,
+  tentative: Version | undefined,
 ): Evaluated {
-  const { state, batch, stamp } = context
+  const { state, batch, writeTimestamp } = context
   const { keyspace, key, ownDots } = write
   const isPut = write.op === 'put'
   const value = isPut ? write.value : undefined
   const expiry = isPut ? write.expiry : NEVER
   const ifAbsent = isPut && write.ifAbsent
   if (write.context.length === 0 && ownDots.length === 0 && !ifAbsent) {
-    const before = staged ?? state.predecessorAt(entry, stamp)
-    const version = blindVersion(before, value, expiry, stamp, state.incarnation, author)
+    const before = tentative ?? state.predecessorAt(entry, writeTimestamp)
+    const version = blindVersion(before, value, expiry, writeTimestamp, state.incarnation, author)
     return {
       kind: 'write',
       version,
@@ -112,7 +112,7 @@ function evaluateCompared(
       builtOnExpiry: NEVER,
     }
   }
-  const current = staged ?? context.head(entry)
+  const current = tentative ?? context.head(entry)
   const incoming = {
     value,
     expiry,
@@ -127,7 +127,7 @@ function evaluateCompared(
     current,
     incoming,
     policy,
-    stamp,
+    writeTimestamp,
     incarnation: state.incarnation,
     clockActors: batch.limits.clockActors,
     clockMaxAheadMicros: batch.limits.clockMaxAheadMicros,
@@ -139,7 +139,7 @@ function evaluateCompared(
   let builtOnExpiry = NEVER
   if (evaluation.kind === 'need-base') {
     const base = context.pastVersion(entry, evaluation.timestamp)
-    if (base !== 'gone' && base.expiry > stamp) builtOnExpiry = liveExpiry(base)
+    if (base !== 'gone' && base.expiry > writeTimestamp) builtOnExpiry = liveExpiry(base)
     evaluation = evaluateWrite({ ...input, base })
   }
   switch (evaluation.kind) {
@@ -147,7 +147,7 @@ function evaluateCompared(
       const { version, outcome, storeDot, conflict } = evaluation
       if (conflict !== undefined) {
         const merged = outcome === 'MERGED' ? sideOf(version) : undefined
-        context.noteConflict({ keyspace, key, policy, outcome, explanation: conflict, merged })
+        context.recordConflict({ keyspace, key, policy, outcome, explanation: conflict, merged })
       }
       // A write without a conflict does not depend on the previous value, but a resolved write
       // does.
@@ -160,22 +160,22 @@ function evaluateCompared(
     case 'conflict': {
       const { explanation } = evaluation
       const unresolved = { outcome: undefined, explanation, merged: undefined }
-      context.noteConflict({ keyspace, key, policy, ...unresolved })
-      const conflict = cutExplanation(explanation, SIDE_BOUNDS)
+      context.recordConflict({ keyspace, key, policy, ...unresolved })
+      const conflict = truncateExplanation(explanation, SIDE_BOUNDS)
       return {
         kind: 'conflict',
-        refused: { keyspace, key, conflict, newest: newest(context, entry) },
+        rejected: { keyspace, key, conflict, newest: newestContext(context, entry) },
       }
     }
     case 'refuse':
-      return refused(write, evaluation.code, evaluation.message)
+      return rejected(write, evaluation.code, evaluation.message)
     case 'need-base':
       throw new Error('unreachable')
   }
 }
 
 /** The context that a read of the key would return now. */
-function newest(context: EntryContext, entry: HeadEntry): Uint8Array {
+function newestContext(context: EntryContext, entry: HeadEntry): Uint8Array {
   const version = context.head(entry)
   if (version === undefined) return NO_CONTEXT
   const { keyspace, key } = entry
@@ -194,6 +194,6 @@ function liveExpiry(version: Version | undefined): Timestamp {
 }
 
 /** Prefixes the message with the key, because a transaction can have many. */
-function refused({ key }: WriteOperation, code: Refusal['code'], message: string): Evaluated {
-  return { kind: 'refused', refusal: refusal(code, `key "${describeValue(keyText(key))}": ${message}`) }
+function rejected({ key }: WriteOperation, code: Rejection['code'], message: string): Evaluated {
+  return { kind: 'refused', rejection: makeRejection(code, `key "${describeValue(keyText(key))}": ${message}`) }
 }

@@ -8,10 +8,10 @@
  * txn/stored-messages.ts).
  */
 import type { KeyspaceId } from '../../base/ids.ts'
-import type { Refusal } from '../../txn/types.ts'
+import type { Rejection } from '../../txn/types.ts'
 import { valueBytes } from '../../versions/value-codec.ts'
 import type { Version } from '../../versions/version.ts'
-import { refusal, type EntryContext } from './entry-context.ts'
+import { makeRejection, type EntryContext } from './entry-context.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
 
 /** Bytes of a key and its value that count toward the quota; 0 if there is no value. */
@@ -24,10 +24,10 @@ export function writeOverQuota(
   context: EntryContext,
   entry: HeadEntry,
   version: Version,
-): Refusal | undefined {
+): Rejection | undefined {
   if (context.rules(entry.keyspace)?.full === undefined) return undefined
   const growth = liveBytes(entry, version) - liveBytes(entry, context.head(entry))
-  return growth > 0 ? fullRefusal(context, entry.keyspace) : undefined
+  return growth > 0 ? quotaRejection(context, entry.keyspace) : undefined
 }
 
 /**
@@ -37,7 +37,7 @@ export function writeOverQuota(
 export function writesOverQuota(
   context: EntryContext,
   writes: Iterable<{ readonly entry: HeadEntry; readonly version: Version }>,
-): Refusal | undefined {
+): Rejection | undefined {
   if (context.batch.keyspaces.every(({ full }) => full === undefined)) return undefined
   const growth = new Map<KeyspaceId, number>()
   for (const { entry, version } of writes) {
@@ -46,14 +46,14 @@ export function writesOverQuota(
   }
   for (const [keyspace, bytes] of growth) {
     const isFull = context.rules(keyspace)?.full !== undefined
-    if (isFull && bytes > 0) return fullRefusal(context, keyspace)
+    if (isFull && bytes > 0) return quotaRejection(context, keyspace)
   }
   return undefined
 }
 
-function fullRefusal(context: EntryContext, keyspace: KeyspaceId): Refusal {
+function quotaRejection(context: EntryContext, keyspace: KeyspaceId): Rejection {
   const { name, usedBytes, quotaBytes } = context.rules(keyspace)!.full!
-  return refusal(
+  return makeRejection(
     'QUOTA_EXCEEDED',
     `the keyspace "${name}" is full: ${usedBytes} of ${quotaBytes} bytes when last counted; delete something or raise its quota`,
   )

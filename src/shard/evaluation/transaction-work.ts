@@ -16,18 +16,18 @@ import type {
   Intent,
   RangeCheck,
   ReadCheck,
-  Refusal,
-  RefusedWrite,
+  Rejection,
+  RejectedWrite,
   WriteResult,
 } from '../../txn/types.ts'
 import { valueBytes } from '../../versions/value-codec.ts'
 import type { Version } from '../../versions/version.ts'
-import { lockedReply, refuse } from './answers.ts'
+import { lockedReply, reject } from './answers.ts'
 import type { CommandOf, Compare, TransactOperation, WriteOperation } from '../messages/command.ts'
-import { compareHolds } from './compare.ts'
+import { evaluateCompare } from './compare.ts'
 import { rangeContains } from '../descriptor.ts'
-import { refusal, unknownKeyspace, type EntryContext } from './entry-context.ts'
-import { conflictRefusal } from './conflict-refusal.ts'
+import { makeRejection, unknownKeyspace, type EntryContext } from './entry-context.ts'
+import { conflictRejection } from './conflict-refusal.ts'
 import { evaluateOperation } from './evaluate-operation.ts'
 import type { HeadEntry } from '../state/head-entry.ts'
 import { readRowOf } from '../reads/read-rows.ts'
@@ -39,10 +39,10 @@ import { validateRange, validateRead } from '../reads/validation.ts'
 type Stop =
   | { readonly kind: 'stale-epoch' }
   | { readonly kind: 'locked'; readonly block: LockBlock }
-  | { readonly kind: 'refused'; readonly refusal: Refusal }
+  | { readonly kind: 'refused'; readonly rejection: Rejection }
 
 /** The result so far of a transaction's operations on one key. */
-interface Staged {
+interface TentativeWrite {
   readonly entry: HeadEntry
   version: Version
   storeDot: boolean
@@ -63,7 +63,7 @@ export function stopReply(
       return lockedReply(stop.block)
     case 'refused':
       context.dropResolved()
-      return refuse(context, command, stop.refusal)
+      return reject(context, command, stop.rejection)
   }
 }
 
@@ -82,7 +82,7 @@ export class TransactionWork {
   leastExpiry: Timestamp = timestamp(0)
   private readonly context: EntryContext
   private readonly author: string
-  private readonly staged = new Map<HeadEntry, Staged>()
+  private readonly tentative = new Map<HeadEntry, TentativeWrite>()
 
   constructor(context: EntryContext, author: string) {
     this.context = context
@@ -104,7 +104,7 @@ export class TransactionWork {
 
   /** Checks the read set for blocking locks, then validates that it is unchanged. */
   read(reads: readonly ReadCheck[], ranges: readonly RangeCheck[]): Stop | undefined {
-    const { state, stamp, fetched } = this.context
+    const { state, writeTimestamp, fetched } = this.context
     for (const check of ranges) {
       const stop = this.rangeStop(check)
       if (stop !== undefined) return stop
@@ -117,13 +117,13 @@ export class TransactionWork {
     }
     for (let i = 0; i < reads.length; i++) {
       const check = reads[i]!
-      const validity = validateRead(state, check, entries[i]!, stamp)
-      if (validity.kind === 'changed') return lostRace(`key "${describeValue(keyText(check.key))}"`)
+      const validity = validateRead(state, check, entries[i]!, writeTimestamp)
+      if (validity.kind === 'changed') return validationFailed(`key "${describeValue(keyText(check.key))}"`)
       this.leastExpiry = lesserExpiry(this.leastExpiry, validity.leastExpiry)
     }
     for (const check of ranges) {
-      const validity = validateRange(state, check, fetched, stamp)
-      if (validity.kind === 'changed') return lostRace('a range')
+      const validity = validateRange(state, check, fetched, writeTimestamp)
+      if (validity.kind === 'changed') return validationFailed('a range')
       this.leastExpiry = lesserExpiry(this.leastExpiry, validity.leastExpiry)
     }
     return undefined
@@ -138,39 +138,39 @@ export class TransactionWork {
   }
 
   /** Evaluates a condition. Call `lockCompares` first. */
-  holds(compare: Compare): boolean {
+  evaluateCondition(compare: Compare): boolean {
     const entry = this.readable(compare.keyspace, compare.key)
-    return !isStop(entry) && compareHolds(compare, this.context.head(entry))
+    return !isStop(entry) && evaluateCompare(compare, this.context.head(entry))
   }
 
   /** Evaluates the operations in order. Each one sees the results of those before it. */
   run(operations: readonly TransactOperation[]): Stop | undefined {
-    const conflicts: RefusedWrite[] = []
+    const conflicts: RejectedWrite[] = []
     for (const operation of operations) {
       if (operation.op === 'get') {
         const entry = this.readable(operation.keyspace, operation.key)
         if (isStop(entry)) return entry
-        if (this.context.answers) this.results.push(this.rowOf(entry))
+        if (this.context.needsReplies) this.results.push(this.rowOf(entry))
         continue
       }
       const outcome = this.write(operation)
       if (outcome === undefined) continue
       if (outcome.kind !== 'conflict') return outcome
-      conflicts.push(outcome.refused)
+      conflicts.push(outcome.rejected)
     }
-    if (conflicts.length > 0) return { kind: 'refused', refusal: conflictRefusal(conflicts) }
-    const full = writesOverQuota(this.context, this.staged.values())
-    return full && { kind: 'refused', refusal: full }
+    if (conflicts.length > 0) return { kind: 'refused', rejection: conflictRejection(conflicts) }
+    const full = writesOverQuota(this.context, this.tentative.values())
+    return full && { kind: 'refused', rejection: full }
   }
 
   writeHeads(): void {
-    for (const { entry, version } of this.staged.values()) {
+    for (const { entry, version } of this.tentative.values()) {
       this.context.state.writeHead(entry, version)
     }
   }
 
   intents(): Intent[] {
-    return [...this.staged.values()].map(({ entry, version, storeDot }) => {
+    return [...this.tentative.values()].map(({ entry, version, storeDot }) => {
       const { keyspace, key, token } = entry
       return { keyspace, key, token, version, storeDot }
     })
@@ -178,31 +178,31 @@ export class TransactionWork {
 
   private write(
     operation: WriteOperation,
-  ): Stop | { kind: 'conflict'; refused: RefusedWrite } | undefined {
+  ): Stop | { kind: 'conflict'; rejected: RejectedWrite } | undefined {
     const { context } = this
     const entry = context.locate(operation.keyspace, operation.key)
     if (entry === 'elsewhere') return { kind: 'stale-epoch' }
-    if ('code' in entry) return { kind: 'refused', refusal: entry }
+    if ('code' in entry) return { kind: 'refused', rejection: entry }
     const block = context.state.prepared.locks.writeBlocker(
       operation.keyspace,
       operation.key,
       entry.token,
     )
     if (block !== undefined) return { kind: 'locked', block }
-    const evaluated = evaluateOperation(context, operation, this.author, entry, this.earlier(entry))
+    const evaluated = evaluateOperation(context, operation, this.author, entry, this.tentativeVersion(entry))
     switch (evaluated.kind) {
       case 'write': {
         const { version, outcome, storeDot } = evaluated
-        this.staged.set(entry, { entry, version, storeDot })
+        this.tentative.set(entry, { entry, version, storeDot })
         this.leastExpiry = lesserExpiry(this.leastExpiry, evaluated.builtOnExpiry)
         const value = evaluated.returnsValue ? version.value : undefined
-        this.push({ outcome, timestamp: context.stamp, value })
+        this.push({ outcome, timestamp: context.writeTimestamp, value })
         return undefined
       }
       case 'duplicate': {
         const { keyspace, key } = operation
         const at = evaluated.version.timestamp
-        this.duplicates.push({ keyspace, key, timestamp: at, readAt: context.stamp })
+        this.duplicates.push({ keyspace, key, timestamp: at, readAt: context.writeTimestamp })
         this.push({ outcome: 'APPLIED', timestamp: at, value: undefined })
         return undefined
       }
@@ -221,15 +221,15 @@ export class TransactionWork {
    * The transaction's own tentative version of the key, if any. It is dated just below the write
    * timestamp, so that the next version at the same timestamp can replace it.
    */
-  private earlier(entry: HeadEntry): Version | undefined {
-    const staged = this.staged.get(entry)
-    if (staged === undefined) return undefined
-    return { ...staged.version, timestamp: timestamp(this.context.stamp - 1) }
+  private tentativeVersion(entry: HeadEntry): Version | undefined {
+    const tentative = this.tentative.get(entry)
+    if (tentative === undefined) return undefined
+    return { ...tentative.version, timestamp: timestamp(this.context.writeTimestamp - 1) }
   }
 
   private rowOf(entry: HeadEntry): ReadRow {
     const { context } = this
-    const version = this.staged.get(entry)?.version ?? context.head(entry)
+    const version = this.tentative.get(entry)?.version ?? context.head(entry)
     return readRowOf(entry.keyspace, entry.key, version, context.state.incarnation)
   }
 
@@ -237,7 +237,7 @@ export class TransactionWork {
     const { context } = this
     const entry = context.locate(keyspace, key)
     if (entry === 'elsewhere') return { kind: 'stale-epoch' }
-    if ('code' in entry) return { kind: 'refused', refusal: entry }
+    if ('code' in entry) return { kind: 'refused', rejection: entry }
     const block = context.state.prepared.locks.readBlocker(keyspace, key, Infinity)
     return block === undefined ? entry : { kind: 'locked', block }
   }
@@ -246,7 +246,7 @@ export class TransactionWork {
     const { context } = this
     const { descriptor, prepared } = context.state
     if (context.rules(check.keyspace) === undefined) {
-      return { kind: 'refused', refusal: unknownKeyspace(check.keyspace) }
+      return { kind: 'refused', rejection: unknownKeyspace(check.keyspace) }
     }
     if (!rangeContains(descriptor.range, check.token)) return { kind: 'stale-epoch' }
     const block = prepared.locks.rangeBlocker(check, Infinity)
@@ -258,14 +258,14 @@ function isStop(found: HeadEntry | Stop): found is Stop {
   return 'kind' in found
 }
 
-function lostRace(what: string): Stop {
+function validationFailed(what: string): Stop {
   const message = `${what} that the transaction read has changed`
-  return { kind: 'refused', refusal: refusal('RETRY', message) }
+  return { kind: 'refused', rejection: makeRejection('RETRY', message) }
 }
 
 function tooLarge(what: string, limit: number, value: number): Stop {
   const message = `a transaction has at most ${limit} ${what}, this one has ${value}`
-  return { kind: 'refused', refusal: refusal('TXN_TOO_LARGE', message) }
+  return { kind: 'refused', rejection: makeRejection('TXN_TOO_LARGE', message) }
 }
 
 /** Bytes of an operation that count toward the transaction size limit. */

@@ -137,7 +137,7 @@ export type Command =
       readonly kind: 'abort'
       readonly id: OperationId
       readonly participants: readonly Participant[]
-      readonly refusal: {
+      readonly abortRecord: {
         readonly code: AbortCode
         readonly message: string
       }
@@ -239,8 +239,8 @@ export interface Limits {
  * timestamps above it.
  */
 export interface Batch {
-  readonly stamp: Timestamp
-  readonly ceiling: Timestamp
+  readonly writeTimestamp: Timestamp
+  readonly readBound: Timestamp
   /** Range epoch of the descriptor under which the leader accepted the commands. */
   readonly rangeEpoch: number
   readonly evaluationVersion: number

@@ -2,12 +2,12 @@
 import { unreachable } from '../../base/assert.ts'
 import { ByteReader, ByteWriter, MalformedBytes } from '../../base/bytes.ts'
 import { ERROR_TABLE, errorCodeOfWire } from '../../base/errors.ts'
-import type { ParticipantAnswer, Refusal, WriteResult } from '../../txn/types.ts'
+import type { ParticipantResponse, Rejection, WriteResult } from '../../txn/types.ts'
 import {
-  readMetConflict,
-  readRefusedWrite,
-  writeMetConflict,
-  writeRefusedWrite,
+  readDetectedConflict,
+  readRejectedWrite,
+  writeDetectedConflict,
+  writeRejectedWrite,
 } from '../rows/conflict-codec.ts'
 import type { ConflictRecord } from '../rows/conflict-codec.ts'
 import {
@@ -45,7 +45,7 @@ const REPLIES = [
   'range-deleted',
 ] as const satisfies readonly CommandReply['kind'][]
 
-const ANSWERS = [
+const RESPONSES = [
   'prepared',
   'committed',
   'refused',
@@ -54,7 +54,7 @@ const ANSWERS = [
   'no-vote',
   'locked',
   'stale-epoch',
-] as const satisfies readonly ParticipantAnswer['kind'][]
+] as const satisfies readonly ParticipantResponse['kind'][]
 
 const NO_VOTE_CODES = ['ALREADY_ANSWERED', 'OUTCOME_EXPIRED'] as const
 const READ_REPLIES = ['rows', 'page', 'confirmed', 'conflicts', 'changes'] as const
@@ -78,10 +78,10 @@ export function encodeCommandReply(reply: CommandReply): Buffer {
       break
     case 'refused':
       writer.bool(reply.recorded)
-      writeRefusal(writer, reply.refusal)
+      writeRejection(writer, reply.rejection)
       break
     case 'participant':
-      writeAnswer(writer, reply.answer)
+      writeResponse(writer, reply.response)
       break
     case 'locked':
       writeOperationId(writer, reply.holder)
@@ -125,9 +125,9 @@ function readCommandReply(reader: ByteReader): CommandReply {
       return { kind, succeeded, at, id, outcomes }
     }
     case 'refused':
-      return { kind, recorded: reader.bool(), refusal: readRefusal(reader) }
+      return { kind, recorded: reader.bool(), rejection: readRejection(reader) }
     case 'participant':
-      return { kind, answer: readAnswer(reader) }
+      return { kind, response: readResponse(reader) }
     case 'locked': {
       const holder = readOperationId(reader)
       const age = readTimestamp(reader)
@@ -196,12 +196,12 @@ function readReadReply(
 
 function writeConflict(to: ByteWriter, record: ConflictRecord): void {
   writeOperationId(to.varint(record.at), record.id)
-  writeMetConflict(to, record)
+  writeDetectedConflict(to, record)
 }
 
 function readConflict(reader: ByteReader): ConflictRecord {
   const at = readTimestamp(reader)
-  return { at, id: readOperationId(reader), ...readMetConflict(reader) }
+  return { at, id: readOperationId(reader), ...readDetectedConflict(reader) }
 }
 
 function writeRow(to: ByteWriter, row: ReadRow): void {
@@ -233,15 +233,15 @@ function readResultOrRow(reader: ByteReader): WriteResult | ReadRow {
   throw new MalformedBytes(`unknown result kind ${which}`)
 }
 
-function writeRefusal(to: ByteWriter, refusal: Refusal): void {
-  to.u8(ERROR_TABLE[refusal.code].wire).utf8(refusal.message)
-  writeList(to, refusal.conflicts, writeRefusedWrite)
+function writeRejection(to: ByteWriter, rejection: Rejection): void {
+  to.u8(ERROR_TABLE[rejection.code].wire).utf8(rejection.message)
+  writeList(to, rejection.conflicts, writeRejectedWrite)
 }
 
-function readRefusal(reader: ByteReader): Refusal {
+function readRejection(reader: ByteReader): Rejection {
   const code = errorCodeOfWire(reader.u8())
   const message = reader.utf8()
-  return { code, message, conflicts: readList(reader, readRefusedWrite) }
+  return { code, message, conflicts: readList(reader, readRejectedWrite) }
 }
 
 function writeOutcome(to: ByteWriter, outcome: WriteOutcome): void {
@@ -252,51 +252,51 @@ function readOutcome(reader: ByteReader): WriteOutcome {
   return readMember(reader, OUTCOMES, 'outcome')
 }
 
-function writeAnswer(to: ByteWriter, answer: ParticipantAnswer): void {
-  to.u8(ANSWERS.indexOf(answer.kind))
-  switch (answer.kind) {
+function writeResponse(to: ByteWriter, response: ParticipantResponse): void {
+  to.u8(RESPONSES.indexOf(response.kind))
+  switch (response.kind) {
     case 'prepared':
-      to.varint(answer.stamp).varint(answer.leastExpiry)
-      writeBranch(to, answer)
-      writeList(to, answer.participants, writeParticipant)
-      writeList(to, answer.results, writeWriteResult)
-      to.bool(answer.inherited === true)
+      to.varint(response.prepareTimestamp).varint(response.leastExpiry)
+      writeBranch(to, response)
+      writeList(to, response.participants, writeParticipant)
+      writeList(to, response.results, writeWriteResult)
+      to.bool(response.inherited === true)
       return
     case 'committed':
-      to.varint(answer.at).bool(answer.succeeded)
-      writeList(to, answer.participants, writeParticipant)
-      writeList(to, answer.outcomes, writeOutcome)
+      to.varint(response.at).bool(response.succeeded)
+      writeList(to, response.participants, writeParticipant)
+      writeList(to, response.outcomes, writeOutcome)
       return
     case 'refused':
-      writeRefusal(to, answer.refusal)
+      writeRejection(to, response.rejection)
       return
     case 'other-list':
-      writeList(to, answer.participants, writeParticipant)
+      writeList(to, response.participants, writeParticipant)
       return
     case 'no-vote':
-      to.u8(NO_VOTE_CODES.indexOf(answer.code))
+      to.u8(NO_VOTE_CODES.indexOf(response.code))
       return
     case 'locked':
-      writeOperationId(to, answer.holder)
+      writeOperationId(to, response.holder)
       return
     case 'gone':
     case 'stale-epoch':
       return
     default:
-      unreachable(answer)
+      unreachable(response)
   }
 }
 
-function readAnswer(reader: ByteReader): ParticipantAnswer {
-  const kind = readMember(reader, ANSWERS, 'answer')
+function readResponse(reader: ByteReader): ParticipantResponse {
+  const kind = readMember(reader, RESPONSES, 'answer')
   switch (kind) {
     case 'prepared': {
-      const stamp = readTimestamp(reader)
+      const prepareTimestamp = readTimestamp(reader)
       const leastExpiry = readTimestamp(reader)
       const { succeeded, plan } = readBranch(reader)
       const participants = readList(reader, readParticipant)
       const results = readList(reader, readWriteResult)
-      const vote = { kind, stamp, leastExpiry, participants, succeeded, plan, results } as const
+      const vote = { kind, prepareTimestamp, leastExpiry, participants, succeeded, plan, results } as const
       return reader.bool() ? { ...vote, inherited: true } : vote
     }
     case 'committed': {
@@ -306,7 +306,7 @@ function readAnswer(reader: ByteReader): ParticipantAnswer {
       return { kind, at, succeeded, participants, outcomes: readList(reader, readOutcome) }
     }
     case 'refused':
-      return { kind, refusal: readRefusal(reader) }
+      return { kind, rejection: readRejection(reader) }
     case 'other-list':
       return { kind, participants: readList(reader, readParticipant) }
     case 'no-vote':

@@ -12,7 +12,7 @@ import {
   writeRangeCheck,
   writeReadCheck,
 } from '../rows/field-codecs.ts'
-import { isOfAnyReplica, type Read } from './request.ts'
+import { allowsFollowerRead, type Read } from './request.ts'
 
 /** The index is the wire value, so only append to this list. */
 const KINDS = ['get', 'scan', 'confirm', 'conflicts', 'changes'] as const
@@ -27,7 +27,7 @@ const ANY_REPLICA = 0x80
 const writer = new ByteWriter(1024)
 
 export function encodeRead(read: Read): Buffer {
-  const anyReplica = isOfAnyReplica(read)
+  const anyReplica = allowsFollowerRead(read)
   writer
     .reset()
     .u8(KINDS.indexOf(read.kind) | (anyReplica ? ANY_REPLICA : 0))

@@ -4,10 +4,10 @@
  */
 import type { Key, KeyspaceId, OperationId, Timestamp } from '../../base/ids.ts'
 import type {
-  ParticipantAnswer,
+  ParticipantResponse,
   RangeCheck,
   ReadCheck,
-  Refusal,
+  Rejection,
   WriteResult,
 } from '../../txn/types.ts'
 import type { Value } from '../../versions/value.ts'
@@ -104,7 +104,7 @@ export type Read =
     }
 
 /** Whether a follower may serve the read. */
-export function isOfAnyReplica(read: Read): boolean {
+export function allowsFollowerRead(read: Read): boolean {
   return (read.kind === 'get' || read.kind === 'scan') && read.anyReplica === true
 }
 
@@ -181,10 +181,10 @@ export type CommandReply =
    * `recorded` is true if a retry with the same id gets the same rejection: either an abort record
    * exists, or the code is `ALREADY_ANSWERED` or `OUTCOME_EXPIRED`.
    */
-  | { readonly kind: 'refused'; readonly refusal: Refusal; readonly recorded: boolean }
+  | { readonly kind: 'refused'; readonly rejection: Rejection; readonly recorded: boolean }
   /** `deleted` is the number of keys that had a value. */
   | { readonly kind: 'range-deleted'; readonly deleted: number; readonly timestamp: Timestamp }
-  | { readonly kind: 'participant'; readonly answer: ParticipantAnswer }
+  | { readonly kind: 'participant'; readonly response: ParticipantResponse }
   /**
    * A prepared transaction holds a conflicting lock. The command had no effect and recorded
    * nothing; the leader queues it again.

@@ -70,8 +70,8 @@ export interface ChangesPosition {
 }
 
 /** Limits of one engine read, for heads and for the history of one key. */
-const HEADS_LOOK = { limit: 512, maxBytes: 1 << 20 }
-const VERSIONS_LOOK = { limit: 256, maxBytes: 1 << 18 }
+const HEAD_READ_LIMITS = { limit: 512, maxBytes: 1 << 20 }
+const HISTORY_READ_LIMITS = { limit: 256, maxBytes: 1 << 18 }
 /** Estimated bytes of a change, excluding key and value. */
 const CHANGE_BYTES = 128
 
@@ -92,14 +92,14 @@ export interface ChangedKey {
  * above it.
  */
 export function resolvedOf(state: ShardState): Timestamp {
-  let resolved = Math.max(state.lastStamp, FIRST)
-  for (const { stamp } of state.prepared.all()) resolved = Math.min(resolved, stamp - 1)
+  let resolved = Math.max(state.lastTimestamp, FIRST)
+  for (const { prepareTimestamp } of state.prepared.all()) resolved = Math.min(resolved, prepareTimestamp - 1)
   return timestamp(resolved)
 }
 
 /** Whether every version written to this shard is at or below `since`. */
 export function nothingSince(state: ShardState, since: Timestamp): boolean {
-  return state.lastStamp <= since && state.clockFloor <= since
+  return state.lastTimestamp <= since && state.maxCommitTimestamp <= since
 }
 
 export function isWatched(filter: ChangesFilter, token: number, key: Key): boolean {
@@ -168,7 +168,7 @@ export class ChangesPlan {
       const { token, key } = decodeHeadKey(rowKey)
       return isWatched(this.filter, token, key)
     }
-    return { ...this.bounds(), ...HEADS_LOOK, needsValue }
+    return { ...this.bounds(), ...HEAD_READ_LIMITS, needsValue }
   }
 
   /**
@@ -179,7 +179,7 @@ export class ChangesPlan {
     readonly keys: readonly ChangedKey[]
     readonly next: ChangesPosition | undefined
   } {
-    const { keys, next } = this.merge(rows, isAll(rows, HEADS_LOOK))
+    const { keys, next } = this.merge(rows, isExhausted(rows, HEAD_READ_LIMITS))
     return { keys: keys.filter(({ head }) => timestampOf(head) > this.since), next }
   }
 
@@ -194,7 +194,7 @@ export class ChangesPlan {
     const above = historyAbove(segment, filter.keyspace, token, key, since)
     return [
       { ...around, limit: 1 },
-      { ...above, reverse: true, ...VERSIONS_LOOK },
+      { ...above, reverse: true, ...HISTORY_READ_LIMITS },
     ]
   }
 
@@ -214,7 +214,7 @@ export class ChangesPlan {
         if (version.timestamp > since) versions.set(version.timestamp, version)
       }
     }
-    if (!isAll(above, VERSIONS_LOOK)) return { versions: [...versions.values()], complete: false }
+    if (!isExhausted(above, HISTORY_READ_LIMITS)) return { versions: [...versions.values()], complete: false }
     for (const packed of [...history, head]) {
       const at = timestampOf(packed)
       if (at > since) versions.set(at, unpackVersion(packed, this.incarnation))
@@ -264,11 +264,11 @@ export class ChangesPlan {
 }
 
 /** Whether a read returned all rows of its range, rather than stopping at a limit. */
-function isAll(rows: readonly Row[], look: { limit: number; maxBytes: number }): boolean {
-  if (rows.length >= look.limit) return false
+function isExhausted(rows: readonly Row[], limits: { limit: number; maxBytes: number }): boolean {
+  if (rows.length >= limits.limit) return false
   let bytes = 0
   for (const row of rows) bytes += rowBytes(row)
-  return bytes < look.maxBytes
+  return bytes < limits.maxBytes
 }
 
 function byPosition(

@@ -5,7 +5,7 @@
 import { timestamp, type Timestamp } from '../../base/ids.ts'
 import { tokenOf } from '../../base/token.ts'
 import type { Row } from '../../storage/engine.ts'
-import { cutExplanation, sideBoundsOf } from '../../versions/cut-explanation.ts'
+import { truncateExplanation, sideBoundsOf } from '../../versions/cut-explanation.ts'
 import type { KeyspaceRules } from '../messages/command.ts'
 import { decodeConflict } from '../rows/conflict-codec.ts'
 import type { ConflictRecord } from '../rows/conflict-codec.ts'
@@ -54,7 +54,7 @@ export function planConflicts(
   const log = state.conflicts
   const unwritten = log.unwritten()
   const found = (stored: readonly Row[]): FoundConflicts => {
-    const rows = log.whole(stored, unwritten)
+    const rows = log.allRows(stored, unwritten)
     const own = rows.filter((row) => {
       const place = decodeConflictKey(row.key)
       return place.keyspace === keyspace && place.key === key && (at === 0 || place.at === at)
@@ -69,5 +69,5 @@ export function planConflicts(
 
 function cutFor(count: number): (record: ConflictRecord) => ConflictRecord {
   const bounds = sideBoundsOf(count)
-  return (record) => ({ ...record, explanation: cutExplanation(record.explanation, bounds) })
+  return (record) => ({ ...record, explanation: truncateExplanation(record.explanation, bounds) })
 }

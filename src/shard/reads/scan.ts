@@ -127,7 +127,7 @@ export class ScanPlan {
     const found = history?.map(([row]) => newestAtOrBelow(row?.value, this.at, this.incarnation))
     const wanted: FetchRange[] = []
     const page: ReadRow[] = []
-    let looked = 0
+    let lookupsUsed = 0
     let bytes = 0
     let last: Position | undefined
     let full = false
@@ -143,10 +143,10 @@ export class ScanPlan {
         }
         // The first call stopped here, because it counted lookups that turned out to have no live
         // version.
-        full = looked >= found.length
+        full = lookupsUsed >= found.length
         if (full) break
-        version = pastVersionAt(found[looked], this.at)
-        looked += 1
+        version = pastVersionAt(found[lookupsUsed], this.at)
+        lookupsUsed += 1
       }
       last = { token: head.token, key: head.key }
       if (version?.value === undefined) continue
@@ -217,11 +217,11 @@ function boundsOf(segment: Segment, read: ScanRead, range: TokenRange): KeyBound
       ? keyspaceBounds('heads', segment, keyspace, range)
       : partitionBounds(segment, keyspace, token, start, end)
   if (after === undefined) return bounds
-  const behind = Buffer.concat([
+  const afterKey = Buffer.concat([
     headKey(segment, keyspace, after.token, after.key),
     Buffer.alloc(1),
   ])
-  return { gte: Buffer.compare(behind, bounds.gte) > 0 ? behind : bounds.gte, lt: bounds.lt }
+  return { gte: Buffer.compare(afterKey, bounds.gte) > 0 ? afterKey : bounds.gte, lt: bounds.lt }
 }
 
 function covers(read: ScanRead, range: TokenRange, position: Position): boolean {

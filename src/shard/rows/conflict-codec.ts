@@ -3,8 +3,8 @@
  */
 import { ByteReader, ByteWriter, MalformedBytes } from '../../base/bytes.ts'
 import type { OperationId, Timestamp } from '../../base/ids.ts'
-import type { MetConflict, RefusedWrite } from '../../txn/types.ts'
-import { cutSide, SIDE_BOUNDS } from '../../versions/cut-explanation.ts'
+import type { DetectedConflict, RejectedWrite } from '../../txn/types.ts'
+import { truncateSide, SIDE_BOUNDS } from '../../versions/cut-explanation.ts'
 import { readClock, writeClock } from '../../versions/version-codec.ts'
 import {
   POLICIES,
@@ -29,7 +29,7 @@ import {
 import { decodeConflictKey } from './keys.ts'
 
 /** One entry of the conflict log. */
-export interface ConflictRecord extends MetConflict {
+export interface ConflictRecord extends DetectedConflict {
   /** Timestamp of the command that rejected the write, or at which the resolution took effect. */
   readonly at: Timestamp
   /** The operation that encountered the conflict. */
@@ -84,14 +84,14 @@ export function encodeConflict(record: ConflictRecord): Buffer {
   writeOperationId(writer, record.id)
   const { explanation, merged } = record
   const { base, theirs } = explanation
-  writeMet(writer, {
+  writeBody(writer, {
     ...record,
     explanation: {
       ...explanation,
-      base: base && cutSide(base, SIDE_BOUNDS),
-      theirs: theirs && cutSide(theirs, SIDE_BOUNDS),
+      base: base && truncateSide(base, SIDE_BOUNDS),
+      theirs: theirs && truncateSide(theirs, SIDE_BOUNDS),
     },
-    merged: merged && cutSide(merged, SIDE_BOUNDS),
+    merged: merged && truncateSide(merged, SIDE_BOUNDS),
   })
   return writer.finish()
 }
@@ -100,37 +100,37 @@ export function encodeConflict(record: ConflictRecord): Buffer {
 export function decodeConflict(key: Buffer, value: Buffer): ConflictRecord {
   const reader = new ByteReader(value)
   const id = readOperationId(reader)
-  const met = readMet(reader)
+  const body = readBody(reader)
   reader.expectEnd()
-  return { ...decodeConflictKey(key), id, ...met }
+  return { ...decodeConflictKey(key), id, ...body }
 }
 
-export function writeMetConflict(writer: ByteWriter, conflict: MetConflict): void {
+export function writeDetectedConflict(writer: ByteWriter, conflict: DetectedConflict): void {
   writer.varint(conflict.keyspace).latin1(conflict.key)
-  writeMet(writer, conflict)
+  writeBody(writer, conflict)
 }
 
 /** @throws MalformedBytes if the bytes are not a conflict */
-export function readMetConflict(reader: ByteReader): MetConflict {
-  return { keyspace: readKeyspace(reader), key: readKey(reader), ...readMet(reader) }
+export function readDetectedConflict(reader: ByteReader): DetectedConflict {
+  return { keyspace: readKeyspace(reader), key: readKey(reader), ...readBody(reader) }
 }
 
-export function writeRefusedWrite(writer: ByteWriter, refused: RefusedWrite): void {
-  writer.varint(refused.keyspace).latin1(refused.key).bytes(refused.newest)
-  writeExplanation(writer, refused.conflict)
+export function writeRejectedWrite(writer: ByteWriter, rejected: RejectedWrite): void {
+  writer.varint(rejected.keyspace).latin1(rejected.key).bytes(rejected.newest)
+  writeExplanation(writer, rejected.conflict)
 }
 
 /** @throws MalformedBytes if the bytes are not a rejected write */
-export function readRefusedWrite(reader: ByteReader): RefusedWrite {
+export function readRejectedWrite(reader: ByteReader): RejectedWrite {
   const keyspace = readKeyspace(reader)
   const key = readKey(reader)
   const newest = reader.bytes()
   return { keyspace, key, conflict: readExplanation(reader), newest }
 }
 
-type Met = Pick<MetConflict, 'policy' | 'outcome' | 'explanation' | 'merged'>
+type ConflictBody = Pick<DetectedConflict, 'policy' | 'outcome' | 'explanation' | 'merged'>
 
-function writeMet(writer: ByteWriter, { policy, outcome, explanation, merged }: Met): void {
+function writeBody(writer: ByteWriter, { policy, outcome, explanation, merged }: ConflictBody): void {
   writer.u8(outcome === undefined ? 0 : OUTCOMES.indexOf(outcome) + 1)
   writer.u8(POLICIES.indexOf(policy))
   writeExplanation(writer, explanation)
@@ -138,7 +138,7 @@ function writeMet(writer: ByteWriter, { policy, outcome, explanation, merged }: 
   if (merged !== undefined) writeSide(writer, merged)
 }
 
-function readMet(reader: ByteReader): Met {
+function readBody(reader: ByteReader): ConflictBody {
   const number = reader.u8()
   const outcome = number === 0 ? undefined : OUTCOMES[number - 1]
   if (number !== 0 && outcome === undefined) throw new MalformedBytes(`unknown outcome ${number}`)

@@ -30,7 +30,7 @@ import {
   writeRangeCheck,
   writeReadCheck,
 } from './field-codecs.ts'
-import { readMetConflict, writeMetConflict } from './conflict-codec.ts'
+import { readDetectedConflict, writeDetectedConflict } from './conflict-codec.ts'
 
 const rowWriter = new ByteWriter(4096)
 
@@ -50,14 +50,14 @@ export function decodeHead(bytes: Buffer, incarnation: string): Version {
 export function encodePrepareRecord(record: PrepareRecord, incarnation: string): Buffer {
   const writer = rowWriter.reset()
   writeOperationId(writer, record.id)
-  writer.varint(record.age).varint(record.stamp).varint(record.leastExpiry)
+  writer.varint(record.age).varint(record.prepareTimestamp).varint(record.leastExpiry)
   writeBranch(writer, record)
   writeList(writer, record.participants, writeParticipant)
   writeList(writer, record.reads, writeReadCheck)
   writeList(writer, record.ranges, writeRangeCheck)
   writeList(writer, record.intents, (to, intent) => writeIntent(to, intent, incarnation))
   writeList(writer, record.results, (to, result) => writePreparedResult(to, result, record.intents))
-  writeList(writer, record.conflicts, writeMetConflict)
+  writeList(writer, record.conflicts, writeDetectedConflict)
   return writer.finish()
 }
 
@@ -65,7 +65,7 @@ export function decodePrepareRecord(bytes: Buffer, incarnation: string): Prepare
   const reader = new ByteReader(bytes)
   const id = readOperationId(reader)
   const age = readTimestamp(reader)
-  const stamp = readTimestamp(reader)
+  const prepareTimestamp = readTimestamp(reader)
   const leastExpiry = readTimestamp(reader)
   const { succeeded, plan } = readBranch(reader)
   const participants = readList(reader, readParticipant)
@@ -73,7 +73,7 @@ export function decodePrepareRecord(bytes: Buffer, incarnation: string): Prepare
   const ranges = readList(reader, readRangeCheck)
   const intents = readList(reader, (from) => readIntent(from, incarnation))
   const results = readList(reader, (from) => readPreparedResult(from, intents))
-  const conflicts = readList(reader, readMetConflict)
+  const conflicts = readList(reader, readDetectedConflict)
   reader.expectEnd()
   return {
     id,
@@ -81,7 +81,7 @@ export function decodePrepareRecord(bytes: Buffer, incarnation: string): Prepare
     participants,
     succeeded,
     plan,
-    stamp,
+    prepareTimestamp,
     leastExpiry,
     reads,
     ranges,

@@ -31,7 +31,7 @@ export class ConflictLog {
   /** Rows added since the last `stage`. */
   private added: Row[] = []
   /** Rows in write batches that the engine has not confirmed, by batch number. */
-  private sealed: { readonly sequence: number; readonly rows: readonly Row[] }[] = []
+  private staged: { readonly sequence: number; readonly rows: readonly Row[] }[] = []
   private dropped: Buffer[] = []
 
   constructor(segment: Segment, shard: ShardId) {
@@ -74,17 +74,17 @@ export class ConflictLog {
     }
   }
 
-  seal(sequence: number, batch: WriteBatch): void {
+  stage(sequence: number, batch: WriteBatch): void {
     for (const { key, value } of this.added) batch.put(key, value)
     for (const key of this.dropped) batch.delete(key)
-    if (this.added.length > 0) this.sealed.push({ sequence, rows: this.added })
+    if (this.added.length > 0) this.staged.push({ sequence, rows: this.added })
     this.added = []
     this.dropped = []
   }
 
   /** Reports that the engine has written all batches up to `sequence`. */
   cleanUpTo(sequence: number): void {
-    while (this.sealed.length > 0 && this.sealed[0]!.sequence <= sequence) this.sealed.shift()
+    while (this.staged.length > 0 && this.staged[0]!.sequence <= sequence) this.staged.shift()
   }
 
   /**
@@ -107,14 +107,14 @@ export class ConflictLog {
 
   /** Rows that the engine may not have, oldest first. */
   unwritten(): readonly Row[] {
-    return [...this.sealed.flatMap(({ rows }) => rows), ...this.added]
+    return [...this.staged.flatMap(({ rows }) => rows), ...this.added]
   }
 
   /**
    * All rows of the log, oldest first, as of the call to `unwritten`. `stored` may have been read
    * from the engine at any later time. Rows that the log has dropped since then are omitted.
    */
-  whole(stored: readonly Row[], unwritten: readonly Row[]): Row[] {
+  allRows(stored: readonly Row[], unwritten: readonly Row[]): Row[] {
     const oldest = this.places[this.first]?.key
     if (oldest === undefined) return []
     const rows = new Map<string, Row>()

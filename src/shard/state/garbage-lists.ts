@@ -38,7 +38,7 @@ const LIST_BYTES = 16_384
  * Age, in microseconds, at which an expiring value is first checked. It is checked again whenever
  * its age doubles.
  */
-const FIRST_LOOK_MICROS = 3_600_000_000
+const FIRST_CHECK_MICROS = 3_600_000_000
 /**
  * Check times are rounded up to a step: about 1/`STEPS` of the time remaining, and at least about
  * `STEP_MICROS_MIN`.
@@ -104,7 +104,7 @@ export function dueOfHead(version: Version, after: Timestamp): Timestamp | undef
   // A value that expired before it was committed is equivalent to a tombstone.
   if (value === undefined || (expiry !== 0 && expiry <= version.timestamp)) return version.timestamp
   if (expiry === 0) return undefined
-  const age = Math.max(after - version.timestamp, FIRST_LOOK_MICROS / 2)
+  const age = Math.max(after - version.timestamp, FIRST_CHECK_MICROS / 2)
   const target = Math.min(version.timestamp + 2 * age, expiry)
   const left = Math.max(target - after, STEPS * STEP_MICROS_MIN)
   const step = 2 ** Math.floor(Math.log2(left / STEPS))
@@ -156,16 +156,16 @@ export class ListWriter {
 
   head(entry: HeadEntry): void {
     const { keyspace, token: rowToken, key } = entry
-    if (!entry.hasHead || entry.isUsual) return
+    if (!entry.hasHead || entry.isSimple) return
     const version = entry.version!
     const due = dueOfHead(version, version.timestamp)
-    if (due !== undefined) this.look(keyspace, rowToken, key, version.timestamp, due)
+    if (due !== undefined) this.scheduleCheck(keyspace, rowToken, key, version.timestamp, due)
   }
 
   /**
    * Schedules a check of the key's head with timestamp `at` for when the GC point reaches `due`.
    */
-  look(keyspace: KeyspaceId, rowToken: Token, key: Key, at: Timestamp, due: Timestamp): void {
+  scheduleCheck(keyspace: KeyspaceId, rowToken: Token, key: Key, at: Timestamp, due: Timestamp): void {
     const name = due <= at ? `${keyspace}` : `${keyspace}/${due}`
     let list = this.later.get(name)
     if (list === undefined) this.later.set(name, (list = new OpenList(keyspace, due)))

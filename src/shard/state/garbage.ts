@@ -69,7 +69,7 @@ interface Shard {
   isCollected(keyspace: KeyspaceId, head: Version): boolean
 }
 
-interface NamedHead {
+interface ListedHead {
   readonly row: ListedRow
   /** The engine key of its row. */
   readonly key: Buffer
@@ -78,7 +78,7 @@ interface NamedHead {
    * True if the head was not cached when the sweep checked, so that the engine had its newest
    * state.
    */
-  asked: boolean
+  requested: boolean
   /** The head as read from the engine; undefined if there was no row. */
   found: HeadOutline | undefined
 }
@@ -106,11 +106,11 @@ export class Sweep {
   readonly bounds: KeyBounds
   /** Keys of the history rows and garbage lists to delete. */
   readonly deletes: Buffer[] = []
-  readonly heads: NamedHead[] = []
+  readonly heads: ListedHead[] = []
   /** Heads that were requested from the engine and have not arrived yet. */
-  awaited: NamedHead[] = []
+  awaited: ListedHead[] = []
   /** The cache's change counter when the heads were requested. */
-  askedAt = 0
+  requestedAt = 0
   /** The latest due time among its lists. */
   due = UNKNOWN
   private keyBytes = 0
@@ -135,8 +135,8 @@ export class Sweep {
     this.keyBytes += key.length
   }
 
-  look(row: ListedRow, key: Buffer, due: Timestamp): void {
-    this.heads.push({ row, key, due, asked: false, found: undefined })
+  addHead(row: ListedRow, key: Buffer, due: Timestamp): void {
+    this.heads.push({ row, key, due, requested: false, found: undefined })
     this.keyBytes += key.length
   }
 }
@@ -159,7 +159,7 @@ export class Garbage {
    */
   private sweptBy = 0
   /** Right-hand shards that are still copying lists. No list may be deleted until they finish. */
-  private readonly heirs = new LazySet<ShardId>()
+  private readonly copyingChildren = new LazySet<ShardId>()
 
   constructor(state: Shard) {
     this.state = state
@@ -182,23 +182,23 @@ export class Garbage {
    * Retains all lists until the right-hand shard `child` has copied its part. Abandons a sweep in
    * progress.
    */
-  keepListsFor(heir: ShardId): void {
-    this.heirs.add(heir)
+  keepListsFor(child: ShardId): void {
+    this.copyingChildren.add(child)
     if (this.sweptBy === 0 || this.sweptBy === Infinity) this.abandon()
   }
 
   /** Reports that the right-hand shard has copied its lists, or never will. */
-  listsCopied(heir: ShardId): void {
-    this.heirs.delete(heir)
+  listsCopied(child: ShardId): void {
+    this.copyingChildren.delete(child)
   }
 
   /** Whether a right-hand shard is still copying lists. */
-  get isKept(): boolean {
-    return this.heirs.size > 0
+  get isRetainedForSplit(): boolean {
+    return this.copyingChildren.size > 0
   }
 
   /** Forgets the known due times, after lists were added that this replica did not write. */
-  lookAgain(): void {
+  resetDueTimes(): void {
     for (const keyspace of this.state.gcPoints.keys()) this.oldest.set(keyspace, UNKNOWN)
   }
 
@@ -231,7 +231,7 @@ export class Garbage {
    * nothing to do.
    */
   begin(): Sweep | undefined {
-    if (this.sweep !== undefined || this.heirs.size > 0) return undefined
+    if (this.sweep !== undefined || this.copyingChildren.size > 0) return undefined
     const { segment, shard } = this.state
     for (const [keyspace, from] of this.oldest) {
       if (from > this.state.gcPoint(keyspace)) continue
@@ -257,7 +257,7 @@ export class Garbage {
     for (const row of decodeGarbageList(list.value)) {
       if (!rangeContains(descriptor.range, row.token)) continue
       if (row.kind === 'head') {
-        sweep.look(row, headKey(segment, keyspace, row.token, row.key), due)
+        sweep.addHead(row, headKey(segment, keyspace, row.token, row.key), due)
         continue
       }
       const key = historyKey(segment, keyspace, row.token, row.key, row.timestamp)
@@ -275,11 +275,11 @@ export class Garbage {
   }
 
   /** Returns the keys of the head rows to read and pass to `fill`. */
-  ask(sweep: Sweep): Buffer[] {
+  requestHeads(sweep: Sweep): Buffer[] {
     const { heads } = this.state
-    sweep.askedAt = heads.changeCounter
-    for (const head of sweep.heads) head.asked = !heads.has(sweep.keyspace, head.row.key)
-    sweep.awaited = sweep.heads.filter(({ asked }) => asked)
+    sweep.requestedAt = heads.changeCounter
+    for (const head of sweep.heads) head.requested = !heads.has(sweep.keyspace, head.row.key)
+    sweep.awaited = sweep.heads.filter(({ requested }) => requested)
     return sweep.awaited.map(({ key }) => key)
   }
 
@@ -322,9 +322,9 @@ export class Garbage {
    * Adds to write batch `sequence` the finished sweep's deletes and the lists of the garbage that
    * the batch creates.
    */
-  seal(sequence: number, batch: WriteBatch): void {
+  stage(sequence: number, batch: WriteBatch): void {
     if (this.sweep !== undefined && this.sweptBy === Infinity) {
-      this.sealSweep(this.sweep, batch)
+      this.stageSweep(this.sweep, batch)
       this.sweptBy = sequence
     }
     if (this.writer.isEmpty) return
@@ -345,22 +345,22 @@ export class Garbage {
     this.forgetRecent()
   }
 
-  private sealSweep(sweep: Sweep, batch: WriteBatch): void {
+  private stageSweep(sweep: Sweep, batch: WriteBatch): void {
     const { keyspace } = sweep
     assert(
       sweep.due <= this.state.gcPoint(keyspace),
       'swept garbage that the GC point has not reached',
     )
-    for (const head of sweep.heads) this.sealHead(sweep, head, batch)
+    for (const head of sweep.heads) this.stageHead(sweep, head, batch)
     for (const key of sweep.deletes) batch.delete(key)
   }
 
-  private sealHead({ keyspace, askedAt }: Sweep, head: NamedHead, batch: WriteBatch): void {
+  private stageHead({ keyspace, requestedAt }: Sweep, head: ListedHead, batch: WriteBatch): void {
     const { state, writer } = this
-    const { row, due, asked } = head
+    const { row, due, requested } = head
     const entry = state.heads.peek(keyspace, row.key)
-    if (entry === undefined && (!asked || state.heads.mayHaveChanged(askedAt))) {
-      writer.look(keyspace, row.token, row.key, row.timestamp, due)
+    if (entry === undefined && (!requested || state.heads.mayHaveChanged(requestedAt))) {
+      writer.scheduleCheck(keyspace, row.token, row.key, row.timestamp, due)
       return
     }
     const present = entry ?? head.found
@@ -378,7 +378,7 @@ export class Garbage {
       next !== undefined && next > due,
       () => `a head due at ${due} has the invalid next due time ${next}`,
     )
-    writer.look(keyspace, row.token, row.key, row.timestamp, next)
+    writer.scheduleCheck(keyspace, row.token, row.key, row.timestamp, next)
   }
 
   /**

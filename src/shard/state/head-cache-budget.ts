@@ -1,5 +1,5 @@
 /** The memory budget shared by the head caches of all shards on a node. Sizes are estimates. */
-import { JournalPages } from './journal.ts'
+import { VersionBufferPages } from './journal.ts'
 
 /** The part of a cache that the budget uses. */
 interface Evictable {
@@ -12,16 +12,16 @@ interface Evictable {
  * After an ineffective eviction, usage must grow by this fraction of the budget before the next
  * attempt.
  */
-const PATIENCE = 0.02
+const RETRY_GROWTH_SHARE = 0.02
 /** Fraction of the budget that the pages of the version buffers may occupy. */
-const JOURNAL_SHARE = 0.5
+const VERSION_BUFFER_SHARE = 0.5
 
 export class HeadCacheBudget {
   /**
    * The pages of all version buffers. Caches account for buffered versions at their size after
    * replay.
    */
-  readonly pages: JournalPages
+  readonly pages: VersionBufferPages
   private readonly bytesMax: number
   private limitBytes: number
   private readonly caches = new Set<Evictable>()
@@ -30,12 +30,12 @@ export class HeadCacheBudget {
    * Eviction is skipped up to this usage, in bytes. While most entries are dirty, a full pass frees
    * little.
    */
-  private triesAbove = 0
+  private retryAboveBytes = 0
 
   constructor(bytesMax: number) {
     this.bytesMax = bytesMax
     this.limitBytes = bytesMax
-    this.pages = new JournalPages(bytesMax * JOURNAL_SHARE)
+    this.pages = new VersionBufferPages(bytesMax * VERSION_BUFFER_SHARE)
   }
 
   /**
@@ -44,7 +44,7 @@ export class HeadCacheBudget {
    */
   limitTo(share: number): void {
     this.limitBytes = this.bytesMax * share
-    this.triesAbove = 0
+    this.retryAboveBytes = 0
   }
 
   get usedBytes(): number {
@@ -57,8 +57,8 @@ export class HeadCacheBudget {
   }
 
   /** Called by caches only, when entries have become evictable. */
-  settled(): void {
-    this.triesAbove = 0
+  onEvictable(): void {
+    this.retryAboveBytes = 0
   }
 
   /** Called by caches only. */
@@ -73,16 +73,16 @@ export class HeadCacheBudget {
 
   /** Evicts until usage is within the budget, or until most of what remains is dirty or pinned. */
   enforce(): void {
-    if (this.used <= this.triesAbove) return
+    if (this.used <= this.retryAboveBytes) return
     while (this.used > this.limitBytes) {
       const before = this.used
       // Each cache evicts in proportion to its size, and slightly more than needed so that this
       // runs rarely.
       const share = Math.min(1, (this.used - this.limitBytes) / this.used + 0.02)
       for (const cache of this.caches) cache.evict(Math.ceil(cache.usedBytes * share))
-      const wasFruitful = before - this.used >= (before - this.limitBytes) / 2
-      if (!wasFruitful) {
-        this.triesAbove = this.used + PATIENCE * this.limitBytes
+      const wasEffective = before - this.used >= (before - this.limitBytes) / 2
+      if (!wasEffective) {
+        this.retryAboveBytes = this.used + RETRY_GROWTH_SHARE * this.limitBytes
         return
       }
     }

@@ -15,7 +15,7 @@
 import { LazyMap } from '../../base/rare-map.ts'
 import { assert } from '../../base/assert.ts'
 import type { Key, KeyspaceId } from '../../base/ids.ts'
-import { packsAsUsual } from '../../versions/packed-version.ts'
+import { packsAsSimple } from '../../versions/packed-version.ts'
 import type { Version } from '../../versions/version.ts'
 import { HISTORY_ROW_BYTES } from '../rows/history-rows.ts'
 import type { HeadCacheBudget } from './head-cache-budget.ts'
@@ -24,11 +24,11 @@ import {
   HeadEntry,
   HISTORY_BYTES,
   isWritten,
-  UNSEALED,
+  PENDING,
   type DirtyHistory,
   type HeadPlace,
 } from './head-entry.ts'
-import { Journal } from './journal.ts'
+import { VersionBuffer } from './journal.ts'
 
 /** Estimated bytes of an entry and its map slot, excluding key and versions. */
 const ENTRY_BYTES = 232
@@ -44,7 +44,7 @@ const NONE: readonly DirtyHistory[] = []
 export class HeadCache {
   readonly budget: HeadCacheBudget
   /** Approximate bytes of the values that the next `stage` will write. */
-  unsealedBytes = 0
+  pendingBytes = 0
   private readonly incarnation: string
   private closed = false
   private readonly keyspaces = new LazyMap<KeyspaceId, Map<Key, HeadEntry>>()
@@ -57,13 +57,13 @@ export class HeadCache {
    * Entries whose newest state is not yet in a write batch. Only these can have pending superseded
    * versions.
    */
-  private unsealedHeads: HeadEntry[] = []
+  private pendingHeads: HeadEntry[] = []
   /** Approximate number of history rows that the pending superseded versions will take. */
-  private unsealedPast = 0
+  private pendingHistoryRows = 0
   /** Entries whose state the engine may lack, without duplicates. */
   private dirtyEntries: HeadEntry[] = []
   /** Created on demand, because most shards are idle. */
-  private journal: Journal | undefined
+  private versionBuffer: VersionBuffer | undefined
   private pinnedEntries: HeadEntry[] = []
   private hands: IterableIterator<HeadEntry>[] = []
   private cleaned = FROM_ENGINE
@@ -87,8 +87,8 @@ export class HeadCache {
   }
 
   /** Approximate number of rows that the next `stage` will write. */
-  get unsealedRows(): number {
-    return this.unsealedHeads.length + this.unsealedPast
+  get pendingRows(): number {
+    return this.pendingHeads.length + this.pendingHistoryRows
   }
 
   get(keyspace: KeyspaceId, key: Key): HeadEntry | undefined {
@@ -138,14 +138,14 @@ export class HeadCache {
     this.changes += 1
     entry.changed = this.changes
     if (supersedes) this.countSuperseded(entry)
-    if (supersedes && pages.hasRoom && entry.isUsual && packsAsUsual(version, incarnation)) {
-      entry.noteHead(version, (this.journal ??= new Journal(pages, incarnation)))
+    if (supersedes && pages.hasCapacity && entry.isSimple && packsAsSimple(version, incarnation)) {
+      entry.bufferHead(version, (this.versionBuffer ??= new VersionBuffer(pages, incarnation)))
     } else entry.setHead(version, supersedes)
     this.grow(entry, entry.headBytes - headBytes)
-    this.unsealedBytes += entry.valueBytes
-    if (entry.sequence === UNSEALED) return
-    entry.sequence = UNSEALED
-    this.unsealedHeads.push(entry)
+    this.pendingBytes += entry.valueBytes
+    if (entry.sequence === PENDING) return
+    entry.sequence = PENDING
+    this.pendingHeads.push(entry)
     if (entry.dirty) return
     entry.dirty = true
     this.dirtyEntries.push(entry)
@@ -155,15 +155,15 @@ export class HeadCache {
   private countSuperseded(entry: HeadEntry): void {
     const bytes = HISTORY_BYTES + entry.headBytes
     this.grow(entry, bytes)
-    if (entry.sequence !== UNSEALED) this.unsealedBytes += entry.valueBytes
-    this.unsealedPast += rowsOf(bytes, !entry.hasUnsealedPast)
-    entry.hasUnsealedPast = true
+    if (entry.sequence !== PENDING) this.pendingBytes += entry.valueBytes
+    this.pendingHistoryRows += rowsOf(bytes, !entry.hasPendingHistory)
+    entry.hasPendingHistory = true
   }
 
   /** Replays the version buffer, so that no entry refers to it and its pages are free. */
-  private endJournal(): void {
-    this.journal?.replay()
-    this.journal = undefined
+  private releaseVersionBuffer(): void {
+    this.versionBuffer?.replay()
+    this.versionBuffer = undefined
   }
 
   /**
@@ -219,7 +219,7 @@ export class HeadCache {
    * Assigns all pending changes to write batch `sequence`. Visits each changed head once, with the
    * versions that it superseded, oldest first.
    */
-  seal(
+  stage(
     sequence: number,
     visit: (entry: HeadEntry, superseded: readonly DirtyHistory[]) => void,
   ): void {
@@ -227,16 +227,16 @@ export class HeadCache {
       sequence > this.cleaned,
       `batch ${sequence} is staged after batch ${this.cleaned} was written`,
     )
-    this.endJournal()
-    for (const entry of this.unsealedHeads) {
+    this.releaseVersionBuffer()
+    for (const entry of this.pendingHeads) {
       entry.sequence = sequence
-      entry.hasUnsealedPast = false
-      const superseded = unsealedOf(entry)
+      entry.hasPendingHistory = false
+      const superseded = pendingHistoryOf(entry)
       for (const row of superseded) row.sequence = sequence
       visit(entry, superseded)
     }
-    this.unsealedHeads = []
-    this.unsealedPast = this.unsealedBytes = 0
+    this.pendingHeads = []
+    this.pendingHistoryRows = this.pendingBytes = 0
   }
 
   /** Reports that the engine has written all batches up to `sequence`. */
@@ -249,7 +249,7 @@ export class HeadCache {
       if (isWritten(entry, this.cleaned)) entry.dirty = false
       else entries[kept++] = entry
     }
-    if (kept < entries.length) this.budget.settled()
+    if (kept < entries.length) this.budget.onEvictable()
     entries.length = kept
   }
 
@@ -294,8 +294,8 @@ export class HeadCache {
     this.evictedChange = this.changes
     if (entries === undefined) return
     const isOther = (entry: HeadEntry): boolean => entry.keyspace !== keyspace
-    this.unsealedHeads = this.unsealedHeads.filter(isOther)
-    this.unsealedPast = countUnsealed(this.unsealedHeads)
+    this.pendingHeads = this.pendingHeads.filter(isOther)
+    this.pendingHistoryRows = countPendingHistoryRows(this.pendingHeads)
     this.pinnedEntries = this.pinnedEntries.filter(isOther)
     this.dirtyEntries = this.dirtyEntries.filter(isOther)
     this.keyspaces.delete(keyspace)
@@ -310,7 +310,7 @@ export class HeadCache {
    */
   splitOff(from: number): HeadCache {
     const other = new HeadCache(this.budget, this.incarnation)
-    this.endJournal()
+    this.releaseVersionBuffer()
     // Invalidate in-flight reads, so that they cannot reinsert the moved keys.
     this.changes += 1
     this.evictedChange = this.changes
@@ -331,10 +331,10 @@ export class HeadCache {
       other.keyspaces.set(keyspace, moved)
     }
     this.pinnedEntries = this.pinnedEntries.filter((entry) => !leaves(entry))
-    other.unsealedHeads = this.unsealedHeads.filter(leaves)
-    this.unsealedHeads = this.unsealedHeads.filter((entry) => !leaves(entry))
-    other.unsealedPast = countUnsealed(other.unsealedHeads)
-    this.unsealedPast = countUnsealed(this.unsealedHeads)
+    other.pendingHeads = this.pendingHeads.filter(leaves)
+    this.pendingHeads = this.pendingHeads.filter((entry) => !leaves(entry))
+    other.pendingHistoryRows = countPendingHistoryRows(other.pendingHeads)
+    this.pendingHistoryRows = countPendingHistoryRows(this.pendingHeads)
     other.dirtyEntries = this.dirtyEntries.filter(leaves)
     this.dirtyEntries = this.dirtyEntries.filter((entry) => !leaves(entry))
     this.hands = []
@@ -344,7 +344,7 @@ export class HeadCache {
   /** Returns all memory to the budget when the replica is closed. */
   close(): void {
     this.closed = true
-    this.endJournal()
+    this.releaseVersionBuffer()
     this.keyspaces.clear()
     this.recent = undefined
     this.account(-this.bytes)
@@ -366,17 +366,17 @@ export class HeadCache {
  * The entry's superseded versions that are not yet in a write batch. They are always its newest
  * ones.
  */
-function unsealedOf({ history }: HeadEntry): readonly DirtyHistory[] {
+function pendingHistoryOf({ history }: HeadEntry): readonly DirtyHistory[] {
   if (history === undefined) return NONE
   let first = history.length
-  while (first > 0 && history[first - 1]!.sequence === UNSEALED) first--
+  while (first > 0 && history[first - 1]!.sequence === PENDING) first--
   return first === 0 ? history : history.slice(first)
 }
 
-function countUnsealed(entries: readonly HeadEntry[]): number {
+function countPendingHistoryRows(entries: readonly HeadEntry[]): number {
   let count = 0
   for (const entry of entries) {
-    unsealedOf(entry).forEach((past, i) => (count += rowsOf(past.bytes, i === 0)))
+    pendingHistoryOf(entry).forEach((past, i) => (count += rowsOf(past.bytes, i === 0)))
   }
   return count
 }

@@ -8,7 +8,7 @@
  */
 import type { Key, KeyspaceId, Timestamp, Token } from '../../base/ids.ts'
 import {
-  isUsual,
+  isSimple,
   packedBytes,
   packVersion,
   stringBytes,
@@ -20,10 +20,10 @@ import { valueBytes } from '../../versions/value-codec.ts'
 import type { Version } from '../../versions/version.ts'
 import type { HistoryVersion } from '../rows/history-rows.ts'
 import type { Pointer } from '../rows/large-rows.ts'
-import type { Journal, NotedKey } from './journal.ts'
+import type { VersionBuffer, BufferedKey } from './journal.ts'
 
 /** The `sequence` of a change that is not yet in a write batch. */
-export const UNSEALED = -1
+export const PENDING = -1
 /** The `sequence` of a head that was read from the engine. It precedes every batch. */
 export const FROM_ENGINE = 0
 
@@ -52,10 +52,10 @@ export interface DirtyHistory {
  * batches up to `upTo`.
  */
 export function isWritten({ sequence }: HeadEntry | DirtyHistory, upTo: number): boolean {
-  return sequence !== UNSEALED && sequence <= upTo
+  return sequence !== PENDING && sequence <= upTo
 }
 
-export class HeadEntry implements HeadPlace, NotedKey {
+export class HeadEntry implements HeadPlace, BufferedKey {
   readonly keyspace: KeyspaceId
   readonly key: Key
   readonly token: Token
@@ -68,7 +68,7 @@ export class HeadEntry implements HeadPlace, NotedKey {
   /** Whether the engine may lack the entry's head or history. */
   dirty = false
   /** Whether the entry has a superseded version that is not yet in a write batch. */
-  hasUnsealedPast = false
+  hasPendingHistory = false
   /** While the head is pending: the large-value pointer that the key's row still holds, if any. */
   replaced: Pointer | undefined = undefined
   bytes = 0
@@ -83,8 +83,8 @@ export class HeadEntry implements HeadPlace, NotedKey {
   private head: PackedVersion | undefined = undefined
   private past: DirtyHistory[] | undefined = undefined
   /** Set while the key has buffered versions. The last of them is its head. */
-  private journal: Journal | undefined = undefined
-  private lastNote = 0
+  private versionBuffer: VersionBuffer | undefined = undefined
+  private lastBufferEntry = 0
 
   constructor({ keyspace, key, token }: HeadPlace, incarnation: string) {
     this.keyspace = keyspace
@@ -95,13 +95,13 @@ export class HeadEntry implements HeadPlace, NotedKey {
 
   /** The head; undefined = the key has none. */
   get version(): Version | undefined {
-    if (this.journal !== undefined) return this.journal.versionOf(this.lastNote)
+    if (this.versionBuffer !== undefined) return this.versionBuffer.versionOf(this.lastBufferEntry)
     return this.head === undefined ? undefined : unpackVersion(this.head, this.incarnation)
   }
 
   /** The head's timestamp; undefined = the key has no head. */
   get timestamp(): Timestamp | undefined {
-    if (this.journal !== undefined) return this.journal.timestampOf(this.lastNote)
+    if (this.versionBuffer !== undefined) return this.versionBuffer.timestampOf(this.lastBufferEntry)
     return this.head === undefined ? undefined : timestampOf(this.head)
   }
 
@@ -110,25 +110,25 @@ export class HeadEntry implements HeadPlace, NotedKey {
   }
 
   /** Whether the key has a head that is a simple version (versions/packed-version.ts). */
-  get isUsual(): boolean {
-    return this.journal !== undefined || (this.head !== undefined && isUsual(this.head))
+  get isSimple(): boolean {
+    return this.versionBuffer !== undefined || (this.head !== undefined && isSimple(this.head))
   }
 
   /** The head; undefined = the key has none. */
   get packed(): PackedVersion | undefined {
-    this.journal?.replay()
+    this.versionBuffer?.replay()
     return this.head
   }
 
   /** Superseded versions that the engine may lack, oldest first. */
   get history(): readonly DirtyHistory[] | undefined {
-    this.journal?.replay()
+    this.versionBuffer?.replay()
     return this.past
   }
 
   /** Makes `version` the head. If `keepPrevious` is set, the previous head moves to history. */
   setHead(version: Version, keepPrevious: boolean): void {
-    this.journal?.replay()
+    this.versionBuffer?.replay()
     const packed = packVersion(version, this.incarnation)
     if (keepPrevious) this.supersede(packed, this.headBytes)
     this.head = packed
@@ -140,15 +140,15 @@ export class HeadEntry implements HeadPlace, NotedKey {
    * Like `setHead`, but through the version buffer. Both versions must be simple, and the previous
    * one is kept.
    */
-  noteHead(version: Version, journal: Journal): void {
-    this.lastNote = journal.note(this, version)
-    this.journal = journal
+  bufferHead(version: Version, versionBuffer: VersionBuffer): void {
+    this.lastBufferEntry = versionBuffer.append(this, version)
+    this.versionBuffer = versionBuffer
     this.valueBytes = valueBytes(version.value!)
-    this.headBytes = stringBytes(journal.lengthOf(this.lastNote))
+    this.headBytes = stringBytes(versionBuffer.lengthOf(this.lastBufferEntry))
   }
 
   replayed(packed: string): void {
-    this.journal = undefined
+    this.versionBuffer = undefined
     this.supersede(packed, packedBytes(this.head!, 0))
     this.head = packed
   }
@@ -172,7 +172,7 @@ export class HeadEntry implements HeadPlace, NotedKey {
 
   private supersede(successor: PackedVersion, headBytes: number): void {
     const bytes = HISTORY_BYTES + headBytes
-    const past = { packed: this.head!, successor, bytes, sequence: UNSEALED }
+    const past = { packed: this.head!, successor, bytes, sequence: PENDING }
     if (this.past === undefined) this.past = [past]
     else this.past.push(past)
   }

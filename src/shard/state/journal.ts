@@ -21,78 +21,78 @@ import type { Version } from '../../versions/version.ts'
 
 const PAGE_BYTES = 64 * 1024
 /** A page with fewer free bytes than this accepts no more versions. */
-const ROOM_BYTES = 4 * 1024
+const FREE_BYTES_MIN = 4 * 1024
 /** Maximum number of free pages kept for reuse, about as many as one write batch frees. */
 const SPARE_PAGES_MAX = 32
 /** A buffer with this many entries is replayed before it accepts more. That takes about 2 ms. */
-const NOTES_MAX = 8192
+const ENTRIES_MAX = 8192
 
 class Page {
   readonly writer = new ByteWriter(PAGE_BYTES)
   /** Number of entries in the page that have not been replayed. */
-  notes = 0
+  entries = 0
 }
 
 /** The page pool shared by all version buffers on a node. */
-export class JournalPages {
+export class VersionBufferPages {
   private readonly pagesMax: number
   private current: Page | undefined
   private readonly spare: Page[] = []
   /** Number of pages that contain entries. */
-  private held = 0
+  private usedPages = 0
 
   constructor(bytesMax: number) {
     this.pagesMax = Math.max(2, bytesMax / PAGE_BYTES)
   }
 
-  get hasRoom(): boolean {
-    return this.held < this.pagesMax
+  get hasCapacity(): boolean {
+    return this.usedPages < this.pagesMax
   }
 
   /** Returns the page to append the next entry to. */
   take(): Page {
     let page = this.current
-    if (page === undefined || page.writer.size > PAGE_BYTES - ROOM_BYTES) {
+    if (page === undefined || page.writer.size > PAGE_BYTES - FREE_BYTES_MIN) {
       page = this.current = this.spare.pop() ?? new Page()
     }
-    if (page.notes++ === 0) this.held++
+    if (page.entries++ === 0) this.usedPages++
     return page
   }
 
   /** Reports that one entry of the page has been replayed. */
   release(page: Page): void {
-    if (--page.notes > 0) return
-    this.held--
+    if (--page.entries > 0) return
+    this.usedPages--
     page.writer.reset()
     if (page !== this.current && this.spare.length < SPARE_PAGES_MAX) this.spare.push(page)
   }
 }
 
 /** The key that a buffer entry belongs to. */
-export interface NotedKey {
+export interface BufferedKey {
   /** Receives the key's entries as packed versions, oldest first. */
   replayed(packed: string): void
 }
 
 /** The version buffer of one shard. An entry is identified by its index until the next replay. */
-export class Journal {
-  private readonly shared: JournalPages
+export class VersionBuffer {
+  private readonly shared: VersionBufferPages
   private readonly incarnation: string
   // One array per field, because an object per entry is exactly what the buffer avoids.
-  private keys: NotedKey[] = []
+  private keys: BufferedKey[] = []
   private timestamps: Timestamp[] = []
   private pages: Page[] = []
   private starts: number[] = []
   private ends: number[] = []
 
-  constructor(shared: JournalPages, incarnation: string) {
+  constructor(shared: VersionBufferPages, incarnation: string) {
     this.shared = shared
     this.incarnation = incarnation
   }
 
   /** Appends a version and returns the index of its entry. */
-  note(key: NotedKey, version: Version): number {
-    if (this.keys.length >= NOTES_MAX) this.replay()
+  append(key: BufferedKey, version: Version): number {
+    if (this.keys.length >= ENTRIES_MAX) this.replay()
     const page = this.shared.take()
     const start = page.writer.size
     writeVersion(page.writer, version, this.incarnation)

@@ -49,15 +49,15 @@ export interface MetaRow {
   readonly confState: ConfState
   readonly appliedIndex: number
   readonly appliedTerm: number
-  readonly lastStamp: Timestamp
-  readonly clockFloor: Timestamp
-  readonly ceiling: Timestamp
+  readonly lastTimestamp: Timestamp
+  readonly maxCommitTimestamp: Timestamp
+  readonly readBound: Timestamp
   readonly closed: ClosedTimestamp
   /**
    * When this shard replaced one that had lost its quorum. Writes acknowledged at or below this
    * timestamp may be missing. 0 = it replaced none.
    */
-  readonly beganAnewAt: Timestamp
+  readonly replacedAt: Timestamp
   /** The shard that this one replaced; 0 = none. */
   readonly replaces: ShardId | 0
   /** GC point of every keyspace that ever had a row in the shard. */
@@ -102,12 +102,12 @@ export function encodeMeta(meta: MetaRow): Buffer {
   writer
     .varint(meta.appliedIndex)
     .varint(meta.appliedTerm)
-    .varint(meta.lastStamp)
-    .varint(meta.clockFloor)
-    .varint(meta.ceiling)
+    .varint(meta.lastTimestamp)
+    .varint(meta.maxCommitTimestamp)
+    .varint(meta.readBound)
     .varint(meta.closed.timestamp)
     .varint(meta.closed.index)
-    .varint(meta.beganAnewAt)
+    .varint(meta.replacedAt)
     .varint(meta.replaces)
     .varint(meta.gcPoints.size)
   for (const [keyspace, point] of meta.gcPoints) writer.varint(keyspace).varint(point)
@@ -133,11 +133,11 @@ export function decodeMeta(bytes: Uint8Array): MetaRow {
     confState: readConfState(reader),
     appliedIndex: reader.varint(),
     appliedTerm: reader.varint(),
-    lastStamp: readTimestamp(reader),
-    clockFloor: readTimestamp(reader),
-    ceiling: readTimestamp(reader),
+    lastTimestamp: readTimestamp(reader),
+    maxCommitTimestamp: readTimestamp(reader),
+    readBound: readTimestamp(reader),
     closed: { timestamp: readTimestamp(reader), index: reader.varint() },
-    beganAnewAt: hasFixedMembers ? timestamp(0) : readTimestamp(reader),
+    replacedAt: hasFixedMembers ? timestamp(0) : readTimestamp(reader),
     replaces: shardId(hasFixedMembers ? 0 : reader.varint()),
     gcPoints: new Map(
       readList(reader, (from) => [readKeyspace(from), readTimestamp(from)] as const),

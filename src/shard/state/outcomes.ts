@@ -87,7 +87,7 @@ interface ClientState {
   changed: boolean
   stored: boolean
   /** Whether the client is in a clean-up bucket. */
-  watched: boolean
+  isScheduled: boolean
 }
 
 /** A cross-shard commit that still awaits its `forget`. */
@@ -109,7 +109,7 @@ export class OutcomeTable {
   /** Cross-shard commits that some participant may not have applied, oldest record first. */
   private readonly unforgotten = new HighChurnMap<OutcomeRecord, true>()
   /** Clients whose marks the current entry has raised. */
-  private risen: ClientState[] = []
+  private raisedClients: ClientState[] = []
   private sweptBucket = 0
   private currentRow: OutcomeRow | undefined
   private estimatedBytes = 0
@@ -133,11 +133,11 @@ export class OutcomeTable {
   /** The id's recorded outcome, or undefined if there is none or it is obsolete at `shardTime`. */
   find(id: OperationId, shardTime: Timestamp): Outcome | undefined {
     const record = this.clients.get(id.client)?.records.get(id.sequence)
-    return record === undefined || this.isOver(record, shardTime) ? undefined : record.outcome
+    return record === undefined || this.isObsolete(record, shardTime) ? undefined : record.outcome
   }
 
   /** Whether the client has acknowledged the outcome of this id with its low-water mark. */
-  isAnswered(id: OperationId, shardTime: Timestamp): boolean {
+  isAcknowledged(id: OperationId, shardTime: Timestamp): boolean {
     const client = this.clients.get(id.client)
     return client !== undefined && id.sequence < markAt(client, shardTime)
   }
@@ -165,14 +165,14 @@ export class OutcomeTable {
     const stale = client.records.get(id.sequence)
     if (stale !== undefined) {
       assert(
-        this.isOver(stale, shardTime),
+        this.isObsolete(stale, shardTime),
         () => `the outcome of ${id.client}/${id.sequence} is recorded twice`,
       )
       this.drop(stale)
     }
     const record = this.addRecord(this.rowOf(index), client, id, outcome, false)
     // A client may send a low-water mark above the id of the command itself.
-    if (this.isOver(record, shardTime)) this.drop(record)
+    if (this.isObsolete(record, shardTime)) this.drop(record)
   }
 
   /**
@@ -180,7 +180,7 @@ export class OutcomeTable {
    * Without this, a client that runs only cross-shard transactions would never advance its mark,
    * and all its outcomes would stay until they expire.
    */
-  seen(id: OperationId, lowWater: number, shardTime: Timestamp): void {
+  advanceMark(id: OperationId, lowWater: number, shardTime: Timestamp): void {
     this.clientOf(id, lowWater, shardTime)
   }
 
@@ -191,7 +191,7 @@ export class OutcomeTable {
     record.forgotten = true
     this.unforgotten.delete(record)
     this.markChanged(record.row)
-    if (this.isOver(record, shardTime)) this.drop(record)
+    if (this.isObsolete(record, shardTime)) this.drop(record)
   }
 
   /**
@@ -214,9 +214,9 @@ export class OutcomeTable {
    * moved to a new bucket.
    */
   sweep(shardTime: Timestamp): void {
-    for (const client of this.risen) this.dropAnswered(client, shardTime)
-    this.risen = []
-    if (this.currentRow !== undefined) this.watchRow(this.currentRow)
+    for (const client of this.raisedClients) this.dropAcknowledged(client, shardTime)
+    this.raisedClients = []
+    if (this.currentRow !== undefined) this.scheduleRowCleanup(this.currentRow)
     this.currentRow = undefined
     const bucket = Math.floor(shardTime / BUCKET_MICROS)
     if (bucket === this.sweptBucket) return
@@ -234,7 +234,7 @@ export class OutcomeTable {
   }
 
   /** Adds the rows and marks that changed since the last call to `batch`. */
-  seal(batch: WriteBatch): void {
+  stage(batch: WriteBatch): void {
     for (const row of this.changedRows.values()) {
       if (row.live > 0) {
         const records = row.records.filter((record) => record !== undefined)
@@ -275,7 +275,7 @@ export class OutcomeTable {
       client.greatestExpiry = greatestExpiry
       if (greatestExpiry > this.greatestExpiry) this.greatestExpiry = greatestExpiry
       client.stored = true
-      this.watch(client)
+      this.scheduleClientCleanup(client)
     }
     for (const { key, value } of outcomes) {
       const row = this.newRow(decodeOutcomeKey(key))
@@ -284,12 +284,12 @@ export class OutcomeTable {
         const client = this.clients.get(name) ?? this.newClient(name)
         const id = { client: name, sequence, expiry }
         const record = this.addRecord(row, client, id, outcome, forgotten)
-        if (this.isOver(record, shardTime)) this.drop(record)
+        if (this.isObsolete(record, shardTime)) this.drop(record)
       }
-      this.watchRow(row)
+      this.scheduleRowCleanup(row)
       if (row.live === 0) this.markChanged(row)
     }
-    for (const client of this.clients.values()) if (!client.watched) this.watch(client)
+    for (const client of this.clients.values()) if (!client.isScheduled) this.scheduleClientCleanup(client)
   }
 
   /**
@@ -306,7 +306,7 @@ export class OutcomeTable {
       client.mark = mark
       client.greatestExpiry = greatestExpiry
       copy.markClientChanged(client)
-      copy.watch(client)
+      copy.scheduleClientCleanup(client)
       for (const { row } of records.values()) rows.add(row)
     }
     for (const { index, records } of [...rows].sort((a, b) => a.index - b.index)) {
@@ -318,7 +318,7 @@ export class OutcomeTable {
         assert(own !== undefined, 'a record has no client')
         copy.addRecord(row, own, { client: own.name, sequence, expiry }, outcome, forgotten)
       }
-      copy.watchRow(row)
+      copy.scheduleRowCleanup(row)
       copy.markChanged(row)
     }
     return copy
@@ -328,7 +328,7 @@ export class OutcomeTable {
    * After a split, marks as forgotten the commits that have no participant token in `range`. No
    * `forget` will ever be sent to this half for them, so they would otherwise stay forever.
    */
-  forgetStrangers(range: TokenRange, shardTime: Timestamp): void {
+  forgetForeignCommits(range: TokenRange, shardTime: Timestamp): void {
     for (const record of [...this.unforgotten.keys()]) {
       const { outcome } = record
       assert(outcome.kind === 'committed', 'only commits can await a forget')
@@ -336,7 +336,7 @@ export class OutcomeTable {
       record.forgotten = true
       this.unforgotten.delete(record)
       this.markChanged(record.row)
-      if (this.isOver(record, shardTime)) this.drop(record)
+      if (this.isObsolete(record, shardTime)) this.drop(record)
     }
   }
 
@@ -345,7 +345,7 @@ export class OutcomeTable {
     const views: OutcomeView[] = []
     for (const client of this.sortedClients()) {
       const records = [...client.records.values()].sort((a, b) => a.sequence - b.sequence)
-      for (const record of records) if (!this.isOver(record, shardTime)) views.push(view(record))
+      for (const record of records) if (!this.isObsolete(record, shardTime)) views.push(view(record))
     }
     return views
   }
@@ -361,7 +361,7 @@ export class OutcomeTable {
     return [...this.clients.values()].sort((a, b) => (a.name < b.name ? -1 : 1))
   }
 
-  private isOver(record: OutcomeRecord, shardTime: Timestamp): boolean {
+  private isObsolete(record: OutcomeRecord, shardTime: Timestamp): boolean {
     if (record.outcome.kind === 'committed' && !record.forgotten) return false
     return record.expiry < shardTime || record.sequence < markAt(record.client, shardTime)
   }
@@ -379,13 +379,13 @@ export class OutcomeTable {
       if (expiry > this.greatestExpiry) this.greatestExpiry = expiry
       this.markClientChanged(client)
     }
-    if (!client.watched) this.watch(client)
+    if (!client.isScheduled) this.scheduleClientCleanup(client)
     if (lowWater > client.mark) this.raiseMark(client, lowWater)
     return client
   }
 
   private raiseMark(client: ClientState, mark: number): void {
-    if (client.markBefore === undefined) this.risen = appended(this.risen, client)
+    if (client.markBefore === undefined) this.raisedClients = appended(this.raisedClients, client)
     client.markBefore = Math.min(client.mark, client.markBefore ?? client.mark)
     client.mark = mark
     this.markClientChanged(client)
@@ -395,19 +395,19 @@ export class OutcomeTable {
    * Runs once per entry rather than per command, because nearly every command raises its client's
    * mark.
    */
-  private dropAnswered(client: ClientState, shardTime: Timestamp): void {
+  private dropAcknowledged(client: ClientState, shardTime: Timestamp): void {
     const { records, mark, markBefore: from = mark } = client
     client.markBefore = undefined
     // Visit the sequence numbers that the mark passed, or all records if there are fewer.
     if (mark - from <= records.size) {
       for (let sequence = from; sequence < mark; sequence++) {
         const record = records.get(sequence)
-        if (record !== undefined && this.isOver(record, shardTime)) this.drop(record)
+        if (record !== undefined && this.isObsolete(record, shardTime)) this.drop(record)
       }
       return
     }
     for (const record of records.values()) {
-      if (record.sequence < mark && this.isOver(record, shardTime)) this.drop(record)
+      if (record.sequence < mark && this.isObsolete(record, shardTime)) this.drop(record)
     }
   }
 
@@ -462,7 +462,7 @@ export class OutcomeTable {
       records: new HighChurnMap<number, OutcomeRecord>(),
       changed: false,
       stored: false,
-      watched: false,
+      isScheduled: false,
     }
     this.clients.set(name, client)
     this.estimatedBytes += CLIENT_BYTES
@@ -479,7 +479,7 @@ export class OutcomeTable {
     this.changedClients.push(client)
   }
 
-  private watchRow(row: OutcomeRow): void {
+  private scheduleRowCleanup(row: OutcomeRow): void {
     let latest = 0
     for (const record of row.records) {
       if (record !== undefined && record.expiry > latest) latest = record.expiry
@@ -492,22 +492,22 @@ export class OutcomeTable {
 
   private sweepRow(row: OutcomeRow, shardTime: Timestamp): void {
     for (const record of row.records) {
-      if (record !== undefined && this.isOver(record, shardTime)) this.drop(record)
+      if (record !== undefined && this.isObsolete(record, shardTime)) this.drop(record)
     }
     // The remaining records are commits that await their `forget`, which drops them.
   }
 
-  private watch(client: ClientState): void {
-    client.watched = true
+  private scheduleClientCleanup(client: ClientState): void {
+    client.isScheduled = true
     addToBucket(this.clientBuckets, client.greatestExpiry, client)
   }
 
   private sweepClient(client: ClientState, shardTime: Timestamp): void {
-    client.watched = false
+    client.isScheduled = false
     if (client.greatestExpiry >= shardTime || client.records.size > 0) {
       // The client has been active since, or has commits that await their `forget`. Check again
       // later.
-      client.watched = true
+      client.isScheduled = true
       const again = Math.max(client.greatestExpiry, shardTime + MARK_EXPIRY_STEP_MICROS)
       addToBucket(this.clientBuckets, again, client)
       return

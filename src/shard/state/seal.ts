@@ -25,14 +25,14 @@ import type { ShardState } from './shard-state.ts'
 const NEVER = timestamp(0)
 
 /** @param sequence the batch's number, which must increase with each call */
-export function sealRows(state: ShardState, sequence: number, batch: WriteBatch): void {
+export function stageRows(state: ShardState, sequence: number, batch: WriteBatch): void {
   const { segment, shard, incarnation, garbage } = state
-  state.heads.seal(sequence, (entry, superseded) => {
+  state.heads.stage(sequence, (entry, superseded) => {
     putHead(batch, state, entry)
     garbage.headWritten(entry)
     putHistory(batch, state, entry, movePointer(batch, state, entry, superseded))
   })
-  garbage.seal(sequence, batch)
+  garbage.stage(sequence, batch)
   // Range deletes must follow all puts of versions, because a later put would resurrect a row.
   for (const keyspace of state.purges.splice(0)) purge(batch, state, keyspace)
   for (const range of state.disowned.splice(0)) {
@@ -45,8 +45,8 @@ export function sealRows(state: ShardState, sequence: number, batch: WriteBatch)
     if (record === undefined) batch.delete(key)
     else batch.put(key, encodePrepareRecord(record, incarnation))
   })
-  state.outcomes.seal(batch)
-  state.conflicts.seal(sequence, batch)
+  state.outcomes.stage(batch)
+  state.conflicts.stage(sequence, batch)
   batch.put(metaKey(shard), encodeMeta(state.meta()))
 }
 

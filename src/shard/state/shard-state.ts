@@ -21,7 +21,7 @@ import { pointerBy, type LargeRule } from '../rows/large-rows.ts'
 import { inKeyspaceRange, type DroppedKeyspaces, type KeyspaceRange } from './dropped-keyspaces.ts'
 import { Garbage } from './garbage.ts'
 import { HeadCache } from './head-cache.ts'
-import { UNSEALED, type HeadEntry } from './head-entry.ts'
+import { PENDING, type HeadEntry } from './head-entry.ts'
 import type { HeadCacheBudget } from './head-cache-budget.ts'
 import type { MetaRow } from './meta-row.ts'
 import { OutcomeTable } from './outcomes.ts'
@@ -34,17 +34,17 @@ export class ShardState {
   appliedIndex: number
   appliedTerm: number
   /** Shard time: the highest write timestamp in the applied log. */
-  lastStamp: Timestamp
+  lastTimestamp: Timestamp
   /** The highest commit timestamp applied. Every later write timestamp is above it. */
-  clockFloor: Timestamp
+  maxCommitTimestamp: Timestamp
   /**
    * The read-timestamp bound. Reads are served up to it, and every later leader assigns write
    * timestamps above it. It never decreases.
    */
-  ceiling: Timestamp
+  readBound: Timestamp
   readonly closed: ClosedTimestamps
   /** See `MetaRow`. */
-  readonly beganAnewAt: Timestamp
+  readonly replacedAt: Timestamp
   readonly replaces: ShardId | 0
   /** GC point of every keyspace that ever had a row here. */
   readonly gcPoints: Map<KeyspaceId, Timestamp>
@@ -87,11 +87,11 @@ export class ShardState {
     this.confState = meta.confState
     this.appliedIndex = meta.appliedIndex
     this.appliedTerm = meta.appliedTerm
-    this.lastStamp = meta.lastStamp
-    this.clockFloor = meta.clockFloor
-    this.ceiling = meta.ceiling
+    this.lastTimestamp = meta.lastTimestamp
+    this.maxCommitTimestamp = meta.maxCommitTimestamp
+    this.readBound = meta.readBound
     this.closed = new ClosedTimestamps(meta.closed)
-    this.beganAnewAt = meta.beganAnewAt
+    this.replacedAt = meta.replacedAt
     this.replaces = meta.replaces
     this.gcPoints = new Map(meta.gcPoints)
     this.usage = new Map(meta.usage)
@@ -116,7 +116,7 @@ export class ShardState {
 
   meta(): MetaRow {
     const { segment, descriptor, confState, appliedIndex, appliedTerm } = this
-    const { lastStamp, clockFloor, ceiling, beganAnewAt, gcPoints, garbageLists } = this
+    const { lastTimestamp, maxCommitTimestamp, readBound, replacedAt, gcPoints, garbageLists } = this
     const { replaces, usage, dropped, inherits, large } = this
     const closed = this.closed.at(appliedIndex)
     return {
@@ -125,11 +125,11 @@ export class ShardState {
       confState,
       appliedIndex,
       appliedTerm,
-      lastStamp,
-      clockFloor,
-      ceiling,
+      lastTimestamp,
+      maxCommitTimestamp,
+      readBound,
       closed,
-      beganAnewAt,
+      replacedAt,
       replaces,
       gcPoints,
       garbageLists,
@@ -158,7 +158,7 @@ export class ShardState {
 
   /** A cheaper `headAt` that returns only what a blind write needs. */
   predecessorAt(entry: HeadEntry, at: Timestamp): Predecessor | undefined {
-    if (!entry.isUsual) return this.headAt(entry, at)
+    if (!entry.isSimple) return this.headAt(entry, at)
     const written = entry.timestamp!
     return { timestamp: written, clock: plainClock(written, this.incarnation) }
   }
@@ -170,15 +170,15 @@ export class ShardState {
   writeHead(entry: HeadEntry, version: Version): void {
     const usage = this.usageOf(entry.keyspace)
     const gcPoint = this.gcPoint(entry.keyspace)
-    const unusual = entry.isUsual ? undefined : entry.version
-    const keep = entry.hasHead && !(unusual && isCollected(unusual, gcPoint))
+    const nonSimple = entry.isSimple ? undefined : entry.version
+    const keep = entry.hasHead && !(nonSimple && isCollected(nonSimple, gcPoint))
     const keyBytes = entry.key.length
     if (keep) {
       const bytes = keyBytes + entry.valueBytes
-      if (entry.valueBytes > 0) usage.valueGone(bytes, unusual?.expiry ?? NEVER)
+      if (entry.valueBytes > 0) usage.valueRemoved(bytes, nonSimple?.expiry ?? NEVER)
       usage.superseded(version.timestamp, bytes, gcPoint)
     }
-    if (entry.sequence !== UNSEALED) entry.replaced = pointerBy(this.large, entry)
+    if (entry.sequence !== PENDING) entry.replaced = pointerBy(this.large, entry)
     this.heads.write(entry, version, keep)
     if (version.value !== undefined) {
       usage.valueWritten(keyBytes + entry.valueBytes, version.expiry, gcPoint)

@@ -187,33 +187,33 @@ export class TimedCounts {
 /** The usage of one keyspace in one shard. */
 export class KeyspaceUsage {
   /** Count and bytes of the values that never expire. */
-  private lastingKeys: number
-  private lastingBytes: number
+  private permanentKeys: number
+  private permanentBytes: number
   private readonly expiring: TimedCounts
   private readonly history: TimedCounts
   /** Whether a split has divided these counts, which makes them estimates. */
   private estimated: boolean
 
   constructor(
-    lastingKeys = 0,
-    lastingBytes = 0,
+    permanentKeys = 0,
+    permanentBytes = 0,
     expiring = new TimedCounts(),
     history = new TimedCounts(),
     estimated = false,
   ) {
-    this.lastingKeys = lastingKeys
-    this.lastingBytes = lastingBytes
+    this.permanentKeys = permanentKeys
+    this.permanentBytes = permanentBytes
     this.expiring = expiring
     this.history = history
     this.estimated = estimated
   }
 
   get keys(): number {
-    return this.lastingKeys + this.expiring.count
+    return this.permanentKeys + this.expiring.count
   }
 
   get bytes(): number {
-    return this.lastingBytes + this.expiring.bytes
+    return this.permanentBytes + this.expiring.bytes
   }
 
   get historyBytes(): number {
@@ -245,20 +245,20 @@ export class KeyspaceUsage {
       this.expiring.add(expiry, bytes, gcPoint)
       return
     }
-    this.lastingKeys += 1
-    this.lastingBytes += bytes
+    this.permanentKeys += 1
+    this.permanentBytes += bytes
   }
 
   /** Subtracts a value that has been superseded and is not collected. */
-  valueGone(bytes: number, expiry: Timestamp): void {
+  valueRemoved(bytes: number, expiry: Timestamp): void {
     if (expiry !== 0) {
       const wasThere = this.expiring.remove(expiry, bytes)
       assert(wasThere || this.estimated, 'the usage count of expiring values became negative')
       return
     }
-    this.lastingKeys -= 1
-    this.lastingBytes -= bytes
-    const wasThere = this.lastingKeys >= 0 && this.lastingBytes >= 0
+    this.permanentKeys -= 1
+    this.permanentBytes -= bytes
+    const wasThere = this.permanentKeys >= 0 && this.permanentBytes >= 0
     assert(wasThere || this.estimated, 'the usage count of permanent values became negative')
   }
 
@@ -280,10 +280,10 @@ export class KeyspaceUsage {
    * split.
    */
   divide(share: number): KeyspaceUsage {
-    const keys = Math.floor(this.lastingKeys * share)
-    const bytes = Math.floor(this.lastingBytes * share)
-    this.lastingKeys -= keys
-    this.lastingBytes -= bytes
+    const keys = Math.floor(this.permanentKeys * share)
+    const bytes = Math.floor(this.permanentBytes * share)
+    this.permanentKeys -= keys
+    this.permanentBytes -= bytes
     this.estimated = true
     const { expiring, history } = this
     return new KeyspaceUsage(keys, bytes, expiring.divide(share), history.divide(share), true)
@@ -291,8 +291,8 @@ export class KeyspaceUsage {
 
   write(writer: ByteWriter): void {
     writer.bool(this.estimated)
-    writeSigned(writer, this.lastingKeys)
-    writeSigned(writer, this.lastingBytes)
+    writeSigned(writer, this.permanentKeys)
+    writeSigned(writer, this.permanentBytes)
     this.expiring.write(writer)
     this.history.write(writer)
   }

@@ -2,7 +2,7 @@
  * The `bytes` value type. A byte string is often a view of the request, log entry or buffer pool
  * that it was read from, and then retains all of that memory.
  */
-import { merged, refused } from '../merge-result.ts'
+import { merged, unmergeable } from '../merge-result.ts'
 import type { BytesValue } from '../value.ts'
 import { taggedBytes } from './encoding.ts'
 import type { Type } from './type.ts'
@@ -10,7 +10,7 @@ import type { Type } from './type.ts'
 const TAG = 3
 
 /** A byte string is copied if it retains more than this multiple of its own size. */
-export const HELD_TIMES_MAX = 2
+export const RETAINED_RATIO_MAX = 2
 
 export const BYTES: Type<BytesValue> = {
   noun: 'bytes',
@@ -30,7 +30,7 @@ export const BYTES: Type<BytesValue> = {
   },
   withOwnBytes(whole) {
     const { value } = whole
-    if (value.buffer.byteLength <= HELD_TIMES_MAX * value.length) return whole
+    if (value.buffer.byteLength <= RETAINED_RATIO_MAX * value.length) return whole
     const own = Buffer.allocUnsafeSlow(value.length)
     own.set(value)
     return { type: 'bytes', value: own }
@@ -49,7 +49,7 @@ export const BYTES: Type<BytesValue> = {
   agreesWhenEqual: true,
   merge(base, theirs, mine) {
     if (BYTES.isEqual(base, theirs)) return merged(mine)
-    return BYTES.isEqual(base, mine) ? merged(theirs) : refused('INCOMPATIBLE')
+    return BYTES.isEqual(base, mine) ? merged(theirs) : unmergeable('INCOMPATIBLE')
   },
 
   describe({ value }, maxBytes, isWhole) {
@@ -63,7 +63,7 @@ export const BYTES: Type<BytesValue> = {
   },
   parts: undefined,
   /** Copies the prefix, so that it does not retain the whole value. */
-  cut({ value }, maxBytes) {
+  truncate({ value }, maxBytes) {
     return { type: 'bytes', value: Buffer.from(value.subarray(0, maxBytes)) }
   },
 }

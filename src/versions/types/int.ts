@@ -4,7 +4,7 @@
  *
  * The overflow message is stored in abort records and must not change (see txn/stored-messages.ts).
  */
-import { merged, refused } from '../merge-result.ts'
+import { merged, unmergeable } from '../merge-result.ts'
 import { INT_MAX, INT_MIN, type IntValue } from '../value.ts'
 import type { Type } from './type.ts'
 
@@ -49,7 +49,7 @@ export const INT: Type<IntValue> = {
   /** Adds both sides' changes to the base. The order of the sides does not matter. */
   merge(base, theirs, mine) {
     const sum = theirs.value + (mine.value - base.value)
-    return fits(sum) ? merged({ type: 'int', value: sum }) : refused('OVERFLOW')
+    return fits(sum) ? merged({ type: 'int', value: sum }) : unmergeable('OVERFLOW')
   },
 
   describe({ value }) {
@@ -60,7 +60,7 @@ export const INT: Type<IntValue> = {
     return [by < 0n ? `- ${(-by).toString()}` : `+ ${by.toString()}`]
   },
   parts: undefined,
-  cut(value) {
+  truncate(value) {
     return value
   },
 }

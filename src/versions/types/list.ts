@@ -10,7 +10,7 @@ import { describeSequenceChange } from '../describe-change.ts'
 import type { Edit } from '../edit.ts'
 import { mergeLists } from '../merge-list.ts'
 import type { ListValue, Scalar } from '../value.ts'
-import { HELD_TIMES_MAX } from './bytes.ts'
+import { RETAINED_RATIO_MAX } from './bytes.ts'
 import { readTagged, varintBytes } from './encoding.ts'
 import { SCALARS_BY_TAG, scalarsEqual, typeOfScalar } from './scalars.ts'
 import type { Type } from './type.ts'
@@ -57,9 +57,9 @@ export const LIST: Type<ListValue> = {
       buffers.add(value.buffer)
       bytes += value.length
     }
-    let held = 0
-    for (const { byteLength } of buffers) held += byteLength
-    if (held <= HELD_TIMES_MAX * bytes) return list
+    let retained = 0
+    for (const { byteLength } of buffers) retained += byteLength
+    if (retained <= RETAINED_RATIO_MAX * bytes) return list
     const own = Buffer.allocUnsafeSlow(bytes)
     let end = 0
     const elements = list.value.map((element): Scalar => {
@@ -97,13 +97,13 @@ export const LIST: Type<ListValue> = {
   describe({ value: elements }, maxBytes, isWhole) {
     let text = '['
     for (let at = 0; at < elements.length; at++) {
-      const room = maxBytes - Buffer.byteLength(text, 'utf8')
-      if (room <= 0) {
+      const remainingBytes = maxBytes - Buffer.byteLength(text, 'utf8')
+      if (remainingBytes <= 0) {
         return isWhole
           ? `${text}… ${elements.length - at} more of ${elements.length}]`
           : `${text}…]`
       }
-      text += describeElement(elements[at]!, room) + (at < elements.length - 1 ? ', ' : '')
+      text += describeElement(elements[at]!, remainingBytes) + (at < elements.length - 1 ? ', ' : '')
     }
     return isWhole ? `${text}]` : `${text}, …]`
   },
@@ -122,7 +122,7 @@ export const LIST: Type<ListValue> = {
     },
   },
   /** Keeps as many leading elements as fit. */
-  cut({ value: elements }, maxBytes) {
+  truncate({ value: elements }, maxBytes) {
     const kept: Scalar[] = []
     let size = 0
     for (const element of elements) {

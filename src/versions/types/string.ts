@@ -4,7 +4,7 @@
  */
 import { quoted } from '../../base/printable.ts'
 import { describeSequenceChange } from '../describe-change.ts'
-import { merged, refused } from '../merge-result.ts'
+import { merged, unmergeable } from '../merge-result.ts'
 import { mergeTexts } from '../merge-text.ts'
 import { isWellFormedText, type StringValue } from '../value.ts'
 import { taggedBytes } from './encoding.ts'
@@ -49,7 +49,7 @@ export const STRING: Type<StringValue> = {
   merge(base, theirs, mine, { text }) {
     if (base.value === theirs.value) return merged(mine)
     if (base.value === mine.value) return merged(theirs)
-    return text ? mergeTexts(base.value, theirs.value, mine.value) : refused('INCOMPATIBLE')
+    return text ? mergeTexts(base.value, theirs.value, mine.value) : unmergeable('INCOMPATIBLE')
   },
 
   describe({ value }, maxBytes, isWhole) {
@@ -73,7 +73,7 @@ export const STRING: Type<StringValue> = {
     },
   },
   /** Keeps as many whole characters as fit in UTF-8. */
-  cut({ value }, maxBytes) {
+  truncate({ value }, maxBytes) {
     const bytes = Buffer.from(value.slice(0, maxBytes), 'utf8')
     let end = Math.min(bytes.length, maxBytes)
     // Do not cut inside a character: its continuation bytes look like 10xxxxxx.

@@ -76,7 +76,7 @@ export interface Type<V extends Value> {
    */
   readonly parts: Parts<V> | undefined
   /** Returns a prefix of a value that is larger than `maxBytes`. */
-  cut(value: V, maxBytes: number): V
+  truncate(value: V, maxBytes: number): V
 }
 
 export interface Parts<V extends Value> {

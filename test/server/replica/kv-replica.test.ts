@@ -54,7 +54,7 @@ function summary({ answered }: OpenCommand): string {
     return `${outcome.code}${outcome.maybeLogged ? ', perhaps logged' : ''}`
   }
   const { reply } = outcome
-  return reply.kind === 'participant' ? reply.answer.kind : reply.kind
+  return reply.kind === 'participant' ? reply.response.kind : reply.kind
 }
 
 describe('a replica of a shard', () => {
@@ -220,7 +220,7 @@ describe('a replica of a shard', () => {
     // Once all nodes agree on the time, timestamps advance by single microseconds.
     await cluster.time.pass(5_000)
     assert.equal(await done(submit(putOf(1, 'k', 'first'))), 'written')
-    const ceilingBefore = leader.machine.ceiling
+    const ceilingBefore = leader.machine.readBound
     cluster.network.isolate(node.id)
     const next = await otherLeader()
     const call = submit(putOf(2, 'k', 'second'), Infinity, next)

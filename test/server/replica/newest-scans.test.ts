@@ -29,7 +29,7 @@ describe('a scan that waited for a lock', () => {
     const led = new TestLeader()
     const planScan = sinon.spy(led.machine, 'planScan')
     const release = led.lock()
-    const at = led.machine.ceiling
+    const at = led.machine.readBound
     led.read(scanOf({ at }))
     release()
     assert.deepEqual(

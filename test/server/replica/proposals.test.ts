@@ -55,16 +55,16 @@ describe('a leader’s proposals', () => {
     const [first, second] = led.node.batches
     assert.equal(first?.commands.length, 2)
     assert.equal(first.rangeEpoch, 1)
-    assert(second!.stamp > first.stamp + 1, 'timestamps increase across all commands')
+    assert(second!.writeTimestamp > first.writeTimestamp + 1, 'timestamps increase across all commands')
   })
 
   it('get timestamps above the log even if the clock has not seen its entries', () => {
     // As after a restart or a snapshot, the replica has not applied any entry itself.
     led.state.pass(60 * SECOND)
-    assert(led.clock.peek() < led.machine.lastStamp)
+    assert(led.clock.peek() < led.machine.lastTimestamp)
     submit({ kind: 'settle', config: 1 })
     proposals.closeBatch()
-    assert(led.node.batches[0]!.stamp > led.machine.lastStamp)
+    assert(led.node.batches[0]!.writeTimestamp > led.machine.lastTimestamp)
   })
 
   it('carry all inputs of evaluation in the entry', () => {
@@ -106,7 +106,7 @@ describe('a leader’s proposals', () => {
     const committedAt = led.clock.peek() + 5 * SECOND
     submit(commit(operationId(1), committedAt))
     proposals.closeBatch()
-    assert(led.node.batches[0]!.stamp > committedAt)
+    assert(led.node.batches[0]!.writeTimestamp > committedAt)
   })
 
   it('get increasing timestamps when the wall clock goes backwards', () => {
@@ -117,20 +117,20 @@ describe('a leader’s proposals', () => {
     sinon.stub(led.time, 'wallMicros').returns(fallen)
     submit()
     proposals.closeBatch()
-    assert(led.node.batches[1]!.stamp > led.node.batches[0]!.stamp)
+    assert(led.node.batches[1]!.writeTimestamp > led.node.batches[0]!.writeTimestamp)
   })
 
   it('set a read-timestamp bound beyond their timestamps and at least as high as a reader needs', () => {
     submit()
     proposals.closeBatch()
     settle()
-    const [{ ceiling, stamp } = assert.fail()] = led.node.batches
-    assert.equal(ceiling, stamp + 1 + 100_000)
+    const [{ readBound, writeTimestamp } = assert.fail()] = led.node.batches
+    assert.equal(readBound, writeTimestamp + 1 + 100_000)
     const wanted = timestamp(led.clock.peek() + 5 * SECOND)
     proposals.raiseCeiling(wanted)
     submit()
     proposals.closeBatch()
-    assert.equal(led.node.batches[1]!.ceiling, wanted)
+    assert.equal(led.node.batches[1]!.readBound, wanted)
   })
 
   it('are divided in order when they exceed one entry', () => {

@@ -53,8 +53,8 @@ describe('reads on a leader', () => {
     it('are not served, because the right-hand shard may already have changed the data', async () => {
       await askSplit(led)
       led.turn()
-      const { ceiling } = led.machine
-      const calls = [led.read(), led.read({ at: ceiling })]
+      const { readBound } = led.machine
+      const calls = [led.read(), led.read({ at: readBound })]
       assert.deepEqual(calls.map(answerTo), ['open', 'open'])
       assert.equal(led.leader.mayRest(), false)
       led.commit()
@@ -193,7 +193,7 @@ describe('reads on a leader', () => {
       led.turn()
       led.commit()
       assert.equal(answerTo(call), 'rows')
-      assert(led.machine.ceiling > expiry)
+      assert(led.machine.readBound > expiry)
     })
 
     it('are rejected for a dropped keyspace or a key that has moved to another shard', () => {
@@ -227,11 +227,11 @@ describe('reads on a leader', () => {
     })
 
     it('wait for a read-timestamp bound at or above it', () => {
-      const at = timestamp(led.machine.ceiling + 1)
+      const at = timestamp(led.machine.readBound + 1)
       const call = led.read({ at })
       assert.equal(answerTo(call), 'open')
       led.turn()
-      assert(led.node.batches.at(-1)!.ceiling >= at)
+      assert(led.node.batches.at(-1)!.readBound >= at)
       led.commit()
       assert.equal(answerTo(call), 'rows')
     })
@@ -239,7 +239,7 @@ describe('reads on a leader', () => {
     it('wait until all earlier proposals are applied', () => {
       led.submit(write(operationId(2), put('k', 'x')))
       led.turn()
-      const call = led.read({ at: led.machine.ceiling })
+      const call = led.read({ at: led.machine.readBound })
       assert.equal(answerTo(call), 'open')
       led.node.lastIndex++
       led.commit()
@@ -247,14 +247,14 @@ describe('reads on a leader', () => {
     })
 
     it('push every later write timestamp above it', () => {
-      const at = led.machine.ceiling
+      const at = led.machine.readBound
       led.read({ at })
       assert(led.clock.now() > at)
     })
 
     it('wait for locks, and read again when they are released', () => {
       const release = led.lock()
-      const call = led.read({ at: led.machine.ceiling })
+      const call = led.read({ at: led.machine.readBound })
       led.submit(write(operationId(2), put('free', 'x')))
       led.turn()
       led.commit()
@@ -265,7 +265,7 @@ describe('reads on a leader', () => {
 
     it('need no lease, because the rows can no longer change', () => {
       led.node.isLeased = false
-      assert.equal(answerTo(led.read({ at: led.machine.ceiling })), 'rows')
+      assert.equal(answerTo(led.read({ at: led.machine.readBound })), 'rows')
     })
 
     it('are rejected below the GC point', () => {
@@ -307,7 +307,7 @@ describe('reads on a leader', () => {
 
     it('at a timestamp need no leadership check', async () => {
       led.node.isLeased = false
-      const call = led.read(scanOf({ at: led.machine.ceiling }))
+      const call = led.read(scanOf({ at: led.machine.readBound }))
       await promisesSettle()
       assert.equal(answerTo(call), 'page')
     })
@@ -315,14 +315,14 @@ describe('reads on a leader', () => {
     it('report an engine failure as fatal instead of throwing into the code that resumed them', async () => {
       const failure = new Error('the engine has failed')
       sinon.stub(led.engine, 'snapshot').throws(failure)
-      led.read(scanOf({ at: led.machine.ceiling }))
+      led.read(scanOf({ at: led.machine.readBound }))
       await promisesSettle()
       sinon.assert.calledOnceWithExactly(led.fatal, failure)
       led.fatal.resetHistory()
     })
 
     it('are redirected if leadership is lost while the page is read', async () => {
-      const call = led.read(scanOf({ at: led.machine.ceiling }))
+      const call = led.read(scanOf({ at: led.machine.readBound }))
       led.depose()
       await promisesSettle()
       assert.equal(answerTo(call), 'NOT_LEADER')
@@ -347,11 +347,11 @@ describe('reads on a leader', () => {
 
     it('wait for the read-timestamp bound and all proposals, and advance the clock past the reads', () => {
       const confirm = sinon.stub(led.machine, 'confirm').returns({ kind: 'unchanged' })
-      const at = led.machine.ceiling + 10
+      const at = led.machine.readBound + 10
       const call = led.read(confirmOf(at))
       assert(led.clock.peek() >= at, 'later timestamps are above the reads')
       led.turn()
-      assert(led.node.batches.at(-1)!.ceiling >= at)
+      assert(led.node.batches.at(-1)!.readBound >= at)
       led.node.lastIndex++
       led.commit()
       sinon.assert.notCalled(confirm)
@@ -364,12 +364,12 @@ describe('reads on a leader', () => {
     })
 
     it('report which key has changed', () => {
-      assert.equal(changedOf(led.read(confirmOf(led.machine.ceiling))), keyOfText('k'))
+      assert.equal(changedOf(led.read(confirmOf(led.machine.readBound))), keyOfText('k'))
     })
 
     it('wait for conflicting transactions, and then validate everything again', () => {
       const release = led.lock()
-      const call = led.read(confirmOf(led.machine.ceiling))
+      const call = led.read(confirmOf(led.machine.readBound))
       assert.equal(answerTo(call), 'open')
       release()
       assert.equal(changedOf(call), keyOfText('k'))
@@ -378,7 +378,7 @@ describe('reads on a leader', () => {
     it('check the lease last, and validate again after a ReadIndex round', () => {
       const confirm = sinon.stub(led.machine, 'confirm').returns({ kind: 'unchanged' })
       const hasLease = sinon.stub(led.node, 'hasLease').returns(false)
-      const call = led.read(confirmOf(led.machine.ceiling))
+      const call = led.read(confirmOf(led.machine.readBound))
       assert.equal(answerTo(call), 'open')
       sinon.assert.callOrder(confirm, hasLease)
       led.turn()
@@ -390,13 +390,13 @@ describe('reads on a leader', () => {
     it('load uncached rows, and are redirected if the key is in another shard', async () => {
       const confirm = sinon.spy(led.machine, 'confirm')
       const reads = [readCheck('not cached', 0, 2)]
-      const call = led.read({ ...confirmOf(led.machine.ceiling), reads })
+      const call = led.read({ ...confirmOf(led.machine.readBound), reads })
       await promisesSettle()
       sinon.assert.calledTwice(confirm)
       assert.equal(changedOf(call), undefined)
       confirm.restore()
       sinon.stub(led.machine, 'confirm').returns({ kind: 'stale-epoch' })
-      assert.equal(answerTo(led.read(confirmOf(led.machine.ceiling))), 'STALE_EPOCH')
+      assert.equal(answerTo(led.read(confirmOf(led.machine.readBound))), 'STALE_EPOCH')
     })
   })
 
@@ -408,10 +408,10 @@ describe('reads on a leader', () => {
     await promisesSettle()
     led.turn()
     const unconfirmed = led.read({ keys: [keyOfText('free')] })
-    const { ceiling } = led.machine
-    const forCeiling = led.read({ at: timestamp(ceiling + 1) })
+    const { readBound } = led.machine
+    const forCeiling = led.read({ at: timestamp(readBound + 1) })
     led.node.lastIndex++
-    const forIndex = led.read({ at: ceiling })
+    const forIndex = led.read({ at: readBound })
     led.node.lastIndex--
     const forRows = led.read({ keys: [keyOfText('not cached')] })
     const calls = [inRound, unconfirmed, forCeiling, forIndex, forLock, forRows]
@@ -439,7 +439,7 @@ describe('reads on a leader', () => {
     led.submit(write(operationId(2), put('k', 'x')))
     led.turn()
     led.node.lastIndex++
-    const stuck = led.read({ at: led.machine.ceiling })
+    const stuck = led.read({ at: led.machine.readBound })
     led.node.isLeased = false
     const confirmed = led.read()
     led.turn()

@@ -232,7 +232,7 @@ export function answerTo(call: TestCall | TestRead): string {
   const [outcome] = answered.firstCall.args
   if (outcome.kind === 'refused') return outcome.code
   const { reply } = outcome
-  return reply.kind === 'participant' ? reply.answer.kind : reply.kind
+  return reply.kind === 'participant' ? reply.response.kind : reply.kind
 }
 
 /** A serving leader whose shard contains the key `k`. */

@@ -60,7 +60,7 @@ const RECORDED: { readonly [Kind in CommandKind]: Recorded<Kind> } = {
   ],
   commit: [{ kind: 'commit', id, at: timestamp(12) }, '03016303ac020c'],
   abort: [
-    { kind: 'abort', id, participants, refusal: { code: 'CONFLICT', message: 'no' } },
+    { kind: 'abort', id, participants, abortRecord: { code: 'CONFLICT', message: 'no' } },
     '04016303ac0201040000000501026e6f',
   ],
   resolve: [

@@ -79,7 +79,7 @@ describe('history rows', () => {
       const times: number[] = []
       for (const [i, value] of values.entries()) {
         shard.one(write(operationId(i + 1), put('a', value)))
-        times.push(shard.machine.lastStamp)
+        times.push(shard.machine.lastTimestamp)
         if (i % every === every - 1) shard.replica.flush()
       }
       shard.restart()

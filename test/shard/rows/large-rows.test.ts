@@ -31,7 +31,7 @@ describe('a large value', () => {
   /** Returns the timestamp. */
   function apply(operation: WriteOperation): number {
     shard.one(write(operationId(++sequence), operation))
-    return shard.machine.lastStamp
+    return shard.machine.lastTimestamp
   }
 
   /** Writes the next batch and returns the number of large values in it. */

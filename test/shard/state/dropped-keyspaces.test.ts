@@ -84,7 +84,7 @@ describe('a dropped keyspace', () => {
     shard.one(DROP_ORDERED)
     const reply = shard.one(write(operationId(4), put('k', 'late', inOrdered)))
     assert(reply.kind === 'refused' && reply.recorded)
-    assert.equal(reply.refusal.code, 'KEYSPACE_UNKNOWN')
+    assert.equal(reply.rejection.code, 'KEYSPACE_UNKNOWN')
     shard.one({ kind: 'collect', keyspace: ORDERED, point: timestamp(shard.now) })
     assert.deepEqual(rowsOfOrdered(), [])
   })

@@ -24,7 +24,7 @@ function filled(cache: HeadCache, name: string | number, at = 1, pin = false): H
 function sealed(cache: HeadCache, sequence: number): { heads: number[]; history: number[] } {
   const heads: number[] = []
   const history: number[] = []
-  cache.seal(sequence, (entry, superseded) => {
+  cache.stage(sequence, (entry, superseded) => {
     heads.push(entry.version!.timestamp)
     history.push(...superseded.map((row) => timestampOf(row.packed)))
   })
@@ -47,10 +47,10 @@ describe('head cache', () => {
     const entry = filled(cache, 'a', 1)
     cache.write(entry, version(2), true)
     cache.write(entry, version(3), true)
-    assert.equal(Math.round(cache.unsealedRows), 2)
-    assert.equal(cache.unsealedBytes, 3 * entry.valueBytes)
+    assert.equal(Math.round(cache.pendingRows), 2)
+    assert.equal(cache.pendingBytes, 3 * entry.valueBytes)
     assert.deepEqual(sealed(cache, 1), { heads: [3], history: [1, 2] })
-    assert.deepEqual([cache.unsealedRows, cache.unsealedBytes], [0, 0])
+    assert.deepEqual([cache.pendingRows, cache.pendingBytes], [0, 0])
     assert.deepEqual(sealed(cache, 2), { heads: [], history: [] })
   })
 
@@ -177,7 +177,7 @@ describe('head cache', () => {
       1,
     )
     assert.equal(
-      looksIn(() => budget.settled()),
+      looksIn(() => budget.onEvictable()),
       1,
       'the engine has taken something',
     )

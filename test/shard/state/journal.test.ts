@@ -4,7 +4,7 @@ import { keyOfText, timestamp, token } from '../../../src/base/ids.ts'
 import { HeadCacheBudget } from '../../../src/shard/state/head-cache-budget.ts'
 import { HeadCache } from '../../../src/shard/state/head-cache.ts'
 import type { DirtyHistory, HeadEntry } from '../../../src/shard/state/head-entry.ts'
-import { Journal, JournalPages } from '../../../src/shard/state/journal.ts'
+import { VersionBuffer, VersionBufferPages } from '../../../src/shard/state/journal.ts'
 import { packVersion, timestampOf } from '../../../src/versions/packed-version.ts'
 import type { Version } from '../../../src/versions/version.ts'
 import { holds } from '../../versions/support.ts'
@@ -23,7 +23,7 @@ function usual(at: number, size = 2000): Version {
 const packed = (of: Version) => packVersion(of, INCARNATION)
 
 /** Collects all pages that are taken from now on. */
-function pagesTaken(pages: JournalPages): ReadonlySet<unknown> {
+function pagesTaken(pages: VersionBufferPages): ReadonlySet<unknown> {
   const used = new Set<unknown>()
   const take = pages.take.bind(pages)
   pages.take = () => {
@@ -45,13 +45,13 @@ class Key {
 
 describe('the version buffer of a shard', () => {
   it('keeps its entries while another buffer shares their pages, and releases the pages', () => {
-    const pages = new JournalPages(Infinity)
-    const [slow, busy] = [new Journal(pages, INCARNATION), new Journal(pages, INCARNATION)]
+    const pages = new VersionBufferPages(Infinity)
+    const [slow, busy] = [new VersionBuffer(pages, INCARNATION), new VersionBuffer(pages, INCARNATION)]
     const key = new Key()
     const kept: Version[] = []
     for (let at = 1; at <= 500; at++) {
-      busy.note(new Key(), usual(at))
-      if (at % 100 === 1) slow.note(key, kept[kept.push(usual(1000 + at)) - 1]!)
+      busy.append(new Key(), usual(at))
+      if (at % 100 === 1) slow.append(key, kept[kept.push(usual(1000 + at)) - 1]!)
       if (at % 40 === 0) busy.replay()
     }
     slow.replay()
@@ -59,28 +59,28 @@ describe('the version buffer of a shard', () => {
   })
 
   it('returns versions that stay intact when their page is reused', () => {
-    const journal = new Journal(new JournalPages(Infinity), INCARNATION)
-    const read = journal.versionOf(journal.note(new Key(), usual(1)))
+    const journal = new VersionBuffer(new VersionBufferPages(Infinity), INCARNATION)
+    const read = journal.versionOf(journal.append(new Key(), usual(1)))
     journal.replay()
-    journal.note(new Key(), usual(2))
+    journal.append(new Key(), usual(2))
     assert.deepEqual(read.value, usual(1).value)
   })
 
   it('is replayed in parts if a hot key creates very many entries', () => {
-    const journal = new Journal(new JournalPages(Infinity), INCARNATION)
+    const journal = new VersionBuffer(new VersionBufferPages(Infinity), INCARNATION)
     const key = new Key()
     let last = 0
-    for (let at = 1; at <= 10_000; at++) last = journal.note(key, usual(at, 1))
+    for (let at = 1; at <= 10_000; at++) last = journal.append(key, usual(at, 1))
     assert.equal(key.versions.length, 8192)
     assert.equal(journal.timestampOf(last), 10_000)
   })
 
   it('needs no new pages under a steady load', () => {
-    const pages = new JournalPages(Infinity)
-    const journal = new Journal(pages, INCARNATION)
+    const pages = new VersionBufferPages(Infinity)
+    const journal = new VersionBuffer(pages, INCARNATION)
     const used = pagesTaken(pages)
     for (let at = 1; at <= 3000; at++) {
-      journal.note(new Key(), usual(at))
+      journal.append(new Key(), usual(at))
       if (at % 100 === 0) journal.replay()
     }
     assert.equal(used.size, 4, 'as many pages as a hundred entries fill')
@@ -155,7 +155,7 @@ describe('a head cache with a version buffer', () => {
     const [slow, busy] = [0, 1].map((index) => new Twin(new HeadCache(budget, INCARNATION), index))
     const used = pagesTaken(budget.pages)
     const flush = (twin: Twin, sequence: number): void => {
-      twin.cache.seal(sequence, (_, superseded) => twin.checkSealed(superseded))
+      twin.cache.stage(sequence, (_, superseded) => twin.checkSealed(superseded))
       twin.cache.cleanUpTo(sequence)
     }
     for (let at = 1; at <= 3000; at++) {
@@ -165,7 +165,7 @@ describe('a head cache with a version buffer', () => {
     }
     assert.equal(used.size, 8, 'half of the budget')
     flush(slow!, 1)
-    assert(budget.pages.hasRoom)
+    assert(budget.pages.hasCapacity)
   })
 
   it('keeps the order of versions across a split if the child is staged first', () => {
@@ -173,7 +173,7 @@ describe('a head cache with a version buffer', () => {
     for (const at of [1, 2]) twin.write(usual(at), true)
     twin.cache = twin.cache.splitOff(1)
     twin.write(usual(3), true)
-    twin.cache.seal(1, (_, superseded) => twin.checkSealed(superseded))
+    twin.cache.stage(1, (_, superseded) => twin.checkSealed(superseded))
     assert.equal(twin.sealed.length, 2)
   })
 
@@ -187,7 +187,7 @@ describe('a head cache with a version buffer', () => {
         const seal = (): void => {
           sequence++
           for (const cache of caches) {
-            cache.seal(sequence, (entry, superseded) => twins[entry.token]!.checkSealed(superseded))
+            cache.stage(sequence, (entry, superseded) => twins[entry.token]!.checkSealed(superseded))
           }
         }
         const clean = (): void => {

@@ -39,7 +39,7 @@ class Fixture {
 
   seal(): WriteBatch {
     const batch = new WriteBatch()
-    this.table.seal(batch)
+    this.table.stage(batch)
     this.engine.write(batch)
     return batch
   }
@@ -122,7 +122,7 @@ describe('outcome table', () => {
     fixture.reload()
     assert.equal(fixture.find(operationId(1)), undefined)
     assert(fixture.find(operationId(2)))
-    assert(fixture.table.isAnswered(operationId(1), at))
+    assert(fixture.table.isAcknowledged(operationId(1), at))
   })
 
   it('an expired record does not count, swept or not, loaded or not', () => {
@@ -164,12 +164,12 @@ describe('outcome table', () => {
     const expiry = T0 + 5 * SECOND
     fixture.record([operationId(10, expiry)], applied(), 9)
     fixture.record([operationId(11, expiry)], applied(), 4)
-    assert(fixture.table.isAnswered(operationId(8), at))
+    assert(fixture.table.isAcknowledged(operationId(8), at))
     const later = T0 + 60 * SECOND
-    assert(!fixture.table.isAnswered(operationId(8), timestamp(later)))
+    assert(!fixture.table.isAcknowledged(operationId(8), timestamp(later)))
     fixture.record([operationId(3, later + SECOND)], applied(), 2, later)
-    assert(!fixture.table.isAnswered(operationId(3), timestamp(later)))
-    assert(fixture.table.isAnswered(operationId(1), timestamp(later)))
+    assert(!fixture.table.isAcknowledged(operationId(3), timestamp(later)))
+    assert(fixture.table.isAcknowledged(operationId(1), timestamp(later)))
   })
 
   it('a forgotten commit stays forgotten after a restart', () => {
