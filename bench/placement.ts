@@ -14,13 +14,13 @@ import { decodeHeartbeat, encodeHeartbeat } from '../src/net/peer/placement-code
 import type { NodeHeartbeat } from '../src/net/peer/transport.ts'
 import { encodeMessage, wire } from '../src/net/wire/protobuf.ts'
 import type { PlacementCommand } from '../src/placement/command.ts'
-import { Balancing, planShards } from '../src/placement/decide/balancing.ts'
-import { Deciding } from '../src/placement/decide/deciding.ts'
-import { Hosts } from '../src/placement/decide/hosts.ts'
+import { BalanceScheduler, planShards } from '../src/placement/decide/balancing.ts'
+import { PlacementScheduler } from '../src/placement/decide/deciding.ts'
+import { ReplicaHosts } from '../src/placement/decide/hosts.ts'
 import type { Observations, ShardReport } from '../src/placement/decide/observations.ts'
 import { NOTHING_OBSERVED } from '../src/placement/decide/observations.ts'
 import { PlacementMachine } from '../src/placement/machine.ts'
-import { inOnePiece } from '../src/placement/slices.ts'
+import { runToCompletion } from '../src/placement/slices.ts'
 import { ClusterView } from '../src/placement/view.ts'
 import { PlacementController } from '../src/server/control/controller.ts'
 import type { PlacementReplica } from '../src/server/control/placement-replica.ts'
@@ -115,9 +115,9 @@ const reports = new Map(
   }),
 )
 const observations: Observations = { ...NOTHING_OBSERVED, shards: reports }
-const decide = (deciding: Deciding, now: number) => {
+const decide = (deciding: PlacementScheduler, now: number) => {
   const from = spentMs()
-  deciding.decide({
+  deciding.schedule({
     view: machine.view,
     replicas: REPLICAS,
     operators: machine.operators(),
@@ -128,7 +128,7 @@ const decide = (deciding: Deciding, now: number) => {
   return spentMs() - from
 }
 
-const deciding = new Deciding()
+const deciding = new PlacementScheduler()
 const { capacity, ...profile } = memberOf(NODES)
 const boot = { counter: 1, id: 'one' }
 const fresh = { ...profile, identity: 'new', node: nodeId(0), boot }
@@ -137,12 +137,12 @@ const rounds = Array.from({ length: RUNS }, (_, at) => at + 1).map((second) =>
   decide(deciding, second * 1e6),
 )
 
-const hosts = new Hosts(machine.view.nodes(), observations, REPLICAS)
+const hosts = new ReplicaHosts(machine.view.nodes(), observations, REPLICAS)
 const input = { shards, running: [], hosts, replicas: REPLICAS, observed: reports }
 // Repeats the slices and takes the minimum of each, to filter out noise from other processes.
 const plans = Array.from({ length: RUNS }, () => {
-  const balancing = new Balancing()
-  balancing.look({ ...input, version: 1, now: AT }, true)
+  const balancing = new BalanceScheduler()
+  balancing.replanIfDue({ ...input, version: 1, now: AT }, true)
   return { costs: sliceCosts(() => balancing.plan()), moves: balancing.moves }
 })
 const slices = plans[0]!.costs.map((_, at) => Math.min(...plans.map(({ costs }) => costs[at]!)))
@@ -153,7 +153,7 @@ const loads = new Map(hosts.list.map(({ id }) => [id, 0]))
 const change = (node: ReturnType<typeof nodeId> | undefined, by: number) => {
   if (node !== undefined) loads.set(node, loads.get(node)! + by)
 }
-for (const { nodes } of inOnePiece(planShards(input))) for (const node of nodes) change(node, 1)
+for (const { nodes } of runToCompletion(planShards(input))) for (const node of nodes) change(node, 1)
 for (const { from, to } of moves) {
   change(from, -1)
   change(to, 1)

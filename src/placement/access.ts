@@ -23,25 +23,25 @@ import { isHex, tokenKeyProblem, type TokenKey } from './token-keys.ts'
  * Permissions on the keys of a keyspace. `admin` allows creating, altering and dropping the
  * keyspace, and protecting its history from garbage collection.
  */
-export const KEY_RIGHTS = ['read', 'write', 'admin'] as const
-export type KeyRight = (typeof KEY_RIGHTS)[number]
+export const KEY_PERMISSIONS = ['read', 'write', 'admin'] as const
+export type KeyPermission = (typeof KEY_PERMISSIONS)[number]
 
 /**
  * Cluster-wide permissions. `operate` covers nodes, shards and settings. `security` covers users
  * and roles, so its holder can grant itself anything. `observe` covers status and listings.
  */
-export const CLUSTER_RIGHTS = ['operate', 'security', 'observe'] as const
-export type ClusterRight = (typeof CLUSTER_RIGHTS)[number]
+export const CLUSTER_PERMISSIONS = ['operate', 'security', 'observe'] as const
+export type ClusterPermission = (typeof CLUSTER_PERMISSIONS)[number]
 
 export interface KeyGrant {
-  readonly right: KeyRight
+  readonly right: KeyPermission
   /** A keyspace name, or `EVERY_KEYSPACE`. */
   readonly keyspace: string
   /** Key prefix, one Latin-1 character per byte; empty = all keys. */
   readonly prefix: string
 }
 
-export type Grant = KeyGrant | { readonly right: ClusterRight }
+export type Grant = KeyGrant | { readonly right: ClusterPermission }
 
 /** Wildcard for all keyspaces. It is not a valid keyspace name. */
 export const EVERY_KEYSPACE = '*'
@@ -74,7 +74,7 @@ export interface User {
 }
 
 /** The administrator that every secure cluster starts with. It authenticates by certificate. */
-export const FIRST_USER: User = { name: 'admin', roles: [ROOT], password: undefined, since: 1 }
+export const INITIAL_USER: User = { name: 'admin', roles: [ROOT], password: undefined, since: 1 }
 
 export interface AccessRules {
   /** Incremented by every change. */
@@ -97,7 +97,7 @@ export interface AccessRules {
  */
 export const RULES_BEFORE_USERS: AccessRules = {
   revision: 0,
-  users: [FIRST_USER],
+  users: [INITIAL_USER],
   roles: [],
   tokenKeys: [],
   invitations: [],
@@ -206,8 +206,8 @@ function rolesProblem(roles: unknown): string | undefined {
   if (!Array.isArray(roles) || roles.length > ROLES_OF_USER_MAX) {
     return `a user can have at most ${ROLES_OF_USER_MAX} roles`
   }
-  const wrong = roles.find((role) => !isRoleName(role)) as unknown
-  return wrong === undefined ? undefined : `invalid role name ${describeValue(wrong)}`
+  const invalid = roles.find((role) => !isRoleName(role)) as unknown
+  return invalid === undefined ? undefined : `invalid role name ${describeValue(invalid)}`
 }
 
 function passwordProblem({ password }: Record<string, unknown>): string | undefined {
@@ -229,11 +229,11 @@ function grantsProblem(grants: unknown): string | undefined {
 
 function grantProblem(grant: unknown): string | undefined {
   if (!isRecord(grant)) return 'a permission is not an object'
-  const { right, keyspace, prefix } = grant
-  if ((CLUSTER_RIGHTS as readonly unknown[]).includes(right)) return undefined
-  if (!(KEY_RIGHTS as readonly unknown[]).includes(right)) {
-    const known = [...KEY_RIGHTS, ...CLUSTER_RIGHTS].join(', ')
-    return `unknown permission ${describeValue(right)}: expected one of ${known}`
+  const { right: permission, keyspace, prefix } = grant
+  if ((CLUSTER_PERMISSIONS as readonly unknown[]).includes(permission)) return undefined
+  if (!(KEY_PERMISSIONS as readonly unknown[]).includes(permission)) {
+    const known = [...KEY_PERMISSIONS, ...CLUSTER_PERMISSIONS].join(', ')
+    return `unknown permission ${describeValue(permission)}: expected one of ${known}`
   }
   if (typeof keyspace !== 'string' || !KEYSPACE.test(keyspace)) {
     return `invalid keyspace name ${describeValue(keyspace)}`

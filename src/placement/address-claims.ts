@@ -10,7 +10,7 @@ import type { NodeRecord } from './nodes.ts'
 interface Claim {
   readonly address: string
   readonly sinceMs: number
-  readonly heardMs: number
+  readonly lastReportMs: number
 }
 
 /** A node that is registered at an address that another node claims. */
@@ -20,17 +20,17 @@ interface Holder {
    * True if the holder still claims the address; false if it has not reported since the other claim
    * began.
    */
-  readonly isThere: boolean
+  readonly isConfirmed: boolean
 }
 
 export class AddressClaims {
   private readonly claims = new Map<NodeId, Claim>()
 
   /** Records the address that the node advertises in a status report. */
-  heard(node: NodeId, address: string, nowMs: number): void {
+  record(node: NodeId, address: string, nowMs: number): void {
     const known = this.claims.get(node)
     const sinceMs = known?.address === address ? known.sinceMs : nowMs
-    this.claims.set(node, { address, sinceMs, heardMs: nowMs })
+    this.claims.set(node, { address, sinceMs, lastReportMs: nowMs })
   }
 
   /**
@@ -43,11 +43,11 @@ export class AddressClaims {
     for (const { id, addresses } of others) {
       if (id === node || addresses.rpc !== address) continue
       const claim = this.claims.get(id)
-      if (claim === undefined) holders.push({ node: id, isThere: false })
+      if (claim === undefined) holders.push({ node: id, isConfirmed: false })
       else if (claim.address === address) {
-        holders.push({ node: id, isThere: claim.heardMs > sinceMs })
+        holders.push({ node: id, isConfirmed: claim.lastReportMs > sinceMs })
       }
     }
-    return holders.find(({ isThere }) => isThere) ?? holders[0]
+    return holders.find(({ isConfirmed }) => isConfirmed) ?? holders[0]
   }
 }

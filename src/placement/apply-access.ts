@@ -3,7 +3,7 @@
  * the root role, because otherwise the cluster could lock out all administrators.
  */
 import {
-  FIRST_USER,
+  INITIAL_USER,
   ROLES_MAX,
   ROOT,
   RULES_BEFORE_USERS,
@@ -15,17 +15,17 @@ import {
   type User,
 } from './access.ts'
 import { changedAdmission } from './apply-invitations.ts'
-import type { PlacementCommand, PlacementRefusal } from './command.ts'
+import type { PlacementCommand, PlacementRejection } from './command.ts'
 import { isAdmissionChange, type AdmissionChange } from './invitations.ts'
-import { Rights } from './rights.ts'
-import { refuse, type Outcome, type PlacementState } from './state.ts'
+import { UserPermissions } from './rights.ts'
+import { reject, type Outcome, type PlacementState } from './state.ts'
 
 /** The current key, plus the previous one to verify tokens signed before the last rotation. */
-const TOKEN_KEYS = 2
+const TOKEN_KEYS_MAX = 2
 
 type Change<Kind extends AccessChange['kind']> = Extract<AccessChange, { kind: Kind }>
 /** The new rules (the same object if nothing changes), or a rejection. */
-type Next = AccessRules | { readonly reply: PlacementRefusal }
+type Next = AccessRules | { readonly reply: PlacementRejection }
 
 export function changeAccess(
   state: PlacementState,
@@ -35,29 +35,29 @@ export function changeAccess(
   if (change.kind === 'begin') {
     if (rules !== undefined) return replyOf(rules)
     const { admin, key } = change
-    const user: User = { ...FIRST_USER, name: admin }
+    const user: User = { ...INITIAL_USER, name: admin }
     const first = { ...RULES_BEFORE_USERS, revision: 1, users: [user], tokenKeys: [key] }
     return { ...replyOf(first), changes: { access: first } }
   }
   if (rules === undefined) {
-    return refuse('NOT_FOUND', 'this cluster has no users: it is insecure or still bootstrapping')
+    return reject('NOT_FOUND', 'this cluster has no users: it is insecure or still bootstrapping')
   }
-  if (by !== undefined && !isOwnPassword(change, by) && !maySecure(rules, by)) {
-    return refuse('PERMISSION_DENIED', `user "${by}" no longer has the "security" permission`)
+  if (by !== undefined && !isOwnPassword(change, by) && !hasSecurityPermission(rules, by)) {
+    return reject('PERMISSION_DENIED', `user "${by}" no longer has the "security" permission`)
   }
   const next = isAdmissionChange(change) ? changedAdmission(rules, change) : changed(rules, change)
   if ('reply' in next) return next
-  if (next === rules) return replyOf(rules, sealedFor(state, change))
+  if (next === rules) return replyOf(rules, encryptedPacketFor(state, change))
   if (!next.users.some(({ roles }) => roles.includes(ROOT))) {
-    return refuse('CONFLICT', `no user would have the role ${ROOT}: grant it to another user first`)
+    return reject('CONFLICT', `no user would have the role ${ROOT}: grant it to another user first`)
   }
   const access: AccessRules = { ...next, revision: rules.revision + 1 }
-  keepSealed(state, access, change)
-  return { ...replyOf(access, sealedFor(state, change)), changes: { access } }
+  updateEncryptedPackets(state, access, change)
+  return { ...replyOf(access, encryptedPacketFor(state, change)), changes: { access } }
 }
 
 /** Stores an encrypted packet for exactly as long as its invitation exists. */
-function keepSealed(state: PlacementState, access: AccessRules, change: AccessChange): void {
+function updateEncryptedPackets(state: PlacementState, access: AccessRules, change: AccessChange): void {
   const hashes = new Set(access.invitations.map(({ secretHash }) => secretHash))
   const kept = state.sealed.filter(({ secretHash }) => hashes.has(secretHash))
   if (change.kind === 'invite') {
@@ -67,7 +67,7 @@ function keepSealed(state: PlacementState, access: AccessRules, change: AccessCh
   state.sealed = kept
 }
 
-function sealedFor({ sealed }: PlacementState, change: AccessChange): string | undefined {
+function encryptedPacketFor({ sealed }: PlacementState, change: AccessChange): string | undefined {
   if (change.kind !== 'take-invitation') return undefined
   return sealed.find(({ secretHash }) => secretHash === change.secretHash)?.sealed
 }
@@ -76,9 +76,9 @@ function sealedFor({ sealed }: PlacementState, change: AccessChange): string | u
  * Rechecks the caller's permission at apply time. The node that received the request may have stale
  * rules, and a user whose access was just revoked must not regain it by creating another user.
  */
-function maySecure(rules: AccessRules, name: string): boolean {
+function hasSecurityPermission(rules: AccessRules, name: string): boolean {
   const user = rules.users.find((each) => each.name === name)
-  return user !== undefined && new Rights(user, rules).allows('security')
+  return user !== undefined && new UserPermissions(user, rules).allows('security')
 }
 
 /**
@@ -100,7 +100,7 @@ function changed(
   switch (change.kind) {
     case 'new-key': {
       if ((rules.tokenKeys[0]?.id ?? '') !== change.after) return rules
-      return { ...rules, tokenKeys: [change.key, ...rules.tokenKeys].slice(0, TOKEN_KEYS) }
+      return { ...rules, tokenKeys: [change.key, ...rules.tokenKeys].slice(0, TOKEN_KEYS_MAX) }
     }
     case 'add-user':
       return addUser(rules, change)
@@ -114,7 +114,7 @@ function changed(
       return addRole(rules, change)
     case 'drop-role': {
       const { name } = change
-      if (!rules.roles.some((role) => role.name === name)) return noRole(name)
+      if (!rules.roles.some((role) => role.name === name)) return unknownRole(name)
       const users = rules.users.map((user) => ({
         ...user,
         roles: user.roles.filter((role) => role !== name),
@@ -131,13 +131,13 @@ function addUser(rules: AccessRules, { name, roles, password }: Change<'add-user
   const known = rules.users.find((user) => user.name === name)
   if (known !== undefined) {
     const isWanted = isSame(known.roles, wanted) && isSame(known.password, password)
-    return isWanted ? rules : refuse('ALREADY_EXISTS', `user "${name}" already exists`)
+    return isWanted ? rules : reject('ALREADY_EXISTS', `user "${name}" already exists`)
   }
   if (rules.users.length >= USERS_MAX) {
-    return refuse('OVERLOADED', `the limit of ${USERS_MAX} users is reached: drop unused users`)
+    return reject('OVERLOADED', `the limit of ${USERS_MAX} users is reached: drop unused users`)
   }
   const missing = wanted.find((role) => !hasRole(rules, role))
-  if (missing !== undefined) return noRole(missing)
+  if (missing !== undefined) return unknownRole(missing)
   const user: User = { name, roles: wanted, password, since: rules.revision + 1 }
   return { ...rules, users: byName([...rules.users, user]) }
 }
@@ -148,7 +148,7 @@ function setPassword(rules: AccessRules, change: Change<'set-password'>): Next {
   // A retry of a command that was already applied no longer matches the old password.
   const isDone = isSame(before, password)
   if (was !== undefined && !isDone && !isSame(before, was)) {
-    return refuse('CONFLICT', `the password of "${name}" was changed concurrently`)
+    return reject('CONFLICT', `the password of "${name}" was changed concurrently`)
   }
   return withUser(rules, name, (user) => {
     return isDone ? user : { ...user, password, since: rules.revision + 1 }
@@ -158,7 +158,7 @@ function setPassword(rules: AccessRules, change: Change<'set-password'>): Next {
 function changeUser(rules: AccessRules, change: Change<'change-user'>): Next {
   const { name, grant, revoke } = change
   const missing = [...grant, ...revoke].find((role) => !hasRole(rules, role))
-  if (missing !== undefined) return noRole(missing)
+  if (missing !== undefined) return unknownRole(missing)
   return withUser(rules, name, (user) => {
     const roles = namesOf([...user.roles, ...grant]).filter((role) => !revoke.includes(role))
     return isSame(roles, user.roles) ? user : { ...user, roles }
@@ -170,24 +170,24 @@ function addRole(rules: AccessRules, { name, grants }: Change<'add-role'>): Next
   const known = rules.roles.find((role) => role.name === name)
   if (known !== undefined) {
     if (isSame(known.grants, wanted)) return rules
-    return refuse('ALREADY_EXISTS', `role "${name}" already exists with different permissions`)
+    return reject('ALREADY_EXISTS', `role "${name}" already exists with different permissions`)
   }
   if (rules.roles.length >= ROLES_MAX) {
-    return refuse('OVERLOADED', `the limit of ${ROLES_MAX} roles is reached: drop unused roles`)
+    return reject('OVERLOADED', `the limit of ${ROLES_MAX} roles is reached: drop unused roles`)
   }
   return { ...rules, roles: byName([...rules.roles, { name, grants: wanted }]) }
 }
 
 function changeRole(rules: AccessRules, { name, grant, revoke }: Change<'change-role'>): Next {
   const known = rules.roles.find((role) => role.name === name)
-  if (known === undefined) return noRole(name)
-  const missing = revoke.find((each) => !known.grants.some((has) => isSame(plain(each), has)))
+  if (known === undefined) return unknownRole(name)
+  const missing = revoke.find((each) => !known.grants.some((has) => isSame(canonicalGrant(each), has)))
   if (missing !== undefined) {
-    return refuse('NOT_FOUND', `role "${name}" has no matching "${missing.right}" permission`)
+    return reject('NOT_FOUND', `role "${name}" has no matching "${missing.right}" permission`)
   }
-  const gone = new Set(revoke.map((each) => JSON.stringify(plain(each))))
+  const revoked = new Set(revoke.map((each) => JSON.stringify(canonicalGrant(each))))
   const grants = distinct([...known.grants, ...grant]).filter((each) => {
-    return !gone.has(JSON.stringify(each))
+    return !revoked.has(JSON.stringify(each))
   })
   if (isSame(grants, known.grants)) return rules
   const role: Role = { name, grants }
@@ -197,7 +197,7 @@ function changeRole(rules: AccessRules, { name, grant, revoke }: Change<'change-
 /** @param edit returns the updated user, the same object for no change, or undefined to drop it */
 function withUser(rules: AccessRules, name: string, edit: (user: User) => User | undefined): Next {
   const known = rules.users.find((user) => user.name === name)
-  if (known === undefined) return refuse('NOT_FOUND', `there is no user "${name}"`)
+  if (known === undefined) return reject('NOT_FOUND', `there is no user "${name}"`)
   const next = edit(known)
   if (next === known) return rules
   const users = rules.users.flatMap((user) => {
@@ -211,8 +211,8 @@ function hasRole({ roles }: AccessRules, name: string): boolean {
   return name === ROOT || roles.some((role) => role.name === name)
 }
 
-function noRole(name: string) {
-  return refuse('NOT_FOUND', `there is no role "${name}"`)
+function unknownRole(name: string) {
+  return reject('NOT_FOUND', `there is no role "${name}"`)
 }
 
 function namesOf(names: readonly string[]): string[] {
@@ -224,12 +224,12 @@ function byName<Named extends { readonly name: string }>(all: Named[]): Named[] 
 }
 
 function distinct(grants: readonly Grant[]): Grant[] {
-  const texts = new Set(grants.map((grant) => JSON.stringify(plain(grant))))
+  const texts = new Set(grants.map((grant) => JSON.stringify(canonicalGrant(grant))))
   return [...texts].map((text) => JSON.parse(text) as Grant)
 }
 
 /** Copies only the known fields, in a fixed order: external input may carry extra ones. */
-function plain(grant: Grant): Grant {
+function canonicalGrant(grant: Grant): Grant {
   if (!('keyspace' in grant)) return { right: grant.right }
   return { right: grant.right, keyspace: grant.keyspace, prefix: grant.prefix }
 }

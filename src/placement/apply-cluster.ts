@@ -4,14 +4,14 @@ import type { Descriptor } from '../shard/descriptor.ts'
 import type { InitialMember, PlacementCommand } from './command.ts'
 import { DEFAULT_KEYSPACE_SPEC } from './keyspaces.ts'
 import { newKeyspace } from './apply-keyspaces.ts'
-import { foundersOf, foundingGroup } from './founders.ts'
+import { initialVotersOf, initialGroup } from './founders.ts'
 import type { NodeRecord } from './nodes.ts'
 import { mayHoldReplicas, profileOf } from './nodes.ts'
 import { initialPlacement } from './initial-placement.ts'
 import type { Settings } from './settings.ts'
 import { DEFAULT_SETTINGS, lifetimeProblem, settingsProblem } from './settings.ts'
 import type { ClusterRecord, Outcome, PlacementState } from './state.ts'
-import { DONE, refuse } from './state.ts'
+import { DONE, reject } from './state.ts'
 
 type Command<Kind extends PlacementCommand['kind']> = Extract<PlacementCommand, { kind: Kind }>
 
@@ -20,10 +20,10 @@ export function bootstrap(state: PlacementState, command: Command<'bootstrap'>):
   if (state.cluster !== undefined) {
     return state.cluster.id === clusterId
       ? DONE
-      : refuse('ALREADY_EXISTS', `this is cluster ${state.cluster.id}, not ${clusterId}`)
+      : reject('ALREADY_EXISTS', `this is cluster ${state.cluster.id}, not ${clusterId}`)
   }
   const problem = settingsProblem(command.settings)
-  if (problem !== undefined) return refuse('INVALID_ARGUMENT', problem)
+  if (problem !== undefined) return reject('INVALID_ARGUMENT', problem)
   const settings: Settings = { ...DEFAULT_SETTINGS, ...command.settings }
   const spec = {
     ...DEFAULT_KEYSPACE_SPEC,
@@ -34,8 +34,8 @@ export function bootstrap(state: PlacementState, command: Command<'bootstrap'>):
   state.next.node = ids.at(-1)! + 1
   const keyspace = newKeyspace(state, spec, at)
   const nodes = members.map((member) => initialNode(member, command.at))
-  const founders = foundersOf(members).map(({ id }) => id)
-  const placement = foundingGroup(clusterId, founders)
+  const initialVoters = initialVotersOf(members).map(({ id }) => id)
+  const placement = initialGroup(clusterId, initialVoters)
   return { reply: { kind: 'done' }, changes: { settings, nodes, keyspaces: [keyspace], placement } }
 }
 
@@ -53,7 +53,7 @@ export function createInitialShards(state: PlacementState, cluster: ClusterRecor
     }
   }
   const nodes = view.nodes().filter((node) => mayHoldReplicas(node))
-  if (nodes.length === 0) return refuse('NOT_FOUND', 'no node is available for the initial shards')
+  if (nodes.length === 0) return reject('NOT_FOUND', 'no node is available for the initial shards')
   const { initialShards } = cluster
   const starts = Array.from({ length: initialShards }, (_, index) =>
     Math.floor((index * TOKEN_END) / initialShards),
@@ -80,10 +80,10 @@ export function createInitialShards(state: PlacementState, cluster: ClusterRecor
 
 export function setSettings(state: PlacementState, command: Command<'set-settings'>): Outcome {
   const problem = settingsProblem(command.changes)
-  if (problem !== undefined) return refuse('INVALID_ARGUMENT', problem)
+  if (problem !== undefined) return reject('INVALID_ARGUMENT', problem)
   const settings: Settings = { ...state.view.settings, ...command.changes }
-  const misfit = lifetimeProblem(settings, state.view.keyspaces())
-  if (misfit !== undefined) return refuse('INVALID_ARGUMENT', misfit)
+  const conflict = lifetimeProblem(settings, state.view.keyspaces())
+  if (conflict !== undefined) return reject('INVALID_ARGUMENT', conflict)
   const names = Object.keys(settings) as (keyof Settings)[]
   return names.every((name) => settings[name] === state.view.settings[name])
     ? DONE

@@ -7,7 +7,7 @@ import type { PlacementCommand } from './command.ts'
 import { DONE, type Outcome, type PlacementState } from './state.ts'
 
 /** A stale command, which names a different config epoch, is a no-op. */
-export function settlePlacement(
+export function finalizeMembership(
   { view }: PlacementState,
   { config }: Extract<PlacementCommand, { kind: 'settle-placement' }>,
 ): Outcome {

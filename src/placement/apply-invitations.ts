@@ -3,24 +3,24 @@ import type { AccessRules } from './access.ts'
 import {
   INVITATIONS_MAX,
   REVOKED_MAX,
-  takingProblem,
+  redemptionProblem,
   type AdmissionChange,
   type Invitation,
   type RevokedCertificate,
 } from './invitations.ts'
-import type { PlacementRefusal } from './command.ts'
-import { refuse } from './state.ts'
+import type { PlacementRejection } from './command.ts'
+import { reject } from './state.ts'
 
 type Change<Kind extends AdmissionChange['kind']> = Extract<AdmissionChange, { kind: Kind }>
 /** The new rules (the same object if nothing changes), or a rejection. */
-type Next = AccessRules | { readonly reply: PlacementRefusal }
+type Next = AccessRules | { readonly reply: PlacementRejection }
 
 export function changedAdmission(rules: AccessRules, change: AdmissionChange): Next {
   switch (change.kind) {
     case 'invite':
       return invite(rules, change)
     case 'take-invitation':
-      return take(rules, change)
+      return redeem(rules, change)
     case 'withdraw-invitation': {
       const { secretHash } = change
       const invitations = rules.invitations.filter((each) => each.secretHash !== secretHash)
@@ -31,9 +31,9 @@ export function changedAdmission(rules: AccessRules, change: AdmissionChange): N
     case 'forget-expired': {
       const invitations = rules.invitations.filter(({ until }) => until > change.at)
       const revoked = rules.revoked.filter(({ until }) => until > change.at)
-      const gone =
+      const expired =
         rules.invitations.length + rules.revoked.length - invitations.length - revoked.length
-      return gone === 0 ? rules : { ...rules, invitations, revoked }
+      return expired === 0 ? rules : { ...rules, invitations, revoked }
     }
   }
 }
@@ -41,22 +41,22 @@ export function changedAdmission(rules: AccessRules, change: AdmissionChange): N
 function invite(rules: AccessRules, { at, invitation }: Change<'invite'>): Next {
   const { secretHash, hosts, until } = invitation
   if (rules.invitations.some((each) => each.secretHash === secretHash)) return rules
-  const lasting = rules.invitations.filter((each) => each.until > at)
-  if (lasting.length >= INVITATIONS_MAX) {
-    return refuse(
+  const unexpired = rules.invitations.filter((each) => each.until > at)
+  if (unexpired.length >= INVITATIONS_MAX) {
+    return reject(
       'OVERLOADED',
       `the limit of ${INVITATIONS_MAX} invitations is reached: withdraw some, or wait until they expire`,
     )
   }
   const added: Invitation = { secretHash, hosts, until, takenBy: undefined }
-  return { ...rules, invitations: [...lasting, added] }
+  return { ...rules, invitations: [...unexpired, added] }
 }
 
-function take(rules: AccessRules, change: Change<'take-invitation'>): Next {
+function redeem(rules: AccessRules, change: Change<'take-invitation'>): Next {
   const { at, secretHash, directory } = change
   const found = rules.invitations.find((each) => each.secretHash === secretHash)
-  const problem = takingProblem(found, directory, at)
-  if (problem !== undefined) return refuse(problem.error, problem.message)
+  const problem = redemptionProblem(found, directory, at)
+  if (problem !== undefined) return reject(problem.error, problem.message)
   if (found!.takenBy === directory) return rules
   const invitations = rules.invitations.map((each) => {
     return each === found ? { ...each, takenBy: directory } : each
@@ -77,7 +77,7 @@ function revoke(rules: AccessRules, { certificates, voidsTokens }: Change<'revok
   const revoked = [...rules.revoked, ...added]
   const tokenKeys = voidsTokens ? [] : rules.tokenKeys
   if (revoked.length <= REVOKED_MAX) return { ...rules, revoked, tokenKeys }
-  return refuse(
+  return reject(
     'OVERLOADED',
     `the limit of ${REVOKED_MAX} revoked certificates is reached: rotate the CA, which invalidates all old certificates`,
   )

@@ -11,27 +11,27 @@ import type { PlacementCommand } from './command.ts'
 import { isLost, majorityProblem, type LostShard } from './lost-shards.ts'
 import { cancelOperator } from './operator.ts'
 import type { Outcome, PlacementState } from './state.ts'
-import { refuse } from './state.ts'
+import { reject } from './state.ts'
 import { STORED_NOTES } from './state/stored-notes.ts'
 
 type Command<Kind extends PlacementCommand['kind']> = Extract<PlacementCommand, { kind: Kind }>
 
 /** Records that the shard is abandoned, and which replica seeds its replacement. */
-export function giveUpShard(state: PlacementState, command: Command<'give-up-shard'>): Outcome {
+export function abandonShard(state: PlacementState, command: Command<'give-up-shard'>): Outcome {
   const { at, shard, replica } = command
   const { view } = state
   const known = view.lostShard(shard)
-  if (known !== undefined && (known.isReplaced || known.replica === replica)) return told(known)
+  if (known !== undefined && (known.isReplaced || known.replica === replica)) return lostShardOutcome(known)
   const descriptor = view.shards.byShard(shard)
-  if (descriptor === undefined) return refuse('NOT_FOUND', `there is no shard ${shard}`)
+  if (descriptor === undefined) return reject('NOT_FOUND', `there is no shard ${shard}`)
   const problem = majorityProblem(descriptor, (node) => view.node(node))
-  if (problem !== undefined) return refuse('CONFLICT', problem)
+  if (problem !== undefined) return reject('CONFLICT', problem)
   const place = descriptor.replicas.find((one) => one.replica === replica)
-  if (place === undefined) return refuse('NOT_FOUND', `shard ${shard} has no replica ${replica}`)
-  if (isLost(view.node(place.node))) return refuse('CONFLICT', `node ${place.node} is down`)
+  if (place === undefined) return reject('NOT_FOUND', `shard ${shard} has no replica ${replica}`)
+  if (isLost(view.node(place.node))) return reject('CONFLICT', `node ${place.node} is down`)
   // Only one replica may seed the replacement, unless its node is lost as well.
   if (known !== undefined && known.node !== 0 && !isLost(view.node(known.node))) {
-    return refuse('CONFLICT', `shard ${shard} is being recovered from node ${known.node}`)
+    return reject('CONFLICT', `shard ${shard} is being recovered from node ${known.node}`)
   }
   for (const operator of state.operators.values()) {
     if (operator.shard !== shard || operator.state !== 'running') continue
@@ -41,7 +41,7 @@ export function giveUpShard(state: PlacementState, command: Command<'give-up-sha
     ...{ shard, replica, node: place.node, at, isReplaced: false },
     heir: known?.heir ?? shardId(state.next.shard++),
   }
-  return told(lost, { lostShards: withRecords(view.lostShards, [lost]) })
+  return lostShardOutcome(lost, { lostShards: withRecords(view.lostShards, [lost]) })
 }
 
 /** The chosen replica has applied its whole log, so the replacement takes over the token range. */
@@ -52,32 +52,32 @@ export function replaceLostShard(
   const { at, shard, replica, rangeEpoch } = command
   const { view, cluster } = state
   const known = view.lostShard(shard)
-  if (known === undefined) return refuse('NOT_FOUND', `shard ${shard} has not been abandoned`)
+  if (known === undefined) return reject('NOT_FOUND', `shard ${shard} has not been abandoned`)
   if (known.replica !== replica || known.node === 0) {
-    return refuse('CONFLICT', `shard ${shard} is being recovered from replica ${known.replica}`)
+    return reject('CONFLICT', `shard ${shard} is being recovered from replica ${known.replica}`)
   }
-  if (known.isReplaced) return told(known)
+  if (known.isReplaced) return lostShardOutcome(known)
   const descriptor = view.shards.byShard(shard)
-  if (descriptor === undefined) return refuse('NOT_FOUND', `there is no shard ${shard}`)
+  if (descriptor === undefined) return reject('NOT_FOUND', `there is no shard ${shard}`)
   if (rangeEpoch > descriptor.epoch.range) {
-    return refuse('RETRY', `the shard map does not have the latest split of shard ${shard} yet`)
+    return reject('RETRY', `the shard map does not have the latest split of shard ${shard} yet`)
   }
-  const { heir, node } = known
-  const founded: Descriptor = {
-    shard: heir,
+  const { heir: replacementShard, node } = known
+  const replacement: Descriptor = {
+    shard: replacementShard,
     range: descriptor.range,
     epoch: { config: 1, range: descriptor.epoch.range + 1 },
     replicas: [{ replica: replicaId(1), node, role: 'voter' }],
-    incarnation: `${cluster!.id}.${heir}`,
+    incarnation: `${cluster!.id}.${replacementShard}`,
     nextReplica: 2,
     // Its leader finalizes the membership once it serves. Until then the other old replicas are
     // retained.
     settled: false,
   }
   const lost = { ...known, at, isReplaced: true }
-  const records = [lost, ...unheardChildren(state, lost)]
-  return told(lost, {
-    descriptors: [founded],
+  const records = [lost, ...unreportedSplits(state, lost)]
+  return lostShardOutcome(lost, {
+    descriptors: [replacement],
     lostShards: withRecords(view.lostShards, records),
   })
 }
@@ -86,7 +86,7 @@ export function replaceLostShard(
  * The lost quorum may have split the shard without reporting it. The right-hand shards of such
  * splits are abandoned too.
  */
-function unheardChildren({ view, operators }: PlacementState, lost: LostShard): LostShard[] {
+function unreportedSplits({ view, operators }: PlacementState, lost: LostShard): LostShard[] {
   const children: LostShard[] = []
   for (const { shard, action } of operators.values()) {
     if (shard !== lost.shard || action.kind !== 'split') continue
@@ -105,7 +105,7 @@ function withRecords(
   return [...byShard.values()].sort((a, b) => a.shard - b.shard)
 }
 
-function told(lost: LostShard, changes?: Outcome['changes']): Outcome {
+function lostShardOutcome(lost: LostShard, changes?: Outcome['changes']): Outcome {
   const reply = { kind: 'lost-shard', lost } as const
   return changes === undefined ? { reply } : { reply, changes }
 }

@@ -7,7 +7,7 @@ import type { PlacementCommand } from './command.ts'
 import type { Maintenance } from './decide/observations.ts'
 import { sameLabels } from './nodes.ts'
 import type { Outcome, PlacementState } from './state.ts'
-import { DONE, refuse } from './state.ts'
+import { DONE, reject } from './state.ts'
 
 type SetMaintenance = Extract<PlacementCommand, { kind: 'set-maintenance' }>
 
@@ -19,7 +19,7 @@ const WINDOWS_MAX = 64
 export function setMaintenance(state: PlacementState, command: SetMaintenance): Outcome {
   const { at, forMs } = command
   const labels = sorted(command.labels)
-  const others = lastingMaintenance(state, at).filter(
+  const others = activeMaintenance(state, at).filter(
     (window) => !sameLabels(window.labels, labels),
   )
   if (forMs === 0) {
@@ -27,13 +27,13 @@ export function setMaintenance(state: PlacementState, command: SetMaintenance): 
     return DONE
   }
   if (Object.keys(labels).length === 0) {
-    return refuse(
+    return reject(
       'INVALID_ARGUMENT',
       'a maintenance window needs labels: without any it would suspend all replica repair',
     )
   }
   if (others.length >= WINDOWS_MAX) {
-    return refuse(
+    return reject(
       'OVERLOADED',
       `the limit of ${others.length} maintenance windows is reached: end some first`,
     )
@@ -43,7 +43,7 @@ export function setMaintenance(state: PlacementState, command: SetMaintenance): 
 }
 
 /** The windows that have not ended, in the order in which they were set. */
-export function lastingMaintenance(
+export function activeMaintenance(
   { maintenance }: Pick<PlacementState, 'maintenance'>,
   now: Timestamp,
 ): readonly Maintenance[] {

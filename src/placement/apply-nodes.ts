@@ -5,12 +5,12 @@
 import type { NodeId, ShardId } from '../base/ids.ts'
 import { nodeId, PLACEMENT_SHARD, timestamp } from '../base/ids.ts'
 import { replicaOn } from '../shard/descriptor.ts'
-import { spokenProblem } from './cluster-version.ts'
-import type { PlacementCommand, PlacementRefusal } from './command.ts'
+import { unsupportedVersionProblem } from './cluster-version.ts'
+import type { PlacementCommand, PlacementRejection } from './command.ts'
 import type { NodeBoot, NodeRecord } from './nodes.ts'
 import { profileOf, sameProfile } from './nodes.ts'
 import type { Outcome, PlacementState } from './state.ts'
-import { refuse } from './state.ts'
+import { reject } from './state.ts'
 import type { ClusterView } from './view.ts'
 import { shardName } from './state/shard-name.ts'
 
@@ -50,10 +50,10 @@ export function isRegistered(known: NodeRecord | undefined, command: RegisterNod
 }
 
 /** The rejection that the command would get now; undefined if it would be accepted. */
-export function registrationRefusal(
+export function registrationRejection(
   state: PlacementState,
   command: RegisterNode,
-): PlacementRefusal | undefined {
+): PlacementRejection | undefined {
   const { view } = state
   const { identity } = command
   const bound = view.nodes().find((node) => node.identity === identity)
@@ -66,11 +66,11 @@ export function setNodeLiveness(
   { node: id, from, to }: Command<'set-node-liveness'>,
 ): Outcome {
   const node = state.view.node(id)
-  if (node === undefined) return refuse('NOT_FOUND', `there is no node ${id}`)
-  if (node.intent === 'removed') return removedForGood(id)
+  if (node === undefined) return reject('NOT_FOUND', `there is no node ${id}`)
+  if (node.intent === 'removed') return rejectRemoved(id)
   if (node.liveness === to) return { reply: { kind: 'node', node } }
   if (node.liveness !== from) {
-    return refuse('CONFLICT', `node ${id} is ${node.liveness}, not ${from}`)
+    return reject('CONFLICT', `node ${id} is ${node.liveness}, not ${from}`)
   }
   return changed({ ...node, liveness: to })
 }
@@ -80,35 +80,35 @@ export function setNodeIntent(
   { node: id, to }: Command<'set-node-intent'>,
 ): Outcome {
   const node = state.view.node(id)
-  if (node === undefined) return refuse('NOT_FOUND', `there is no node ${id}`)
+  if (node === undefined) return reject('NOT_FOUND', `there is no node ${id}`)
   if (node.intent === to) return { reply: { kind: 'node', node } }
-  if (node.intent === 'removed') return removedForGood(id)
+  if (node.intent === 'removed') return rejectRemoved(id)
   if (to === 'removed') {
     const shards = shardsOn(state.view, id)
     if (shards.length > 0) {
       const named = shards.slice(0, NAMED_SHARDS).map(shardName).join(', ')
       const more = shards.length > NAMED_SHARDS ? ` and ${shards.length - NAMED_SHARDS} more` : ''
-      return refuse('CONFLICT', `node ${id} still has replicas of ${named}${more}: drain it first`)
+      return reject('CONFLICT', `node ${id} still has replicas of ${named}${more}: drain it first`)
     }
   }
   return changed({ ...node, intent: to })
 }
 
 /** Evicts leaders from the node for `forMs`; 0 ends the eviction. */
-export function restNode(
+export function evictLeaders(
   { view }: PlacementState,
   { at, node: id, forMs }: Command<'rest-node'>,
 ): Outcome {
   const node = view.node(id)
-  if (node === undefined) return refuse('NOT_FOUND', `there is no node ${id}`)
-  if (node.intent === 'removed') return removedForGood(id)
+  if (node === undefined) return reject('NOT_FOUND', `there is no node ${id}`)
+  if (node.intent === 'removed') return rejectRemoved(id)
   if (forMs > 0) return changed({ ...node, restsUntil: timestamp(at + forMs * 1000) })
-  const { restsUntil, ...awake } = node
-  return restsUntil === undefined ? { reply: { kind: 'node', node } } : changed(awake)
+  const { restsUntil, ...withoutEviction } = node
+  return restsUntil === undefined ? { reply: { kind: 'node', node } } : changed(withoutEviction)
 }
 
-function removedForGood(node: NodeId): Outcome {
-  return refuse('CONFLICT', `node ${node} has been permanently removed`)
+function rejectRemoved(node: NodeId): Outcome {
+  return reject('CONFLICT', `node ${node} has been permanently removed`)
 }
 
 function registrationProblem(
@@ -116,35 +116,35 @@ function registrationProblem(
   command: RegisterNode,
   bound: NodeRecord | undefined,
   known: NodeRecord | undefined,
-): { readonly reply: PlacementRefusal } | undefined {
+): { readonly reply: PlacementRejection } | undefined {
   const { node: claimed, identity, boot, speaks } = command
-  const isUnheard = unheardNodes.some(({ from, to }) => claimed >= from && claimed < to)
-  if (known === undefined && claimed > 0 && !isUnheard) {
-    return refuse('NOT_FOUND', `there is no node ${claimed}: register without an id to get one`)
+  const isUnrecorded = unheardNodes.some(({ from, to }) => claimed >= from && claimed < to)
+  if (known === undefined && claimed > 0 && !isUnrecorded) {
+    return reject('NOT_FOUND', `there is no node ${claimed}: register without an id to get one`)
   }
   if (bound !== undefined && claimed > 0 && bound.id !== claimed) {
-    return refuse('ALREADY_EXISTS', `this data directory is node ${bound.id}, not ${claimed}`)
+    return reject('ALREADY_EXISTS', `this data directory is node ${bound.id}, not ${claimed}`)
   }
   if (known?.intent === 'removed') {
-    return refuse(
+    return reject(
       'PERMISSION_DENIED',
       `node ${known.id} has been removed: start the machine with an empty data directory to join as a new node`,
     )
   }
   if (known !== undefined && known.identity !== '' && known.identity !== identity) {
-    return refuse(
+    return reject(
       'ALREADY_EXISTS',
       `node ${known.id} is registered with a different data directory`,
     )
   }
   if (known?.identity === identity && isOutdated(boot, known.boot)) {
-    return refuse(
+    return reject(
       'CONFLICT',
       `node ${known.id} was started again elsewhere, from a copy or an older state of this data directory: only one instance may run`,
     )
   }
-  const unspoken = spokenProblem(view, speaks)
-  return unspoken === undefined ? undefined : refuse('UNIMPLEMENTED', unspoken)
+  const unsupported = unsupportedVersionProblem(view, speaks)
+  return unsupported === undefined ? undefined : reject('UNIMPLEMENTED', unsupported)
 }
 
 /**

@@ -10,9 +10,9 @@ import { groupSize } from './group-size.ts'
 import { countsAsLive, votersWanted } from './live-voters.ts'
 import { conditionOf, mayHoldReplicas } from './nodes.ts'
 import type { Operator, OperatorAction, OperatorReason, OperatorRequest } from './operator.ts'
-import { advanceOperator, cancelOperator, givesWay, mayCancel, requestProblem } from './operator.ts'
+import { advanceOperator, cancelOperator, isPreemptedBy, mayCancel, requestProblem } from './operator.ts'
 import type { Outcome, PlacementState } from './state.ts'
-import { refuse } from './state.ts'
+import { reject } from './state.ts'
 import { STORED_NOTES } from './state/stored-notes.ts'
 import { shardName } from './state/shard-name.ts'
 
@@ -36,23 +36,23 @@ export function updateDescriptors(
 ): Outcome {
   const { view } = state
   const known: Descriptor[] = []
-  let refusal: string | undefined
+  let rejection: string | undefined
   for (const descriptor of command.descriptors) {
     const problem = reportProblem(state, descriptor)
     if (problem === undefined) known.push(descriptor)
-    else refusal ??= problem
+    else rejection ??= problem
   }
-  if (known.length === 0 && refusal !== undefined) return refuse('INVALID_ARGUMENT', refusal)
+  if (known.length === 0 && rejection !== undefined) return reject('INVALID_ARGUMENT', rejection)
   const accepted = new Map<number, Descriptor>()
   // Process each shard before those split off from it: ids are allocated in that order.
   for (const descriptor of known.sort((a, b) => a.shard - b.shard)) {
     const before = accepted.get(descriptor.shard) ?? view.shards.byShard(descriptor.shard)
-    const isNews =
+    const isNewer =
       before === undefined
         ? isFree(state, accepted, descriptor.range)
         : epochSupersedes(descriptor.epoch, before.epoch) &&
           isWithin(descriptor.range, before.range)
-    if (isNews) accepted.set(descriptor.shard, descriptor)
+    if (isNewer) accepted.set(descriptor.shard, descriptor)
   }
   dropHoles(state, accepted)
   const descriptors = [...accepted.values()]
@@ -66,31 +66,31 @@ export function updateDescriptors(
 export function addOperator(state: PlacementState, command: Command<'operator-add'>): Outcome {
   const { at, shard, request, reason, timeoutMs } = command
   const descriptor = state.view.descriptorOf(shard)
-  if (descriptor === undefined) return refuse('NOT_FOUND', `there is no shard ${shard}`)
+  if (descriptor === undefined) return reject('NOT_FOUND', `there is no shard ${shard}`)
   if (state.view.lostShard(shard) !== undefined) {
-    return refuse('CONFLICT', `shard ${shard} was abandoned and is being replaced by another shard`)
+    return reject('CONFLICT', `shard ${shard} was abandoned and is being replaced by another shard`)
   }
   const same = request.kind === 'split' ? findSplit(state, shard, request.token) : undefined
   if (same !== undefined) return { reply: { kind: 'operator', operator: same } }
   const running = [...state.operators.values()].find((operator) => {
     return operator.shard === shard && operator.state === 'running'
   })
-  if (running !== undefined && !givesWay(running, reason, descriptor)) {
-    return refuse('ALREADY_EXISTS', `operator ${running.id} is running on ${shardName(shard)}`)
+  if (running !== undefined && !isPreemptedBy(running, reason, descriptor)) {
+    return reject('ALREADY_EXISTS', `operator ${running.id} is running on ${shardName(shard)}`)
   }
   if (request.kind === 'replace' && request.add !== 0) {
     const node = state.view.node(request.add)
-    if (node === undefined) return refuse('NOT_FOUND', `there is no node ${request.add}`)
+    if (node === undefined) return reject('NOT_FOUND', `there is no node ${request.add}`)
     if (!mayHoldReplicas(node)) {
-      return refuse(
+      return reject(
         'CONFLICT',
         `node ${node.id} is ${conditionOf(node)} and cannot accept replicas`,
       )
     }
   }
   const problem =
-    requestProblem(request, descriptor) ?? tooFewProblem(state, descriptor, request, reason)
-  if (problem !== undefined) return refuse('CONFLICT', problem)
+    requestProblem(request, descriptor) ?? underReplicationProblem(state, descriptor, request, reason)
+  if (problem !== undefined) return reject('CONFLICT', problem)
   if (running !== undefined) {
     const why = STORED_NOTES.preemptedBy(state.next.operator)
     state.operators.set(running.id, cancelOperator(running, why, at))
@@ -117,27 +117,27 @@ export function advance(state: PlacementState, command: Command<'operator-advanc
   if (operator === undefined) return unknownOperator(command.operator)
   const { step, result, note, progress } = command.report
   const report = { step, result, note, progress: { done: progress.done, total: progress.total } }
-  return stored(state, advanceOperator(operator, report, command.at))
+  return storeOperator(state, advanceOperator(operator, report, command.at))
 }
 
 export function cancel(state: PlacementState, command: Command<'operator-cancel'>): Outcome {
   const operator = state.operators.get(command.operator)
   if (operator === undefined) return unknownOperator(command.operator)
   const descriptor = state.view.descriptorOf(operator.shard)
-  const isEnding = descriptor !== undefined && !mayCancel(operator, descriptor)
-  if (operator.state === 'running' && isEnding) {
-    return refuse(
+  const isPastCancellation = descriptor !== undefined && !mayCancel(operator, descriptor)
+  if (operator.state === 'running' && isPastCancellation) {
+    return reject(
       'CONFLICT',
       `operator ${operator.id} is about to finish and can no longer be cancelled`,
     )
   }
-  return stored(state, cancelOperator(operator, command.reason, command.at))
+  return storeOperator(state, cancelOperator(operator, command.reason, command.at))
 }
 
 /**
  * Rejects a removal without replacement that would leave too few live voters (see live-voters.ts).
  */
-function tooFewProblem(
+function underReplicationProblem(
   { view, cluster }: PlacementState,
   { shard, replicas }: Descriptor,
   request: OperatorRequest,
@@ -176,9 +176,9 @@ function findSplit(state: PlacementState, shard: number, token: number): Operato
 function reportProblem(state: PlacementState, descriptor: Descriptor): string | undefined {
   const { shard, replicas } = descriptor
   if (shard < 1 || shard >= state.next.shard) return `shard id ${shard} was never allocated`
-  const stranger = replicas.find(({ node }) => state.view.node(node) === undefined)
+  const unregistered = replicas.find(({ node }) => state.view.node(node) === undefined)
   return (
-    stranger && `shard ${shard} has a replica on node ${stranger.node}, which is not registered`
+    unregistered && `shard ${shard} has a replica on node ${unregistered.node}, which is not registered`
   )
 }
 
@@ -226,7 +226,7 @@ function actionOf(state: PlacementState, request: OperatorRequest): OperatorActi
   }
 }
 
-function stored(state: PlacementState, operator: Operator): Outcome {
+function storeOperator(state: PlacementState, operator: Operator): Outcome {
   state.operators.set(operator.id, operator)
   const ended = [...state.operators.values()]
     .filter((other) => other.state !== 'running')
@@ -238,5 +238,5 @@ function stored(state: PlacementState, operator: Operator): Outcome {
 }
 
 function unknownOperator(id: number): Outcome {
-  return refuse('NOT_FOUND', `there is no operator ${id}, or it has been dropped from the history`)
+  return reject('NOT_FOUND', `there is no operator ${id}, or it has been dropped from the history`)
 }

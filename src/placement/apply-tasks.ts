@@ -8,7 +8,7 @@ import type { PlacementCommand } from './command.ts'
 import { conditionOf, mayHoldReplicas } from './nodes.ts'
 import { cancelOperator, mayCancel, requestProblem } from './operator.ts'
 import type { EntityChanges, Outcome, PlacementState } from './state.ts'
-import { refuse } from './state.ts'
+import { reject } from './state.ts'
 import type { Task, TaskRequest } from './task.ts'
 import { moveProblem } from './task.ts'
 import { STORED_NOTES } from './state/stored-notes.ts'
@@ -31,7 +31,7 @@ export function addTask(state: PlacementState, command: Command<'task-add'>): Ou
   const same = running.find((task) => JSON.stringify(task.request) === JSON.stringify(request))
   if (same !== undefined) return { reply: { kind: 'task', task: same } }
   if (running.length >= RUNNING_TASKS_MAX) {
-    return refuse(
+    return reject(
       'OVERLOADED',
       `the limit of ${running.length} running tasks is reached: cancel some, or wait until they finish`,
     )
@@ -47,22 +47,22 @@ export function addTask(state: PlacementState, command: Command<'task-add'>): Ou
   }
   if (request.kind !== 'drain' && request.kind !== 'remove') {
     const problem = problemOf(state, request)
-    return problem === undefined ? begun(state, task) : refuse('CONFLICT', problem)
+    return problem === undefined ? storeTask(state, task) : reject('CONFLICT', problem)
   }
   const { node } = request
   if (request.kind === 'remove' && state.view.node(node)?.intent === 'removed') {
     const note = STORED_NOTES.alreadyRemoved(node)
-    return begun(state, { ...task, state: 'done', note, endedAt: at })
+    return storeTask(state, { ...task, state: 'done', note, endedAt: at })
   }
-  const rival = running.find((other) => 'node' in other.request && other.request.node === node)
-  if (rival !== undefined) {
-    return refuse(
+  const conflicting = running.find((other) => 'node' in other.request && other.request.node === node)
+  if (conflicting !== undefined) {
+    return reject(
       'ALREADY_EXISTS',
-      `task ${rival.id} is already running on node ${node}: cancel it first`,
+      `task ${conflicting.id} is already running on node ${node}: cancel it first`,
     )
   }
   const intent = setNodeIntent(state, { kind: 'set-node-intent', node, to: 'draining' })
-  return intent.reply.kind === 'error' ? intent : begun(state, task, intent.changes)
+  return intent.reply.kind === 'error' ? intent : storeTask(state, task, intent.changes)
 }
 
 /**
@@ -73,7 +73,7 @@ export function endTask(state: PlacementState, command: Command<'task-end'>): Ou
   const { at, state: end, note } = command
   const task = state.tasks.get(command.task)
   if (task === undefined) {
-    return refuse(
+    return reject(
       'NOT_FOUND',
       `there is no task ${command.task}, or it has been dropped from the history`,
     )
@@ -87,7 +87,7 @@ export function endTask(state: PlacementState, command: Command<'task-end'>): Ou
       : setNodeIntent(state, { kind: 'set-node-intent', node, to })
   if (intent?.reply.kind === 'error') return intent
   if (end === 'cancelled') cancelMoves(state, task.request, note, at)
-  return begun(state, { ...task, state: end, note, endedAt: at }, intent?.changes)
+  return storeTask(state, { ...task, state: end, note, endedAt: at }, intent?.changes)
 }
 
 /**
@@ -120,7 +120,7 @@ function intentAfter(
 }
 
 /** Stores the task. This mutates the state, so call it only after all checks have passed. */
-function begun(state: PlacementState, task: Task, changes?: EntityChanges): Outcome {
+function storeTask(state: PlacementState, task: Task, changes?: EntityChanges): Outcome {
   state.tasks.set(task.id, task)
   state.next.task = Math.max(state.next.task, task.id + 1)
   const ended = [...state.tasks.values()]

@@ -20,47 +20,47 @@ export function* balanceBytes(
   sizes: readonly number[],
   tolerance: number,
 ): Slices<void> {
-  const held = new Float64Array(layout.loads.length)
+  const nodeBytes = new Float64Array(layout.loads.length)
   let total = 0
   layout.members.forEach((members, shard) => {
-    for (const node of members) held[node]! += sizes[shard]!
+    for (const node of members) nodeBytes[node]! += sizes[shard]!
     total += members.length * sizes[shard]!
   })
   const replicas = layout.targets.reduce((sum, target) => sum + target, 0)
   const shares = layout.targets.map((target) => (total * target) / Math.max(replicas, 1e-9))
-  const exchange = new ByteExchange(layout, sizes, held, shares)
+  const exchange = new ByteExchange(layout, sizes, nodeBytes, shares)
   // Every move reduces the imbalance of two nodes, so the loop terminates. It runs until a pass
   // moves nothing, so that planning again on the result yields an empty plan.
   let moves: number
   do {
     moves = layout.moves
-    const rich = exchange.rich(tolerance)
-    if (rich.length === 0) return
+    const overloaded = exchange.overloaded(tolerance)
+    if (overloaded.length === 0) return
     yield
     exchange.listShards()
     yield
-    for (const node of rich) yield* exchange.relieve(node)
+    for (const node of overloaded) yield* exchange.offload(node)
   } while (layout.moves > moves)
 }
 
 class ByteExchange {
   private readonly layout: Layout
   private readonly sizes: readonly number[]
-  private readonly held: Float64Array
+  private readonly nodeBytes: Float64Array
   private readonly shares: Float64Array
   /** Each node's shards in ring order, as of the start of the pass. */
   private shardsOf: number[][] = []
 
-  constructor(layout: Layout, sizes: readonly number[], held: Float64Array, shares: Float64Array) {
+  constructor(layout: Layout, sizes: readonly number[], nodeBytes: Float64Array, shares: Float64Array) {
     this.layout = layout
     this.sizes = sizes
-    this.held = held
+    this.nodeBytes = nodeBytes
     this.shares = shares
   }
 
   /** Nodes that exceed their share by more than the tolerance, most overloaded first. */
-  rich(tolerance: number): number[] {
-    return Array.from(this.held.keys())
+  overloaded(tolerance: number): number[] {
+    return Array.from(this.nodeBytes.keys())
       .filter((node) => {
         return this.excess(node) > Math.max(this.shares[node]! * tolerance, WORTH_MOVING_BYTES)
       })
@@ -75,62 +75,62 @@ class ByteExchange {
   }
 
   /** Moves replicas off `node` until it is at its share or no move helps. */
-  *relieve(node: number): Slices<void> {
+  *offload(node: number): Slices<void> {
     const { sizes, layout } = this
     const own = [...this.shardsOf[node]!].sort((a, b) => sizes[b]! - sizes[a]! || a - b)
-    const poor = Array.from(this.held.keys())
+    const underloaded = Array.from(this.nodeBytes.keys())
       .filter((other) => this.excess(other) < 0)
       .sort((a, b) => this.excess(a) - this.excess(b) || a - b)
     for (const shard of own) {
-      for (const taker of poor) {
+      for (const receiver of underloaded) {
         if (this.excess(node) <= 0) return
         layout.effort.add(PARTNERS_MAX)
         if (layout.effort.isSpent()) yield
-        if (this.give(shard, node, taker)) break
+        if (this.tryMove(shard, node, receiver)) break
       }
     }
   }
 
   /** Bytes by which the node exceeds its share; negative if it is below. */
   private excess(node: number): number {
-    return this.held[node]! - this.shares[node]!
+    return this.nodeBytes[node]! - this.shares[node]!
   }
 
   /**
    * Tries to move the shard's replica from `node` to `receiver`, possibly in exchange for a smaller
    * one. Returns whether it moved.
    */
-  private give(shard: number, node: number, taker: number): boolean {
+  private tryMove(shard: number, node: number, receiver: number): boolean {
     const size = this.sizes[shard]!
     // A move must clearly reduce the imbalance between the two nodes.
-    const gap = (this.excess(node) - this.excess(taker)) * USEFUL_SHARE
-    if (!this.fits(shard, node, taker)) return false
+    const gap = (this.excess(node) - this.excess(receiver)) * USEFUL_SHARE
+    if (!this.fits(shard, node, receiver)) return false
     const { layout } = this
-    if (size <= gap && layout.staysInBalance(node, -1) && layout.staysInBalance(taker, 1)) {
-      this.move(shard, node, taker)
+    if (size <= gap && layout.staysInBalance(node, -1) && layout.staysInBalance(receiver, 1)) {
+      this.move(shard, node, receiver)
       return true
     }
-    const partner = this.shardsOf[taker]!.slice(0, PARTNERS_MAX).find((other) => {
+    const partner = this.shardsOf[receiver]!.slice(0, PARTNERS_MAX).find((other) => {
       const difference = size - this.sizes[other]!
-      return difference > 0 && difference <= gap && this.fits(other, taker, node)
+      return difference > 0 && difference <= gap && this.fits(other, receiver, node)
     })
     if (partner === undefined) return false
-    this.move(shard, node, taker)
-    this.move(partner, taker, node)
+    this.move(shard, node, receiver)
+    this.move(partner, receiver, node)
     return true
   }
 
   private fits(shard: number, from: number, to: number): boolean {
     const members = this.layout.members[shard]!
     const position = members.indexOf(from)
-    if (position < 0 || !this.layout.takes(to)) return false
+    if (position < 0 || !this.layout.acceptsReplicas(to)) return false
     return this.layout.domains.allows(members, position, to)
   }
 
   private move(shard: number, from: number, to: number): void {
     const size = this.sizes[shard]!
     this.layout.replace(shard, this.layout.members[shard]!.indexOf(from), to)
-    this.held[from]! -= size
-    this.held[to]! += size
+    this.nodeBytes[from]! -= size
+    this.nodeBytes[to]! += size
   }
 }

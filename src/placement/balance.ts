@@ -35,7 +35,7 @@ function* balanceOnce(layout: Layout): Slices<boolean> {
   const before = layout.moves
   const seen = { marks: new Uint32Array(layout.starts.length), enumeration: 0 }
   for (const [node, tokens] of pointsOfUnderloaded(layout)) {
-    yield* relieve(layout, node, tokens, seen)
+    yield* fill(layout, node, tokens, seen)
   }
   yield* shed(layout)
   return layout.moves > before
@@ -56,18 +56,18 @@ function pointsOfUnderloaded(layout: Layout): [node: number, tokens: number[]][]
 }
 
 /** Whether `donor` may give a replica to the node that is being filled. */
-type Donor = (layout: Layout, donor: number, taker: number) => boolean
+type Donor = (layout: Layout, donor: number, receiver: number) => boolean
 
 const DONORS: readonly Donor[] = [
   (layout, donor) => layout.isOverloaded(donor),
   (layout, donor) => layout.isAboveTarget(donor),
   // Last resort, only while the receiver is underloaded: any donor that remains at least as loaded
   // after the move.
-  (layout, donor, taker) =>
-    layout.isUnderloaded(taker) && layout.pressure(donor, -1) >= layout.pressure(taker, 1),
+  (layout, donor, receiver) =>
+    layout.isUnderloaded(receiver) && layout.pressure(donor, -1) >= layout.pressure(receiver, 1),
 ]
 
-function* relieve(
+function* fill(
   layout: Layout,
   node: number,
   tokens: readonly number[],
@@ -75,7 +75,7 @@ function* relieve(
 ): Slices<void> {
   for (const donates of DONORS) {
     for (const shard of shardsBefore(layout.starts, tokens, seen)) {
-      if (!layout.hasRoom(node)) return
+      if (!layout.hasCapacity(node)) return
       layout.effort.add(STEPS_PER_MEMBER)
       if (layout.effort.isSpent()) yield
       const position = donorPosition(layout, shard, node, donates)
@@ -151,8 +151,8 @@ function* shed(layout: Layout): Slices<void> {
       layout.effort.add(1)
       if (layout.effort.isSpent()) yield
       if (!layout.isOverloaded(members[position]!)) continue
-      const taker = layout.firstWithRoom(shard, position)
-      if (taker !== undefined) layout.replace(shard, position, taker)
+      const receiver = layout.firstWithCapacity(shard, position)
+      if (receiver !== undefined) layout.replace(shard, position, receiver)
     }
   }
 }

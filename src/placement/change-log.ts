@@ -7,7 +7,7 @@ import type { KeyspaceId, NodeId, ShardId } from '../base/ids.ts'
 import type { EntityChanges } from './state.ts'
 
 /** Maximum number of entity ids in the log. Beyond it the oldest versions are dropped. */
-const NAMES_MAX = 16_384
+const IDS_MAX = 16_384
 
 interface LoggedChange {
   readonly version: number
@@ -16,19 +16,19 @@ interface LoggedChange {
   /** Keyspaces that were created, altered or dropped. */
   readonly keyspaces: readonly KeyspaceId[]
   readonly hasSettings: boolean
-  readonly hasHolds: boolean
+  readonly hasProtectedTimestamps: boolean
   readonly hasPlacement: boolean
   readonly hasLostShards: boolean
   readonly hasClusterVersion: boolean
   readonly hasAccess: boolean
 }
 
-export interface ChangedNames {
+export interface ChangedEntities {
   readonly shards: ReadonlySet<ShardId>
   readonly nodes: ReadonlySet<NodeId>
   readonly keyspaces: ReadonlySet<KeyspaceId>
   readonly hasSettings: boolean
-  readonly hasHolds: boolean
+  readonly hasProtectedTimestamps: boolean
   readonly hasPlacement: boolean
   readonly hasLostShards: boolean
   readonly hasClusterVersion: boolean
@@ -39,10 +39,10 @@ export class ChangeLog {
   private readonly changes: LoggedChange[] = []
   private names = 0
   /** The log contains all changes after this version. */
-  private floor: number
+  private oldestVersion: number
 
   constructor(version: number) {
-    this.floor = version
+    this.oldestVersion = version
   }
 
   record(version: number, changes: EntityChanges): void {
@@ -55,7 +55,7 @@ export class ChangeLog {
         ...(changes.droppedKeyspaces?.map(({ id }) => id) ?? []),
       ],
       hasSettings: changes.settings !== undefined,
-      hasHolds: changes.holds !== undefined,
+      hasProtectedTimestamps: changes.holds !== undefined,
       hasPlacement: changes.placement !== undefined,
       hasLostShards: changes.lostShards !== undefined,
       hasClusterVersion: changes.clusterVersion !== undefined,
@@ -63,10 +63,10 @@ export class ChangeLog {
     }
     this.changes.push(logged)
     this.names += weightOf(logged)
-    while (this.names > NAMES_MAX) {
+    while (this.names > IDS_MAX) {
       const oldest = this.changes.shift()!
       this.names -= weightOf(oldest)
-      this.floor = oldest.version
+      this.oldestVersion = oldest.version
     }
   }
 
@@ -74,15 +74,15 @@ export class ChangeLog {
    * The entities that changed after `version`; undefined if the log no longer reaches back that
    * far.
    */
-  since(version: number): ChangedNames | undefined {
-    if (version < this.floor) return undefined
+  since(version: number): ChangedEntities | undefined {
+    if (version < this.oldestVersion) return undefined
     const later = this.changes.filter((change) => change.version > version)
     return {
       shards: new Set(later.flatMap(({ shards }) => shards)),
       nodes: new Set(later.flatMap(({ nodes }) => nodes)),
       keyspaces: new Set(later.flatMap(({ keyspaces }) => keyspaces)),
       hasSettings: later.some(({ hasSettings }) => hasSettings),
-      hasHolds: later.some(({ hasHolds }) => hasHolds),
+      hasProtectedTimestamps: later.some(({ hasProtectedTimestamps }) => hasProtectedTimestamps),
       hasPlacement: later.some(({ hasPlacement }) => hasPlacement),
       hasLostShards: later.some(({ hasLostShards }) => hasLostShards),
       hasClusterVersion: later.some(({ hasClusterVersion }) => hasClusterVersion),

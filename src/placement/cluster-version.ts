@@ -14,24 +14,24 @@ import {
   type VersionRange,
 } from '../base/release.ts'
 import type { NodeId } from '../base/ids.ts'
-import type { PlacementCommand, PlacementRefusal } from './command.ts'
+import type { PlacementCommand, PlacementRejection } from './command.ts'
 import { isKnownTo } from './gates.ts'
 import { ALWAYS_BOUND } from './id-binding.ts'
 import type { NodeRecord } from './nodes.ts'
-import { DONE, refuse, type Outcome, type PlacementState } from './state.ts'
+import { DONE, reject, type Outcome, type PlacementState } from './state.ts'
 import type { ClusterView } from './view.ts'
 
 type SetVersion = Extract<PlacementCommand, { kind: 'set-cluster-version' }>
 
 /** The cluster versions that a node supports, as reported in one process run. */
-export interface SpokenBy {
+export interface VersionReport {
   readonly node: NodeId
   readonly bootCounter: number
   readonly speaks: VersionRange
 }
 
 /** A node that prevents the cluster version from being raised. */
-export interface Holder {
+export interface BlockingNode {
   readonly node: NodeId
   /**
    * Supported versions; undefined if the node's current run has not reported to this placement
@@ -48,31 +48,31 @@ export interface VersionOutlook {
    */
   readonly reachable: number
   /** The nodes that block a higher version. */
-  readonly holders: readonly Holder[]
+  readonly blockers: readonly BlockingNode[]
 }
 
 /** @param reports each node's latest report; those from earlier process runs are ignored */
 export function versionOutlook(
   view: ClusterView,
-  reports: readonly SpokenBy[],
+  reports: readonly VersionReport[],
   release: Release,
 ): VersionOutlook {
-  const present = view.clusterVersion.number
+  const current = view.clusterVersion.number
   const nodes = view.nodes().filter(isMember)
-  const said = new Map(reports.map((report) => [report.node, report]))
-  const holders: Holder[] = nodes.map(({ id, boot }) => {
-    const report = said.get(id)
+  const reported = new Map(reports.map((report) => [report.node, report]))
+  const blockers: BlockingNode[] = nodes.map(({ id, boot }) => {
+    const report = reported.get(id)
     return { node: id, speaks: report?.bootCounter === boot.counter ? report.speaks : undefined }
   })
-  const newest = (range: VersionRange | undefined): number => range?.newest ?? present
+  const newest = (range: VersionRange | undefined): number => range?.newest ?? current
   // This node may run older software than others, and can propose only versions that it knows.
   const known = release.supported.newest
-  const goal = Math.max(present, known, ...holders.map((holder) => newest(holder.speaks)))
-  const spoken = Math.min(known, ...holders.map((holder) => newest(holder.speaks)))
-  const isSpoken = holders.every((holder) => holder.speaks && supportsVersion(holder.speaks, spoken))
+  const goal = Math.max(current, known, ...blockers.map((blocker) => newest(blocker.speaks)))
+  const supported = Math.min(known, ...blockers.map((blocker) => newest(blocker.speaks)))
+  const isSupported = blockers.every((blocker) => blocker.speaks && supportsVersion(blocker.speaks, supported))
   return {
-    reachable: isSpoken && nodes.length > 0 ? Math.max(present, spoken) : present,
-    holders: holders.filter((holder) => holder.speaks === undefined || holder.speaks.newest < goal),
+    reachable: isSupported && nodes.length > 0 ? Math.max(current, supported) : current,
+    blockers: blockers.filter((blocker) => blocker.speaks === undefined || blocker.speaks.newest < goal),
   }
 }
 
@@ -81,18 +81,18 @@ export function versionCommand(
   view: ClusterView,
   release: Release,
   { to, held }: Pick<SetVersion, 'to' | 'held'>,
-  reports: readonly SpokenBy[],
+  reports: readonly VersionReport[],
 ): SetVersion {
   const software = softwareOf(release, to) ?? view.clusterVersion.software
-  const lives = reports
+  const boots = reports
     .filter((report) => supportsVersion(report.speaks, to))
     .map(({ node, bootCounter }) => ({ node, boot: bootCounter }))
-  return { kind: 'set-cluster-version', to, software, held, lives }
+  return { kind: 'set-cluster-version', to, software, held, lives: boots }
 }
 
 export function setClusterVersion({ view }: PlacementState, command: SetVersion): Outcome {
-  const refusal = versionRefusal(view, command)
-  if (refusal !== undefined) return { reply: refusal }
+  const rejection = versionRejection(view, command)
+  if (rejection !== undefined) return { reply: rejection }
   const { number, software, held } = view.clusterVersion
   const { to } = command
   if (to === number && command.held === held) return DONE
@@ -111,26 +111,26 @@ export function setClusterVersion({ view }: PlacementState, command: SetVersion)
  * The rejection that the command would get now; undefined if it would be accepted. A node that has
  * restarted may run older software, so only a report from its current process run counts.
  */
-export function versionRefusal(
+export function versionRejection(
   view: ClusterView,
-  { to, lives }: SetVersion,
-): PlacementRefusal | undefined {
+  { to, lives: boots }: SetVersion,
+): PlacementRejection | undefined {
   const { number } = view.clusterVersion
   if (to < number) {
-    return refuse(
+    return reject(
       'CONFLICT',
       `the cluster is at version ${number}, and its version cannot be lowered`,
     ).reply
   }
   if (to === number) return undefined
-  const silent = view.nodes().find(({ id, intent, boot }) => {
+  const unconfirmed = view.nodes().find(({ id, intent, boot }) => {
     return (
-      intent !== 'removed' && !lives.some((life) => life.node === id && life.boot === boot.counter)
+      intent !== 'removed' && !boots.some((run) => run.node === id && run.boot === boot.counter)
     )
   })
-  if (silent === undefined) return undefined
-  const message = `node ${silent.id} has not reported support for version ${to} since its last start`
-  return refuse('CONFLICT', message).reply
+  if (unconfirmed === undefined) return undefined
+  const message = `node ${unconfirmed.id} has not reported support for version ${to} since its last start`
+  return reject('CONFLICT', message).reply
 }
 
 /**
@@ -138,7 +138,7 @@ export function versionRefusal(
  * at version 1: a placement member that predates cluster versions may exist and would not make it,
  * so the replicas would diverge.
  */
-export function spokenProblem(
+export function unsupportedVersionProblem(
   { clusterVersion }: ClusterView,
   range: VersionRange | undefined,
 ): string | undefined {

@@ -321,8 +321,8 @@ function timeProblem(at: unknown): string | undefined {
   return isInteger(at, 0, Number.MAX_SAFE_INTEGER) ? undefined : 'the time is not a timestamp'
 }
 
-function idProblem(what: string, id: unknown, least: number): string | undefined {
-  return isInteger(id, least, ID_MAX) ? undefined : `invalid ${what} id ${describeValue(id)}`
+function idProblem(what: string, id: unknown, min: number): string | undefined {
+  return isInteger(id, min, ID_MAX) ? undefined : `invalid ${what} id ${describeValue(id)}`
 }
 
 function textProblem(what: string, text: unknown): string | undefined {
@@ -331,6 +331,6 @@ function textProblem(what: string, text: unknown): string | undefined {
     : `the ${what} must be a string of at most ${NOTE_MAX} characters`
 }
 
-function isInteger(value: unknown, least: number, greatest: number): value is number {
-  return Number.isSafeInteger(value) && Number(value) >= least && Number(value) <= greatest
+function isInteger(value: unknown, min: number, max: number): value is number {
+  return Number.isSafeInteger(value) && Number(value) >= min && Number(value) <= max
 }

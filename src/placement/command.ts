@@ -15,7 +15,7 @@ import { RELEASE, type VersionRange } from '../base/release.ts'
 import { upgradeCommand } from './format-1.ts'
 import { isKnownTo } from './gates.ts'
 import type { AccessChange } from './access.ts'
-import type { Hold } from './holds.ts'
+import type { ProtectedTimestamp } from './holds.ts'
 import type { KeyspaceId, NodeId, ReplicaId, ShardId, Timestamp } from '../base/ids.ts'
 import { describeValue } from '../base/shown.ts'
 import type { Descriptor } from '../shard/descriptor.ts'
@@ -253,7 +253,7 @@ export type PlacementReply =
   | { readonly kind: 'task'; readonly task: Task }
   /** Shards whose descriptor was accepted. */
   | { readonly kind: 'descriptors'; readonly accepted: readonly ShardId[] }
-  | { readonly kind: 'hold'; readonly hold: Hold }
+  | { readonly kind: 'hold'; readonly hold: ProtectedTimestamp }
   | { readonly kind: 'lost-shard'; readonly lost: LostShard }
   | {
       readonly kind: 'access'
@@ -262,10 +262,10 @@ export type PlacementReply =
       /** For `take-invitation`: the invitation's encrypted packet, in base64. */
       readonly sealed?: string
     }
-  | PlacementRefusal
+  | PlacementRejection
 
 /** A rejected command leaves the state unchanged. */
-export interface PlacementRefusal {
+export interface PlacementRejection {
   readonly kind: 'error'
   readonly error: ErrorCode
   readonly message: string

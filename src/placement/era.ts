@@ -17,7 +17,7 @@ import { STORED_NOTES } from './state/stored-notes.ts'
  * Counter jump per epoch. It exceeds the number of ids that the lost members can have allocated
  * without the survivor's knowledge.
  */
-export const UNHEARD_MAX = 2 ** 20
+export const COUNTER_GAP = 2 ** 20
 
 /** Number of residue classes into which recovery epochs are divided among nodes. */
 const EPOCH_CLASSES = 64
@@ -25,8 +25,8 @@ const EPOCH_CLASSES = 64
 export const EPOCH_MAX = 1_000
 
 /** The recovery epoch of the placement group; 0 = it was never recovered. */
-export function eraOf(placement: Descriptor | undefined): number {
-  return placement === undefined ? 0 : Math.floor(placement.epoch.config / UNHEARD_MAX)
+export function recoveryEpochOf(placement: Descriptor | undefined): number {
+  return placement === undefined ? 0 : Math.floor(placement.epoch.config / COUNTER_GAP)
 }
 
 /**
@@ -36,7 +36,7 @@ export function eraOf(placement: Descriptor | undefined): number {
  */
 export function nextEpoch(view: ClusterView, node: NodeId): number {
   const position = view.nodes().filter(({ id }) => id < node).length
-  let epoch = eraOf(view.placement) + 1
+  let epoch = recoveryEpochOf(view.placement) + 1
   while ((epoch - 1) % EPOCH_CLASSES !== position % EPOCH_CLASSES) epoch++
   return epoch
 }
@@ -46,21 +46,21 @@ export function nextEpoch(view: ClusterView, node: NodeId): number {
  * so of two rival recoveries the higher epoch also has the higher ids and map versions.
  */
 export function counterJump(view: ClusterView, node: NodeId): number {
-  return (nextEpoch(view, node) - eraOf(view.placement)) * UNHEARD_MAX
+  return (nextEpoch(view, node) - recoveryEpochOf(view.placement)) * COUNTER_GAP
 }
 
 /**
  * Advances all counters, and returns the group's new descriptor, in which `node` has the only
  * replica.
  */
-export function beginEra(state: PlacementState, node: NodeId): Descriptor {
+export function startRecoveryEpoch(state: PlacementState, node: NodeId): Descriptor {
   const { next, view, operators } = state
   const { placement } = view
   assert(placement !== undefined, 'cannot recover the placement group before bootstrap')
   const jump = counterJump(view, node)
   // Nodes with ids in this range may exist. They are allowed to register again under those ids.
-  const unheard = { from: next.node, to: next.node + jump }
-  state.unheardNodes = [...state.unheardNodes, unheard]
+  const unrecorded = { from: next.node, to: next.node + jump }
+  state.unheardNodes = [...state.unheardNodes, unrecorded]
   for (const name of Object.keys(next) as (keyof typeof next)[]) next[name] += jump
   for (const operator of operators.values()) {
     if (operator.shard !== PLACEMENT_SHARD || operator.state !== 'running') continue

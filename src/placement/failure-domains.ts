@@ -41,7 +41,7 @@ export class FailureDomains {
     )
     this.domains = used.map((_, level) => domainNumbers(nodes, used.slice(0, level + 1)))
     const wanted = Math.min(replicas, nodes.length)
-    this.limits = this.domains.map((numbers) => leastLimit(numbers, wanted))
+    this.limits = this.domains.map((numbers) => smallestLimit(numbers, wanted))
   }
 
   /**
@@ -76,7 +76,7 @@ export class FailureDomains {
     const targets = new Float64Array(this.capacities.length)
     if (shards === 0) return targets
     const all = Array.from(targets, (_, node) => node)
-    const total = Math.min(shards * replicas, this.roomOf(all, 0, shards))
+    const total = Math.min(shards * replicas, this.maxReplicasIn(all, 0, shards))
     this.spread(all, 0, total, shards, targets)
     return targets
   }
@@ -92,7 +92,7 @@ export class FailureDomains {
     const shares = waterFill(
       total,
       groups.map((group) => group.reduce((sum, node) => sum + this.capacities[node]!, 0)),
-      groups.map((group) => this.roomOf(group, level + 1, shards)),
+      groups.map((group) => this.maxReplicasIn(group, level + 1, shards)),
     )
     groups.forEach((group, index) => {
       if (level >= this.domains.length) targets[group[0]!] = shares[index]!
@@ -104,12 +104,12 @@ export class FailureDomains {
    * The most replicas that a domain can hold within the limits. `level` is the level of its
    * subdomains.
    */
-  private roomOf(nodes: readonly number[], level: number, shards: number): number {
+  private maxReplicasIn(nodes: readonly number[], level: number, shards: number): number {
     const limit = level === 0 ? Infinity : this.limits[level - 1]!
     if (level > this.domains.length) return shards
     const parts = this.groups(nodes, level)
-    const room = parts.reduce((sum, part) => sum + this.roomOf(part, level + 1, shards), 0)
-    return Math.min(limit * shards, room)
+    const capacity = parts.reduce((sum, part) => sum + this.maxReplicasIn(part, level + 1, shards), 0)
+    return Math.min(limit * shards, capacity)
   }
 
   /**
@@ -140,7 +140,7 @@ function domainNumbers(nodes: readonly PlacementNode[], labels: readonly string[
 }
 
 /** The smallest per-domain limit that still allows placing `wanted` replicas on distinct nodes. */
-function leastLimit(numbers: Int32Array, wanted: number): number {
+function smallestLimit(numbers: Int32Array, wanted: number): number {
   const sizes: number[] = []
   for (const number of numbers) sizes[number] = (sizes[number] ?? 0) + 1
   let limit = 1
@@ -159,18 +159,18 @@ function waterFill(
 ): Float64Array {
   const shares = new Float64Array(weights.length)
   let open = weights.map((_, index) => index)
-  let rest = total
+  let remaining = total
   while (open.length > 0) {
     const weight = open.reduce((sum, index) => sum + weights[index]!, 0)
-    const full = open.filter((index) => (rest * weights[index]!) / weight >= maxima[index]!)
+    const full = open.filter((index) => (remaining * weights[index]!) / weight >= maxima[index]!)
     if (full.length === 0) {
-      for (const index of open) shares[index] = (rest * weights[index]!) / weight
+      for (const index of open) shares[index] = (remaining * weights[index]!) / weight
       return shares
     }
     for (const index of full) shares[index] = maxima[index]!
-    rest -= full.reduce((sum, index) => sum + maxima[index]!, 0)
+    remaining -= full.reduce((sum, index) => sum + maxima[index]!, 0)
     open = open.filter((index) => !full.includes(index))
   }
-  assert(rest < 1e-6 * Math.max(1, total), () => `no capacity for ${rest} of ${total} replicas`)
+  assert(remaining < 1e-6 * Math.max(1, total), () => `no capacity for ${remaining} of ${total} replicas`)
   return shares
 }

@@ -9,7 +9,7 @@
 import { MalformedBytes } from '../base/bytes.ts'
 import type { NodeId } from '../base/ids.ts'
 import { isRecord } from '../base/is-record.ts'
-import { foundersOf, foundingGroup } from './founders.ts'
+import { initialVotersOf, initialGroup } from './founders.ts'
 import type { NodeBoot } from './nodes.ts'
 
 type Fields = Record<string, unknown>
@@ -52,14 +52,14 @@ export function upgradeSnapshot(snapshot: Fields, voters: readonly NodeId[]): Fi
       ...view,
       descriptors: recordsIn(view, 'descriptors').map(upgradeDescriptor),
       nodes: recordsIn(view, 'nodes').map(upgradeNode),
-      placement: isRecord(cluster) ? foundingGroup(String(cluster['id']), sorted) : undefined,
+      placement: isRecord(cluster) ? initialGroup(String(cluster['id']), sorted) : undefined,
     },
   }
 }
 
 /** A snapshot does not record the order in which the voters were listed. */
 function withSortedVoters(members: readonly Fields[]): Fields[] {
-  const voters = foundersOf(members).toSorted((a, b) => Number(a['id']) - Number(b['id']))
+  const voters = initialVotersOf(members).toSorted((a, b) => Number(a['id']) - Number(b['id']))
   return [...voters, ...members.slice(voters.length)]
 }
 

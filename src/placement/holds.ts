@@ -12,7 +12,7 @@
 import type { KeyspaceId, Timestamp } from '../base/ids.ts'
 import { describeValue } from '../base/shown.ts'
 
-export interface Hold {
+export interface ProtectedTimestamp {
   readonly id: number
   /** 0 = all keyspaces. */
   readonly keyspace: KeyspaceId | 0
@@ -25,9 +25,9 @@ export interface Hold {
 }
 
 /** Maximum lease duration between renewals, and in total, in milliseconds. */
-const HOLD_MS_MAX = 3_600_000
-export const HOLD_AGE_MS_MAX = 86_400_000
-export const HOLDS_MAX = 256
+const TTL_MS_MAX = 3_600_000
+export const PROTECTION_MS_MAX = 86_400_000
+export const PROTECTED_TIMESTAMPS_MAX = 256
 const PURPOSE = /^[\x20-\x7e]{1,128}$/
 
 export function purposeProblem(purpose: unknown): string | undefined {
@@ -36,8 +36,8 @@ export function purposeProblem(purpose: unknown): string | undefined {
     : 'the purpose of a protected timestamp must be 1 to 128 printable ASCII characters'
 }
 
-export function lifeProblem(lifeMs: unknown): string | undefined {
-  return Number.isSafeInteger(lifeMs) && Number(lifeMs) >= 1 && Number(lifeMs) <= HOLD_MS_MAX
+export function ttlProblem(ttlMs: unknown): string | undefined {
+  return Number.isSafeInteger(ttlMs) && Number(ttlMs) >= 1 && Number(ttlMs) <= TTL_MS_MAX
     ? undefined
-    : `the lifetime of a protected timestamp must be 1 to ${HOLD_MS_MAX} ms, not ${describeValue(lifeMs)}`
+    : `the lifetime of a protected timestamp must be 1 to ${TTL_MS_MAX} ms, not ${describeValue(ttlMs)}`
 }

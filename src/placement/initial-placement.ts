@@ -7,7 +7,7 @@ import { balance } from './balance.ts'
 import type { PlacementNode } from './failure-domains.ts'
 import { Layout } from './layout.ts'
 import { Ring } from './ring.ts'
-import { inOnePiece } from './slices.ts'
+import { runToCompletion } from './slices.ts'
 
 /**
  * Allowed deviation from a node's target, as a fraction. Rebalancing has a wider tolerance, so it
@@ -35,7 +35,7 @@ export function initialPlacement(
   for (let shard = 0; shard < starts.length; shard++) {
     for (let count = 0; count < wanted; count++) layout.add(shard, layout.choose(shard)!)
   }
-  inOnePiece(balance(layout))
+  runToCompletion(balance(layout))
   leadersFirst(layout)
   return layout.members.map((chosen) => chosen.map((node) => ring.nodes[node]!.id))
 }

@@ -74,7 +74,7 @@ export const REVOKED_MAX = 2000
  * Maximum length of a packet in base64. A certificate with its key and CAs takes about 4,000
  * characters.
  */
-export const SEALED_CHARS_MAX = 32_768
+export const ENCRYPTED_CHARS_MAX = 32_768
 export const INVITATION_MS_MAX = 24 * 3_600_000
 const HOSTS_MAX = 100
 const TEXT_MAX = 256
@@ -85,7 +85,7 @@ const SERIAL = /^([0-9A-F]{2}){1,32}$/
 const BASE64 = /^[A-Za-z0-9+/]+={0,2}$/
 
 /** Why this data directory cannot redeem the invitation; undefined if it can. */
-export function takingProblem(
+export function redemptionProblem(
   invitation: Invitation | undefined,
   directory: string,
   now: Timestamp,
@@ -123,7 +123,7 @@ export function admissionProblem(change: Readonly<Record<string, unknown>>): str
   const { kind, at, secretHash, directory, invitation, sealed, certificates, voidsTokens } = change
   switch (kind) {
     case 'invite':
-      return timeProblem(at) ?? invitationProblem(invitation) ?? sealedProblem(sealed)
+      return timeProblem(at) ?? invitationProblem(invitation) ?? encryptedPacketProblem(sealed)
     case 'take-invitation':
       return (
         timeProblem(at) ??
@@ -169,11 +169,11 @@ function revokedProblem(certificates: unknown): string | undefined {
   return undefined
 }
 
-function sealedProblem(sealed: unknown): string | undefined {
-  const isSealed = isText(sealed, BASE64) && (sealed as string).length <= SEALED_CHARS_MAX
-  return isSealed
+function encryptedPacketProblem(sealed: unknown): string | undefined {
+  const isValid = isText(sealed, BASE64) && (sealed as string).length <= ENCRYPTED_CHARS_MAX
+  return isValid
     ? undefined
-    : `an encrypted packet must be base64 of at most ${SEALED_CHARS_MAX} characters`
+    : `an encrypted packet must be base64 of at most ${ENCRYPTED_CHARS_MAX} characters`
 }
 
 function hashProblem(hash: unknown): string | undefined {

@@ -67,7 +67,7 @@ export function differencesOf(known: KeyspaceSpec, spec: KeyspaceSpec): string[]
     const [now, wanted] = [JSON.stringify(is), JSON.stringify(asked)]
     if (now !== wanted) differences.push(`its ${what} is ${now}, not ${wanted}`)
   }
-  compare('partition rule', known.partition, plainRule(spec.partition))
+  compare('partition rule', known.partition, canonicalRule(spec.partition))
   compare('policy', known.policy, spec.policy)
   compare('retention in milliseconds', known.retentionMs, spec.retentionMs)
   compare('quota in bytes', known.quotaBytes, spec.quotaBytes)
@@ -75,7 +75,7 @@ export function differencesOf(known: KeyspaceSpec, spec: KeyspaceSpec): string[]
 }
 
 /** Copies only the known fields, in a fixed order: external input may carry extra ones. */
-export function plainRule(rule: PartitionRule): PartitionRule {
+export function canonicalRule(rule: PartitionRule): PartitionRule {
   return rule.kind === 'first'
     ? { kind: 'first', parts: rule.parts, separator: rule.separator }
     : { kind: rule.kind }
@@ -124,10 +124,10 @@ function policyProblem(policy: unknown): string | undefined {
     : `a conflict policy must be one of ${POLICIES.join(', ')}, not ${describeValue(policy)}`
 }
 
-function retentionProblem(retentionMs: unknown, least: number): string | undefined {
-  return isWithin(retentionMs, least, RETENTION_MS_MAX)
+function retentionProblem(retentionMs: unknown, min: number): string | undefined {
+  return isWithin(retentionMs, min, RETENTION_MS_MAX)
     ? undefined
-    : `retention must be ${least} ms (the transaction lifetime) or more, not ${describeValue(retentionMs)}`
+    : `retention must be ${min} ms (the transaction lifetime) or more, not ${describeValue(retentionMs)}`
 }
 
 function quotaProblem(quotaBytes: unknown): string | undefined {
@@ -136,6 +136,6 @@ function quotaProblem(quotaBytes: unknown): string | undefined {
     : `a quota must be a number of bytes (0 for none), not ${describeValue(quotaBytes)}`
 }
 
-function isWithin(value: unknown, least: number, greatest: number): boolean {
-  return Number.isSafeInteger(value) && Number(value) >= least && Number(value) <= greatest
+function isWithin(value: unknown, min: number, max: number): boolean {
+  return Number.isSafeInteger(value) && Number(value) >= min && Number(value) <= max
 }

@@ -12,7 +12,7 @@
 import { FailureDomains } from './failure-domains.ts'
 import type { NodeId } from '../base/ids.ts'
 import type { Ring } from './ring.ts'
-import { Effort } from './slices.ts'
+import { WorkBudget } from './slices.ts'
 
 /** Targets are sums of fractions. A target this close to an integer is treated as that integer. */
 const ROUNDING = 1e-6
@@ -23,18 +23,18 @@ export class Layout {
   readonly targets: Float64Array
   readonly loads: Int32Array
   /** Work done on the layout since the last yield. */
-  readonly effort = new Effort()
+  readonly effort = new WorkBudget()
   /** Nodes of each shard. */
   readonly members: number[][]
   /** The first token of each shard's range, ascending. */
   readonly starts: readonly number[]
   /** Whether the node accepts new replicas. A node that does not may still give replicas away. */
-  readonly takes: (node: number) => boolean
+  readonly acceptsReplicas: (node: number) => boolean
   private readonly fill: Int32Array
   private readonly high: Int32Array
   private readonly low: Int32Array
   /** For each node, the number of the last ring walk that visited it. */
-  private readonly met: Uint32Array
+  private readonly visited: Uint32Array
   private walk = 0
   private replaced = 0
 
@@ -50,7 +50,7 @@ export class Layout {
     members: number[][],
     replicas: number,
     tolerance: number,
-    takes: (node: NodeId) => boolean = () => true,
+    acceptsReplicas: (node: NodeId) => boolean = () => true,
   ) {
     this.ring = ring
     this.starts = starts
@@ -68,9 +68,9 @@ export class Layout {
     this.low = Int32Array.from(this.targets, (target) =>
       Math.min(Math.floor(target + ROUNDING), Math.ceil(target * (1 - tolerance))),
     )
-    this.met = new Uint32Array(ring.nodes.length)
-    const open = ring.nodes.map(({ id }) => takes(id))
-    this.takes = (node) => open[node]!
+    this.visited = new Uint32Array(ring.nodes.length)
+    const open = ring.nodes.map(({ id }) => acceptsReplicas(id))
+    this.acceptsReplicas = (node) => open[node]!
   }
 
   /** Number of replicas moved so far. */
@@ -83,7 +83,7 @@ export class Layout {
   }
 
   isUnderloaded(node: number): boolean {
-    return this.loads[node]! < this.low[node]! && this.takes(node)
+    return this.loads[node]! < this.low[node]! && this.acceptsReplicas(node)
   }
 
   /** Whether the node's replica count stays within bounds after changing by `change`. */
@@ -93,7 +93,7 @@ export class Layout {
   }
 
   /** Whether the node can take one more replica without exceeding its target. */
-  hasRoom(node: number): boolean {
+  hasCapacity(node: number): boolean {
     return this.loads[node]! + 1 <= this.targets[node]! + ROUNDING
   }
 
@@ -114,7 +114,7 @@ export class Layout {
    */
   choose(shard: number): number | undefined {
     for (let levels = this.domains.limits.length; levels >= 0; levels--) {
-      const node = this.firstWithRoom(shard, -1, levels) ?? this.least(shard, levels)
+      const node = this.firstWithCapacity(shard, -1, levels) ?? this.leastLoaded(shard, levels)
       if (node !== undefined) return node
     }
     return undefined
@@ -124,24 +124,24 @@ export class Layout {
    * The first node clockwise from the shard's start that is not full, and that the failure domains
    * allow as a replacement for the member at `position` (−1 = in addition to all members).
    */
-  firstWithRoom(
+  firstWithCapacity(
     shard: number,
     position: number,
     levels = this.domains.limits.length,
   ): number | undefined {
-    const { ring, met, loads, fill } = this
+    const { ring, visited, loads, fill } = this
     const { pointNodes } = ring
     const walk = ++this.walk
     const members = this.members[shard]!
-    let unmet = ring.nodes.length
+    let unvisited = ring.nodes.length
     let point = ring.firstPoint(this.starts[shard]!)
-    for (; unmet > 0; point = point + 1 === pointNodes.length ? 0 : point + 1) {
+    for (; unvisited > 0; point = point + 1 === pointNodes.length ? 0 : point + 1) {
       const node = pointNodes[point]!
       this.effort.add(1)
-      if (met[node] === walk) continue
-      met[node] = walk
-      unmet--
-      if (loads[node]! >= fill[node]! || !this.takes(node)) continue
+      if (visited[node] === walk) continue
+      visited[node] = walk
+      unvisited--
+      if (loads[node]! >= fill[node]! || !this.acceptsReplicas(node)) continue
       if (this.domains.allows(members, position, node, levels)) {
         return node
       }
@@ -162,7 +162,7 @@ export class Layout {
     this.loads[node]!++
   }
 
-  private least(shard: number, levels: number): number | undefined {
+  private leastLoaded(shard: number, levels: number): number | undefined {
     const members = this.members[shard]!
     this.effort.add(this.loads.length)
     let best: number | undefined

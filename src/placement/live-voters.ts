@@ -27,6 +27,6 @@ export function votersWanted(
   replicas: number,
   lost: NodeId | 0 = 0,
 ): number {
-  const able = nodes.filter((node) => node.id !== lost && countsAsLive(node))
-  return Math.min(replicas, able.length)
+  const available = nodes.filter((node) => node.id !== lost && countsAsLive(node))
+  return Math.min(replicas, available.length)
 }

@@ -36,12 +36,12 @@ export interface LivenessChange {
 interface Tracked {
   liveness: NodeLiveness
   /** Time of the last status report, or of the start of tracking if there was none. */
-  lastHeardMs: number
+  lastReportMs: number
   /** Whether the node has reported since tracking began, or since it was declared down. */
-  hasHeartbeat: boolean
+  hasReported: boolean
 }
 
-export class Liveness {
+export class LivenessTracker {
   private readonly options: LivenessOptions
   private readonly nodes = new Map<NodeId, Tracked>()
 
@@ -60,12 +60,12 @@ export class Liveness {
   track(node: NodeId, liveness: NodeLiveness, nowMs: number): void {
     const known = this.nodes.get(node)
     if (known === undefined) {
-      this.nodes.set(node, { liveness, lastHeardMs: nowMs, hasHeartbeat: false })
+      this.nodes.set(node, { liveness, lastReportMs: nowMs, hasReported: false })
       return
     }
     // An administrator can declare a node down right after a report. Only a later report brings it
     // back up.
-    if (liveness === 'down' && known.liveness !== 'down') known.hasHeartbeat = false
+    if (liveness === 'down' && known.liveness !== 'down') known.hasReported = false
     known.liveness = liveness
   }
 
@@ -80,8 +80,8 @@ export class Liveness {
   heartbeat(node: NodeId, nowMs: number): void {
     const known = this.nodes.get(node)
     if (known === undefined) return
-    known.lastHeardMs = Math.max(known.lastHeardMs, nowMs)
-    known.hasHeartbeat = true
+    known.lastReportMs = Math.max(known.lastReportMs, nowMs)
+    known.hasReported = true
   }
 
   /**
@@ -90,14 +90,14 @@ export class Liveness {
    */
   stalled(forMs: number, nowMs: number): void {
     for (const known of this.nodes.values()) {
-      known.lastHeardMs = Math.min(nowMs, known.lastHeardMs + forMs)
+      known.lastReportMs = Math.min(nowMs, known.lastReportMs + forMs)
     }
   }
 
   /** Milliseconds since the node's last report; undefined if it is not tracked. */
   silentMs(node: NodeId, nowMs: number): number | undefined {
     const known = this.nodes.get(node)
-    return known && Math.max(0, nowMs - known.lastHeardMs)
+    return known && Math.max(0, nowMs - known.lastReportMs)
   }
 
   /** Whether the node has been silent long enough to be suspect. */
@@ -110,18 +110,18 @@ export class Liveness {
     const changes: LivenessChange[] = []
     for (const [node, tracked] of this.nodes) {
       const { liveness: from } = tracked
-      const to = this.judge(tracked, nowMs - tracked.lastHeardMs)
+      const to = this.evaluate(tracked, nowMs - tracked.lastReportMs)
       if (to !== from) changes.push({ node, from, to })
     }
     return changes.sort((a, b) => a.node - b.node)
   }
 
-  private judge({ liveness, hasHeartbeat }: Tracked, silentMs: number): NodeLiveness {
+  private evaluate({ liveness, hasReported }: Tracked, silentMs: number): NodeLiveness {
     if (silentMs >= this.options.downAfterMs) return 'down'
     const isQuiet = silentMs >= this.options.suspectAfterMs
     if (liveness === 'up') return isQuiet ? 'suspect' : 'up'
     // A new leader's fresh timer is no evidence that the node is alive; only a report is.
-    if (hasHeartbeat && !isQuiet) return 'up'
+    if (hasReported && !isQuiet) return 'up'
     return liveness === 'down' ? 'down' : 'suspect'
   }
 }

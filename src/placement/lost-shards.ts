@@ -30,13 +30,13 @@ export function majorityProblem(
   { shard, replicas }: Pick<Descriptor, 'shard' | 'replicas'>,
   nodeOf: (node: NodeId) => NodeRecord | undefined,
 ): string | undefined {
-  const isGone = ({ node }: ReplicaPlace): boolean => isLost(nodeOf(node))
+  const isOnLostNode = ({ node }: ReplicaPlace): boolean => isLost(nodeOf(node))
   const halves = [
     replicas.filter(({ role }) => role === 'voter' || role === 'incoming'),
     replicas.filter(({ role }) => role === 'voter' || role === 'outgoing'),
   ]
-  if (halves.some((half) => half.filter(isGone).length * 2 >= half.length)) return undefined
-  const nodes = replicas.filter((place) => !isGone(place)).map(({ node }) => node)
+  if (halves.some((half) => half.filter(isOnLostNode).length * 2 >= half.length)) return undefined
+  const nodes = replicas.filter((place) => !isOnLostNode(place)).map(({ node }) => node)
   return `shard ${shard} has not lost its majority: nodes ${nodes.join(', ')} are not down`
 }
 

@@ -14,15 +14,15 @@ import type { KeyspaceId, NodeId, Timestamp } from '../base/ids.ts'
 import type { Descriptor } from '../shard/descriptor.ts'
 import { changeAccess } from './apply-access.ts'
 import { bootstrap, createInitialShards, setSettings } from './apply-cluster.ts'
-import { settlePlacement } from './apply-group.ts'
-import { releaseHold, renewHold, takeHold } from './apply-holds.ts'
-import { alterKeyspace, createKeyspace, dropKeyspace, judgeQuota } from './apply-keyspaces.ts'
-import { giveUpShard, replaceLostShard } from './apply-lost-shards.ts'
-import { lastingMaintenance, setMaintenance } from './apply-maintenance.ts'
+import { finalizeMembership } from './apply-group.ts'
+import { releaseProtectedTimestamp, renewProtectedTimestamp, protectTimestamp } from './apply-holds.ts'
+import { alterKeyspace, createKeyspace, dropKeyspace, evaluateQuota } from './apply-keyspaces.ts'
+import { abandonShard, replaceLostShard } from './apply-lost-shards.ts'
+import { activeMaintenance, setMaintenance } from './apply-maintenance.ts'
 import {
   registerNode,
-  registrationRefusal,
-  restNode,
+  registrationRejection,
+  evictLeaders,
   setNodeIntent,
   setNodeLiveness,
   type RegisterNode,
@@ -33,11 +33,11 @@ import { ChangeLog } from './change-log.ts'
 import { setClusterVersion } from './cluster-version.ts'
 import { bindOperationIds } from './id-binding.ts'
 import { commandProblem } from './command-check.ts'
-import type { PlacementCommand, PlacementRefusal, PlacementReply } from './command.ts'
+import type { PlacementCommand, PlacementRejection, PlacementReply } from './command.ts'
 import { parseRecord, requireVersion } from './command.ts'
 import { snapshotProblem } from './delta-check.ts'
 import type { Maintenance } from './decide/observations.ts'
-import { beginEra, counterJump } from './era.ts'
+import { startRecoveryEpoch, counterJump } from './era.ts'
 import { upgradeSnapshot } from './format-1.ts'
 import type { Operator } from './operator.ts'
 import type {
@@ -46,9 +46,9 @@ import type {
   IdRange,
   Outcome,
   PlacementState,
-  SealedPacket,
+  EncryptedPacket,
 } from './state.ts'
-import { refuse } from './state.ts'
+import { reject } from './state.ts'
 import type { Task } from './task.ts'
 import { ClusterView } from './view.ts'
 import type { MapDelta } from './view.ts'
@@ -67,7 +67,7 @@ interface SnapshotRecord {
   readonly maintenance?: readonly Maintenance[]
   readonly unheardNodes?: readonly IdRange[]
   /** Encrypted invitation packets; omitted if there are none. */
-  readonly sealed?: readonly SealedPacket[]
+  readonly sealed?: readonly EncryptedPacket[]
   readonly view: MapDelta
 }
 
@@ -130,7 +130,7 @@ export class PlacementMachine {
 
   /** The active maintenance windows. */
   maintenance(now: Timestamp): readonly Maintenance[] {
-    return lastingMaintenance(this.state, now)
+    return activeMaintenance(this.state, now)
   }
 
   /**
@@ -138,14 +138,14 @@ export class PlacementMachine {
    * the gateways; it is empty (`since` = `version`) if the view did not change.
    */
   apply(index: number, command: PlacementCommand): { reply: PlacementReply; changes: MapDelta } {
-    this.reach(index)
+    this.advanceTo(index)
     const { reply, changes } = this.evaluate(command)
     return { reply, changes: this.change(changes) }
   }
 
   /** Applies a membership change of the placement group itself, at `index`. */
   changeMembers(index: number, placement: Descriptor): MapDelta {
-    this.reach(index)
+    this.advanceTo(index)
     return this.change({ placement })
   }
 
@@ -153,19 +153,19 @@ export class PlacementMachine {
    * Continues from this state with `node` as the group's only member (see recovery-epoch.ts).
    * @param lastIndex last index of the log that is being discarded
    */
-  beginEra(lastIndex: number, node: NodeId): void {
+  startRecoveryEpoch(lastIndex: number, node: NodeId): void {
     const jump = counterJump(this.view, node)
-    const placement = beginEra(this.state, node)
-    this.reach(lastIndex + jump)
+    const placement = startRecoveryEpoch(this.state, node)
+    this.advanceTo(lastIndex + jump)
     this.change({ placement })
   }
 
   /** The rejection that the command would get now; undefined if it would be accepted. */
-  registrationRefusal(command: RegisterNode): PlacementRefusal | undefined {
-    return registrationRefusal(this.state, command)
+  registrationRejection(command: RegisterNode): PlacementRejection | undefined {
+    return registrationRejection(this.state, command)
   }
 
-  private reach(index: number): void {
+  private advanceTo(index: number): void {
     assert(index > this.index, () => `entry ${index} applied after entry ${this.index}`)
     this.index = index
   }
@@ -201,7 +201,7 @@ export class PlacementMachine {
       keyspaces: keyspaces.map((id) => view.keyspace(id)).filter(isDefined),
       droppedKeyspaces: keyspaces.map((id) => view.dropped(id)).filter(isDefined),
       ...(names.hasSettings ? { settings: view.settings } : {}),
-      ...(names.hasHolds ? { holds: view.holds } : {}),
+      ...(names.hasProtectedTimestamps ? { holds: view.protectedTimestamps } : {}),
       ...(names.hasPlacement ? { placement: view.placement } : {}),
       ...(names.hasLostShards ? { lostShards: view.lostShards } : {}),
       ...(names.hasClusterVersion ? { clusterVersion: view.clusterVersion } : {}),
@@ -241,11 +241,11 @@ export class PlacementMachine {
 
   private evaluate(command: PlacementCommand): Outcome {
     const problem = commandProblem(command)
-    if (problem !== undefined) return refuse('INVALID_ARGUMENT', problem)
+    if (problem !== undefined) return reject('INVALID_ARGUMENT', problem)
     const { state } = this
     if (command.kind === 'bootstrap') return bootstrap(state, command)
     if (state.cluster === undefined) {
-      return refuse('NOT_FOUND', 'the cluster has not been bootstrapped yet')
+      return reject('NOT_FOUND', 'the cluster has not been bootstrapped yet')
     }
     switch (command.kind) {
       case 'register-node':
@@ -255,7 +255,7 @@ export class PlacementMachine {
       case 'set-node-intent':
         return setNodeIntent(state, command)
       case 'rest-node':
-        return restNode(state, command)
+        return evictLeaders(state, command)
       case 'create-initial-shards':
         return createInitialShards(state, state.cluster)
       case 'create-keyspace':
@@ -265,13 +265,13 @@ export class PlacementMachine {
       case 'drop-keyspace':
         return dropKeyspace(state, command)
       case 'take-hold':
-        return takeHold(state, command)
+        return protectTimestamp(state, command)
       case 'renew-hold':
-        return renewHold(state, command)
+        return renewProtectedTimestamp(state, command)
       case 'release-hold':
-        return releaseHold(state, command)
+        return releaseProtectedTimestamp(state, command)
       case 'judge-quota':
-        return judgeQuota(state, command)
+        return evaluateQuota(state, command)
       case 'set-settings':
         return setSettings(state, command)
       case 'operator-add':
@@ -285,13 +285,13 @@ export class PlacementMachine {
       case 'task-end':
         return endTask(state, command)
       case 'settle-placement':
-        return settlePlacement(state, command)
+        return finalizeMembership(state, command)
       case 'set-maintenance':
         return setMaintenance(state, command)
       case 'update-descriptor':
         return updateDescriptors(state, command)
       case 'give-up-shard':
-        return giveUpShard(state, command)
+        return abandonShard(state, command)
       case 'replace-lost-shard':
         return replaceLostShard(state, command)
       case 'set-cluster-version':

@@ -46,7 +46,7 @@ export class ShardMap {
   private orderStarts = new Uint32Array(INITIAL_SLOTS)
   private count = 0
   /** Shards that may never reenter the map. */
-  private readonly barred = new Set<ShardId>()
+  private readonly banned = new Set<ShardId>()
 
   /** Number of shards in the map. */
   get size(): number {
@@ -164,7 +164,7 @@ export class ShardMap {
   upsert(descriptor: Descriptor): boolean {
     const { start, end } = descriptor.range
     assert(end > start, () => `shard ${descriptor.shard} has the empty range ${start}–${end}`)
-    if (this.barred.has(descriptor.shard)) return false
+    if (this.banned.has(descriptor.shard)) return false
     const known = this.slotOfShardId(descriptor.shard)
     if (known >= 0 && !epochSupersedes(descriptor.epoch, this.epochAt(known))) return false
     const others = this.overlapping(descriptor.range).filter((slot) => slot !== known)
@@ -175,7 +175,7 @@ export class ShardMap {
       return true
     }
     if (known >= 0) this.unlink(known)
-    const slot = known >= 0 ? known : this.allot()
+    const slot = known >= 0 ? known : this.allocateSlot()
     this.slotOfShard.set(descriptor.shard, slot)
     this.write(slot, descriptor)
     this.link(slot, start)
@@ -183,8 +183,8 @@ export class ShardMap {
   }
 
   /** Permanently removes a lost shard from the map. Later descriptors of it are ignored. */
-  bar(shard: ShardId): void {
-    this.barred.add(shard)
+  ban(shard: ShardId): void {
+    this.banned.add(shard)
     const slot = this.slotOfShardId(shard)
     if (slot >= 0) this.evict(slot)
   }
@@ -223,7 +223,7 @@ export class ShardMap {
     return known >= 0 ? known : this.incarnations.push(incarnation) - 1
   }
 
-  private allot(): number {
+  private allocateSlot(): number {
     const free = this.freeSlots.pop()
     if (free !== undefined) return free
     const slot = this.slotEnd++

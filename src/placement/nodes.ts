@@ -94,7 +94,7 @@ export function mayHoldReplicas({
 }
 
 /** Whether a leader eviction is in effect on the node. */
-export function isResting({ restsUntil }: Pick<NodeRecord, 'restsUntil'>, now: number): boolean {
+export function isEvictingLeaders({ restsUntil }: Pick<NodeRecord, 'restsUntil'>, now: number): boolean {
   return restsUntil !== undefined && restsUntil > now
 }
 
@@ -171,8 +171,8 @@ export function profileProblem(profile: NodeProfile): string | undefined {
   }
   const entries = Object.entries(labels as Record<string, unknown>)
   if (entries.length > LABELS_MAX) return `a node can have at most ${LABELS_MAX} labels`
-  const wrong = entries.find(([name, value]) => name.length > TEXT_MAX || !isLabel(value))
-  return wrong && `label ${wrong[0]} must be a string of 1 to ${TEXT_MAX} characters`
+  const invalid = entries.find(([name, value]) => name.length > TEXT_MAX || !isLabel(value))
+  return invalid && `label ${invalid[0]} must be a string of 1 to ${TEXT_MAX} characters`
 }
 
 function isAddress(value: unknown): boolean {

@@ -104,7 +104,7 @@ export function operatorSteps(action: OperatorAction | OperatorRequest): readonl
 }
 
 /** The current step of a running operator; undefined if it has ended. */
-export function presentStep({ action, state, step }: Operator): OperatorStep | undefined {
+export function currentStep({ action, state, step }: Operator): OperatorStep | undefined {
   return state === 'running' ? operatorSteps(action)[step] : undefined
 }
 
@@ -115,20 +115,20 @@ export function presentStep({ action, state, step }: Operator): OperatorStep | u
  * competing changes applies.
  */
 export function mayCancel(operator: Operator, descriptor: Descriptor | undefined): boolean {
-  const step = presentStep(operator)
+  const step = currentStep(operator)
   if (step === undefined || step === 'settle') return false
   if (descriptor === undefined) return true
   const { action } = operator
   // A sole voter briefly remains a voter alongside its promoted replacement.
-  const hasCome =
+  const isPromoted =
     action.kind === 'replace' &&
     action.add !== 0 &&
     replicaOn(descriptor, action.add)?.role === 'voter'
-  return !hasCome && !isJointMembership(descriptor)
+  return !isPromoted && !isJointMembership(descriptor)
 }
 
 /** Whether a new operator with this reason preempts the running one. */
-export function givesWay(
+export function isPreemptedBy(
   operator: Operator,
   reason: OperatorReason,
   descriptor: Descriptor | undefined,
@@ -181,12 +181,12 @@ export function advanceOperator(
   at: Timestamp,
 ): Operator {
   if (operator.state !== 'running' || report.step !== operator.step) return operator
-  const told = { ...operator, progress: report.progress, note: report.note, changedAt: at }
-  if (report.result === 'working') return told
-  if (report.result !== 'finished') return { ...told, state: report.result }
+  const updated = { ...operator, progress: report.progress, note: report.note, changedAt: at }
+  if (report.result === 'working') return updated
+  if (report.result !== 'finished') return { ...updated, state: report.result }
   const step = operator.step + 1
   const isDone = step === operatorSteps(operator.action).length
-  return { ...told, step, progress: { done: 0, total: 0 }, state: isDone ? 'done' : 'running' }
+  return { ...updated, step, progress: { done: 0, total: 0 }, state: isDone ? 'done' : 'running' }
 }
 
 /** The cancelled operator; the same object if it has already ended. See `mayCancel`. */

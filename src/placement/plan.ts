@@ -86,21 +86,21 @@ function* pairs(
   after: readonly number[],
   { domains }: Layout,
 ): Generator<readonly [from: number, to: number], void> {
-  const present = [...before]
+  const current = [...before]
   const leaving = before.filter((node) => !after.includes(node))
   const gained = after.filter((node) => !before.includes(node))
   assert(leaving.length === gained.length, "a plan must not change a shard's replica count")
   while (leaving.length > 0) {
     const isAllowed = (from: number) => (to: number) =>
-      domains.allows(present, present.indexOf(from), to)
+      domains.allows(current, current.indexOf(from), to)
     const first = Math.max(
       leaving.findIndex((from) => gained.some(isAllowed(from))),
       0,
     )
     const [from] = leaving.splice(first, 1) as [number]
     const [to] = gained.splice(Math.max(gained.findIndex(isAllowed(from)), 0), 1) as [number]
-    present.splice(present.indexOf(from), 1)
-    present.push(to)
+    current.splice(current.indexOf(from), 1)
+    current.push(to)
     yield [from, to]
   }
 }

@@ -18,7 +18,7 @@ const ROLE_MASK = 3
 export class ReplicaPool {
   /** Per slot: the offset of its run, the run's capacity, and the number of entries in use. */
   private offsets: Uint32Array<ArrayBuffer>
-  private rooms: Uint8Array<ArrayBuffer>
+  private capacities: Uint8Array<ArrayBuffer>
   private counts: Uint8Array<ArrayBuffer>
   private nodes: Uint32Array<ArrayBuffer>
   /** The replica id, with the role encoded in the lowest bits. */
@@ -28,7 +28,7 @@ export class ReplicaPool {
 
   constructor(slots: number) {
     this.offsets = new Uint32Array(slots)
-    this.rooms = new Uint8Array(slots)
+    this.capacities = new Uint8Array(slots)
     this.counts = new Uint8Array(slots)
     this.nodes = new Uint32Array(slots)
     this.replicas = new Uint32Array(slots)
@@ -52,7 +52,7 @@ export class ReplicaPool {
 
   set(slot: number, places: readonly ReplicaPlace[]): void {
     assert(places.length <= REPLICAS_MAX, `too many replicas in one shard: ${places.length}`)
-    if (places.length > this.rooms[slot]!) this.move(slot, places.length)
+    if (places.length > this.capacities[slot]!) this.move(slot, places.length)
     const offset = this.offsets[slot]!
     places.forEach(({ node, replica, role }, position) => {
       assert(
@@ -68,27 +68,27 @@ export class ReplicaPool {
 
   growTo(slots: number): void {
     this.offsets = copied(this.offsets, new Uint32Array(slots))
-    this.rooms = copied(this.rooms, new Uint8Array(slots))
+    this.capacities = copied(this.capacities, new Uint8Array(slots))
     this.counts = copied(this.counts, new Uint8Array(slots))
   }
 
-  private move(slot: number, room: number): void {
-    this.waste += this.rooms[slot]!
-    this.rooms[slot] = 0
+  private move(slot: number, capacity: number): void {
+    this.waste += this.capacities[slot]!
+    this.capacities[slot] = 0
     this.counts[slot] = 0
-    if (this.waste > WASTE_ENTRIES_MIN && this.waste > this.end * WASTE_MAX) this.rewrite()
-    if (this.end + room > this.nodes.length) {
-      const entries = Math.ceil((this.end + room) * (1 + WASTE_MAX))
+    if (this.waste > WASTE_ENTRIES_MIN && this.waste > this.end * WASTE_MAX) this.compact()
+    if (this.end + capacity > this.nodes.length) {
+      const entries = Math.ceil((this.end + capacity) * (1 + WASTE_MAX))
       this.nodes = copied(this.nodes, new Uint32Array(entries))
       this.replicas = copied(this.replicas, new Uint32Array(entries))
     }
     this.offsets[slot] = this.end
-    this.rooms[slot] = room
-    this.end += room
+    this.capacities[slot] = capacity
+    this.end += capacity
   }
 
   /** Repacks the runs without gaps. */
-  private rewrite(): void {
+  private compact(): void {
     const { nodes, replicas } = this
     this.nodes = new Uint32Array(nodes.length)
     this.replicas = new Uint32Array(nodes.length)
@@ -96,11 +96,11 @@ export class ReplicaPool {
     this.waste = 0
     for (let slot = 0; slot < this.offsets.length; slot++) {
       const offset = this.offsets[slot]!
-      const room = this.rooms[slot]!
-      this.nodes.set(nodes.subarray(offset, offset + room), this.end)
-      this.replicas.set(replicas.subarray(offset, offset + room), this.end)
+      const capacity = this.capacities[slot]!
+      this.nodes.set(nodes.subarray(offset, offset + capacity), this.end)
+      this.replicas.set(replicas.subarray(offset, offset + capacity), this.end)
       this.offsets[slot] = this.end
-      this.end += room
+      this.end += capacity
     }
   }
 }

@@ -6,10 +6,10 @@ import {
   EVERY_KEYSPACE,
   ROOT,
   type AccessRules,
-  type ClusterRight,
+  type ClusterPermission,
   type Grant,
   type KeyGrant,
-  type KeyRight,
+  type KeyPermission,
   type User,
 } from './access.ts'
 
@@ -22,18 +22,18 @@ interface Prefix {
 type Prefixes = readonly Prefix[]
 
 /** The prefixes that one permission covers: per named keyspace, and for all other keyspaces. */
-interface Reach {
+interface Scope {
   readonly byKeyspace: ReadonlyMap<string, Prefixes>
-  readonly elsewhere: Prefixes
+  readonly wildcard: Prefixes
 }
 
-export class Rights {
+export class UserPermissions {
   readonly user: User
   readonly isRoot: boolean
   /** Equal for two instances with the same user name, password and permissions. */
-  readonly text: string
-  private readonly cluster: ReadonlySet<ClusterRight>
-  private readonly keys: Readonly<Record<KeyRight, Reach>>
+  readonly fingerprint: string
+  private readonly cluster: ReadonlySet<ClusterPermission>
+  private readonly keys: Readonly<Record<KeyPermission, Scope>>
 
   constructor(user: User, { roles }: Pick<AccessRules, 'roles'>) {
     this.user = user
@@ -41,45 +41,45 @@ export class Rights {
     const grants = roles
       .filter(({ name }) => user.roles.includes(name))
       .flatMap((role) => role.grants)
-    this.text = JSON.stringify([user, grants])
+    this.fingerprint = JSON.stringify([user, grants])
     this.cluster = new Set(grants.flatMap((grant) => (isKeyGrant(grant) ? [] : [grant.right])))
-    const reachOf = (right: KeyRight): Reach => {
-      return reach(grants.filter(isKeyGrant).filter((grant) => grant.right === right))
+    const scopeOf = (permission: KeyPermission): Scope => {
+      return scope(grants.filter(isKeyGrant).filter((grant) => grant.right === permission))
     }
-    this.keys = { read: reachOf('read'), write: reachOf('write'), admin: reachOf('admin') }
+    this.keys = { read: scopeOf('read'), write: scopeOf('write'), admin: scopeOf('admin') }
   }
 
-  allows(right: ClusterRight): boolean {
-    return this.isRoot || this.cluster.has(right)
+  allows(permission: ClusterPermission): boolean {
+    return this.isRoot || this.cluster.has(permission)
   }
 
-  coversKey(right: KeyRight, keyspace: string, key: Uint8Array): boolean {
+  coversKey(permission: KeyPermission, keyspace: string, key: Uint8Array): boolean {
     if (this.isRoot) return true
-    for (const { start } of this.prefixes(right, keyspace)) if (startsWith(key, start)) return true
+    for (const { start } of this.prefixes(permission, keyspace)) if (startsWith(key, start)) return true
     return false
   }
 
   /** Whether the permission covers any key at all. */
-  coversSome(right: KeyRight): boolean {
-    return this.isRoot || this.keys[right].byKeyspace.size > 0
+  coversSome(permission: KeyPermission): boolean {
+    return this.isRoot || this.keys[permission].byKeyspace.size > 0
   }
 
   /** Whether the permission covers all of [`start`, `end`). An empty `end` is unbounded. */
-  coversRange(right: KeyRight, keyspace: string, start: Uint8Array, end: Uint8Array): boolean {
+  coversRange(permission: KeyPermission, keyspace: string, start: Uint8Array, end: Uint8Array): boolean {
     if (this.isRoot) return true
-    for (const prefix of this.prefixes(right, keyspace)) {
+    for (const prefix of this.prefixes(permission, keyspace)) {
       if (startsWith(start, prefix.start) && isWithin(end, prefix.end)) return true
     }
     return false
   }
 
-  private prefixes(right: KeyRight, keyspace: string): Prefixes {
-    const { byKeyspace, elsewhere } = this.keys[right]
-    return byKeyspace.get(keyspace) ?? elsewhere
+  private prefixes(permission: KeyPermission, keyspace: string): Prefixes {
+    const { byKeyspace, wildcard } = this.keys[permission]
+    return byKeyspace.get(keyspace) ?? wildcard
   }
 }
 
-function reach(grants: readonly KeyGrant[]): Reach {
+function scope(grants: readonly KeyGrant[]): Scope {
   const prefixesOf = (keyspace: string): Prefixes =>
     grants
       .filter((grant) => grant.keyspace === keyspace || grant.keyspace === EVERY_KEYSPACE)
@@ -90,7 +90,7 @@ function reach(grants: readonly KeyGrant[]): Reach {
   const names = new Set(grants.map(({ keyspace }) => keyspace))
   return {
     byKeyspace: new Map([...names].map((name) => [name, prefixesOf(name)])),
-    elsewhere: prefixesOf(EVERY_KEYSPACE),
+    wildcard: prefixesOf(EVERY_KEYSPACE),
   }
 }
 

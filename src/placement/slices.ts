@@ -5,7 +5,7 @@
 export type Slices<Result> = Generator<undefined, Result, undefined>
 
 /** Runs all slices without pausing. */
-export function inOnePiece<Result>(work: Slices<Result>): Result {
+export function runToCompletion<Result>(work: Slices<Result>): Result {
   for (;;) {
     const { done, value } = work.next()
     if (done === true) return value
@@ -13,13 +13,13 @@ export function inOnePiece<Result>(work: Slices<Result>): Result {
 }
 
 /** Decides when to yield by counting steps, since deterministic code has no clock. */
-export class Effort {
-  private readonly most: number
+export class WorkBudget {
+  private readonly stepsPerSlice: number
   private steps = 0
 
   /** @param stepsPerSlice steps between two yields; a step takes on the order of ten nanoseconds */
-  constructor(most = 100_000) {
-    this.most = most
+  constructor(stepsPerSlice = 100_000) {
+    this.stepsPerSlice = stepsPerSlice
   }
 
   add(steps: number): void {
@@ -28,7 +28,7 @@ export class Effort {
 
   /** Whether it is time to yield. If so, the count restarts. */
   isSpent(): boolean {
-    if (this.steps < this.most) return false
+    if (this.steps < this.stepsPerSlice) return false
     this.steps = 0
     return true
   }

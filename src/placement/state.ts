@@ -9,7 +9,7 @@
  */
 import type { ErrorCode } from '../base/errors.ts'
 import type { NodeId, Timestamp } from '../base/ids.ts'
-import type { PlacementRefusal, PlacementReply } from './command.ts'
+import type { PlacementRejection, PlacementReply } from './command.ts'
 import type { Maintenance } from './decide/observations.ts'
 import type { Operator } from './operator.ts'
 import type { Task } from './task.ts'
@@ -54,10 +54,10 @@ export interface PlacementState {
   /** Maintenance windows, possibly including expired ones. */
   maintenance: readonly Maintenance[]
   /** The encrypted packets of invitations, in base64. Only the placement group stores them. */
-  sealed: readonly SealedPacket[]
+  sealed: readonly EncryptedPacket[]
 }
 
-export interface SealedPacket {
+export interface EncryptedPacket {
   readonly secretHash: string
   readonly sealed: string
 }
@@ -87,6 +87,6 @@ export interface Outcome {
 
 export const DONE: Outcome = { reply: { kind: 'done' } }
 
-export function refuse(error: ErrorCode, message: string): { readonly reply: PlacementRefusal } {
+export function reject(error: ErrorCode, message: string): { readonly reply: PlacementRejection } {
   return { reply: { kind: 'error', error, message } }
 }

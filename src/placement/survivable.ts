@@ -5,7 +5,7 @@ import type { NodeId } from '../base/ids.ts'
 import { isVoting, type Descriptor } from '../shard/descriptor.ts'
 import type { TaskMove } from './task.ts'
 
-export interface Survivable {
+export interface FaultTolerance {
   readonly before: number
   /** During joint consensus, both the old and the new voters need a quorum. */
   readonly during: number
@@ -16,10 +16,10 @@ export interface Survivable {
  * The minimum tolerance over all shards that the moves affect, before, during and after the moves.
  * @param moves at most one per shard; each destination is assumed to be live
  */
-export function survivable(
+export function faultTolerance(
   moves: readonly (Pick<TaskMove, 'from'> & { readonly descriptor: Descriptor })[],
   isLive: (node: NodeId) => boolean,
-): Survivable {
+): FaultTolerance {
   let before = Infinity
   let after = Infinity
   for (const { from, descriptor } of moves) {

@@ -56,8 +56,8 @@ export function moveState({ shard, from, to }: TaskMove, shards: ShardMap): Move
   const descriptor = shards.byShard(shard)
   if (descriptor === undefined) return 'void'
   const hasLeft = from === 0 || replicaOn(descriptor, from) === undefined
-  const hasCome = replicaOn(descriptor, to)?.role === 'voter'
-  if (hasCome) return hasLeft ? 'done' : 'void'
+  const hasArrived = replicaOn(descriptor, to)?.role === 'voter'
+  if (hasArrived) return hasLeft ? 'done' : 'void'
   return from !== 0 && hasLeft ? 'void' : 'left'
 }
 

@@ -9,7 +9,7 @@ import { PLACEMENT_SHARD, type KeyspaceId, type NodeId, type ShardId } from '../
 import { FIRST_VERSION, type ClusterVersion } from '../base/release.ts'
 import { isVoting, type Descriptor } from '../shard/descriptor.ts'
 import { RULES_BEFORE_USERS, type AccessRules } from './access.ts'
-import type { Hold } from './holds.ts'
+import type { ProtectedTimestamp } from './holds.ts'
 import { DROPPED_KEYSPACES_MAX, type DroppedKeyspace, type Keyspace } from './keyspaces.ts'
 import type { LostShard } from './lost-shards.ts'
 import { ShardMap } from './map.ts'
@@ -32,7 +32,7 @@ export interface MapDelta {
   /** Undefined when unchanged. */
   readonly settings: Settings | undefined
   /** All protected timestamps; undefined if unchanged. */
-  readonly holds: readonly Hold[] | undefined
+  readonly holds: readonly ProtectedTimestamp[] | undefined
   /** The placement group's descriptor; undefined if unchanged. */
   readonly placement: Descriptor | undefined
   /** All lost shards; undefined if unchanged. */
@@ -51,60 +51,60 @@ export class ClusterView {
   /** The most recently dropped keyspaces, by id. */
   private readonly droppedById = new Map<KeyspaceId, DroppedKeyspace>()
   private greatestKeyspace = 0
-  private holdsNow: readonly Hold[] = []
-  private placementNow: Descriptor | undefined
-  private lostNow: readonly LostShard[] = []
-  private accessNow: AccessRules | undefined
-  private settingsNow: Settings = DEFAULT_SETTINGS
-  private clusterVersionNow = FIRST_VERSION
-  private versionNow = 0
+  private currentProtectedTimestamps: readonly ProtectedTimestamp[] = []
+  private currentPlacement: Descriptor | undefined
+  private currentLostShards: readonly LostShard[] = []
+  private currentAccess: AccessRules | undefined
+  private currentSettings: Settings = DEFAULT_SETTINGS
+  private currentClusterVersion = FIRST_VERSION
+  private currentVersion = 0
 
   /** The view's version; 0 = no delta has been applied yet. */
   get version(): number {
-    return this.versionNow
+    return this.currentVersion
   }
 
   get settings(): Settings {
-    return this.settingsNow
+    return this.currentSettings
   }
 
   /** The cluster version, which determines the enabled features (src/base/release.ts). */
   get clusterVersion(): ClusterVersion {
-    return this.clusterVersionNow
+    return this.currentClusterVersion
   }
 
   /** All protected timestamps in creation order, possibly including expired ones. */
-  get holds(): readonly Hold[] {
-    return this.holdsNow
+  get protectedTimestamps(): readonly ProtectedTimestamp[] {
+    return this.currentProtectedTimestamps
   }
 
   /** Users and roles; undefined = not known yet, or the cluster is insecure. */
   get access(): AccessRules | undefined {
-    return this.accessNow
+    return this.currentAccess
   }
 
   /** The descriptor of the placement group; undefined = not known yet. */
   get placement(): Descriptor | undefined {
-    return this.placementNow
+    return this.currentPlacement
   }
 
   /** The nodes of the placement group's voters; empty if not known yet. */
   get placementNodes(): readonly NodeId[] {
-    return placementNodesOf(this.placementNow)
+    return placementNodesOf(this.currentPlacement)
   }
 
   /** The descriptor of a data shard or of the placement group. */
   descriptorOf(shard: ShardId): Descriptor | undefined {
-    return shard === PLACEMENT_SHARD ? this.placementNow : this.shards.byShard(shard)
+    return shard === PLACEMENT_SHARD ? this.currentPlacement : this.shards.byShard(shard)
   }
 
   /** Shards that permanently lost their quorum, sorted by id. */
   get lostShards(): readonly LostShard[] {
-    return this.lostNow
+    return this.currentLostShards
   }
 
   lostShard(shard: ShardId): LostShard | undefined {
-    return this.lostNow.find((lost) => lost.shard === shard)
+    return this.currentLostShards.find((lost) => lost.shard === shard)
   }
 
   node(id: NodeId): NodeRecord | undefined {
@@ -157,17 +157,17 @@ export class ClusterView {
    * returns false; the caller should then request `deltaSince(view.version)`.
    */
   apply(delta: MapDelta): boolean {
-    if (delta.since > this.versionNow) return false
-    if (delta.version <= this.versionNow) return true
+    if (delta.since > this.currentVersion) return false
+    if (delta.version <= this.currentVersion) return true
     if (delta.full) this.clear()
     // Settings stored by an older release lack the newer fields.
-    if (delta.settings !== undefined) this.settingsNow = { ...DEFAULT_SETTINGS, ...delta.settings }
-    if (delta.holds !== undefined) this.holdsNow = delta.holds
-    if (delta.placement !== undefined) this.placementNow = delta.placement
+    if (delta.settings !== undefined) this.currentSettings = { ...DEFAULT_SETTINGS, ...delta.settings }
+    if (delta.holds !== undefined) this.currentProtectedTimestamps = delta.holds
+    if (delta.placement !== undefined) this.currentPlacement = delta.placement
     if (delta.lostShards !== undefined) this.loseShards(delta.lostShards)
-    if (delta.clusterVersion !== undefined) this.clusterVersionNow = delta.clusterVersion
+    if (delta.clusterVersion !== undefined) this.currentClusterVersion = delta.clusterVersion
     // Access rules stored by an older release may lack fields too.
-    if (delta.access !== undefined) this.accessNow = { ...RULES_BEFORE_USERS, ...delta.access }
+    if (delta.access !== undefined) this.currentAccess = { ...RULES_BEFORE_USERS, ...delta.access }
     for (const node of delta.nodes) this.nodesById.set(node.id, node)
     for (const dropped of delta.droppedKeyspaces) this.dropKeyspace(dropped)
     for (const keyspace of delta.keyspaces) {
@@ -176,7 +176,7 @@ export class ClusterView {
       this.greatestKeyspace = Math.max(this.greatestKeyspace, keyspace.id)
     }
     for (const descriptor of delta.descriptors) this.shards.upsert(descriptor)
-    this.versionNow = delta.version
+    this.currentVersion = delta.version
     return true
   }
 
@@ -184,28 +184,28 @@ export class ClusterView {
   toDelta(): MapDelta {
     return {
       since: 0,
-      version: this.versionNow,
+      version: this.currentVersion,
       full: true,
       descriptors: [...this.shards.descriptors()],
       nodes: this.nodes(),
       keyspaces: this.keyspaces(),
       droppedKeyspaces: this.droppedKeyspaces(),
-      settings: this.settingsNow,
-      holds: this.holdsNow,
-      placement: this.placementNow,
-      lostShards: this.lostNow,
+      settings: this.currentSettings,
+      holds: this.currentProtectedTimestamps,
+      placement: this.currentPlacement,
+      lostShards: this.currentLostShards,
       // Omit the field at the first version, so that the bytes equal those of older software that
       // lacks it.
-      ...(this.clusterVersionNow === FIRST_VERSION
+      ...(this.currentClusterVersion === FIRST_VERSION
         ? {}
-        : { clusterVersion: this.clusterVersionNow }),
-      access: this.accessNow,
+        : { clusterVersion: this.currentClusterVersion }),
+      access: this.currentAccess,
     }
   }
 
   private loseShards(lost: readonly LostShard[]): void {
-    this.lostNow = lost
-    for (const { shard, isReplaced } of lost) if (isReplaced) this.shards.bar(shard)
+    this.currentLostShards = lost
+    for (const { shard, isReplaced } of lost) if (isReplaced) this.shards.ban(shard)
   }
 
   private dropKeyspace(dropped: DroppedKeyspace): void {
@@ -233,11 +233,11 @@ export class ClusterView {
     this.keyspacesByName.clear()
     this.droppedById.clear()
     this.greatestKeyspace = 0
-    this.holdsNow = []
-    this.placementNow = undefined
-    this.lostNow = []
-    this.clusterVersionNow = FIRST_VERSION
-    this.accessNow = undefined
+    this.currentProtectedTimestamps = []
+    this.currentPlacement = undefined
+    this.currentLostShards = []
+    this.currentClusterVersion = FIRST_VERSION
+    this.currentAccess = undefined
   }
 }
 

@@ -62,7 +62,7 @@ const WORK_VERSION = 1
  */
 const MOVES_SHOWN = 100
 const WAITING_SHOWN = 100
-const LATELY_US = 60_000_000
+const RECENT_US = 60_000_000
 const NOTHING: Amount = { count: 0, bytes: 0 }
 
 export function placementWork(input: WorkInput): PlacementWork {
@@ -84,7 +84,7 @@ function reportOf(task: Task, input: WorkInput): TaskReport {
   const { done, dropped } = progressOf(task, input.shards)
   const bytes = request.kind === 'split' ? 0 : bytesOf(left, input)
   const waiting = input.waiting.filter(({ shard }) => isOfTask.has(shard)).slice(0, WAITING_SHOWN)
-  const lately = doneLately(task, input)
+  const lately = recentlyDone(task, input)
   return { task: shown, left: { count: left.length, bytes }, done, dropped, lately, waiting }
 }
 
@@ -115,14 +115,14 @@ function shardsLeft(
  * An operator does not record the node of the replica that it removed. Completed moves can
  * therefore be attributed to a drain only while it is the sole running drain.
  */
-function doneLately({ request }: Task, input: WorkInput): Amount {
+function recentlyDone({ request }: Task, input: WorkInput): Amount {
   const { operators, tasks, now } = input
   const drains = tasks.filter(({ state, request: { kind } }) => {
     return state === 'running' && (kind === 'drain' || kind === 'remove')
   })
   const shards = operators
     .filter(({ state, changedAt, action, reason, shard }) => {
-      if (state !== 'done' || changedAt + LATELY_US < now || action.kind !== 'replace') return false
+      if (state !== 'done' || changedAt + RECENT_US < now || action.kind !== 'replace') return false
       if (request.kind === 'move') {
         return request.moves.some((move) => move.shard === shard && move.to === action.add)
       }

@@ -299,7 +299,7 @@ describe('garbage collection', () => {
       await cluster.time.pass(60_000)
       const read = cluster.settled(client.get('key', readAt))
       await assert.rejects(read, { code: 'SNAPSHOT_TOO_OLD' })
-      for (const { node } of cluster.running) assert.deepEqual(node.cluster.view.holds, [])
+      for (const { node } of cluster.running) assert.deepEqual(node.cluster.view.protectedTimestamps, [])
     })
 
     it('that a leader may not have received', async () => {

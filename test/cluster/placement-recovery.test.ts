@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict'
 import { nodeId, type NodeId, type ShardId } from '../../src/base/ids.ts'
-import { eraOf } from '../../src/placement/era.ts'
+import { recoveryEpochOf } from '../../src/placement/era.ts'
 import type { ReplicaPlace } from '../../src/shard/descriptor.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
 import type { RigNode } from './rig/rig-node.ts'
@@ -31,7 +31,7 @@ describe('recovered placement', () => {
 
   afterEach(() => cluster.assertHealthy())
 
-  const eraOn = ({ node }: RigNode): number => eraOf(node.cluster.view.placement)
+  const eraOn = ({ node }: RigNode): number => recoveryEpochOf(node.cluster.view.placement)
 
   /** Nodes 1 and 2 are lost; node 3 continues alone, and others join it. */
   async function recover(): Promise<void> {
@@ -74,7 +74,7 @@ describe('recovered placement', () => {
     )
     const ofOldEra = ({ node }: RigNode): boolean => {
       const { placement } = node.store
-      return placement !== undefined && eraOf(placement.descriptor) === 0
+      return placement !== undefined && recoveryEpochOf(placement.descriptor) === 0
     }
     await cluster.time.until(() => !cluster.running.some(ofOldEra), 'no old replica', 60_000)
     await cluster.ready()
@@ -171,7 +171,7 @@ describe('placement recovered from an old map', () => {
     const onMap = (): boolean =>
       cluster.running.every((each) => {
         const { view } = each.node.cluster
-        return eraOf(view.placement) === EPOCH && view.shards.byShard(child) !== undefined
+        return recoveryEpochOf(view.placement) === EPOCH && view.shards.byShard(child) !== undefined
       })
     await cluster.time.until(onMap, 'both halves on all maps', 60_000)
     cluster.assertHealthy()

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { FatalError } from '../../src/base/errors.ts'
 import type { Settings } from '../../src/config/load.ts'
-import { eraOf } from '../../src/placement/era.ts'
+import { recoveryEpochOf } from '../../src/placement/era.ts'
 import { keysOfShards, RigCluster } from './rig/rig-cluster.ts'
 import type { RigNode } from './rig/rig-node.ts'
 import { RigOperator } from './rig/rig-operator.ts'
@@ -191,7 +191,7 @@ describe('recovery procedures', () => {
       'done',
     )
     cluster.network.heal()
-    await cluster.time.until(() => eraOf(loser.node.cluster.view.placement) === higher, 'one epoch')
+    await cluster.time.until(() => recoveryEpochOf(loser.node.cluster.view.placement) === higher, 'one epoch')
     assert.equal(leads(loser), false)
     assert.notEqual(loser.node.cluster.limits.keyBytes, 2_000)
     await recoverShards()

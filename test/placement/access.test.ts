@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { timestamp } from '../../src/base/ids.ts'
 import type { AccessChange, Grant } from '../../src/placement/access.ts'
 import { PlacementMachine } from '../../src/placement/machine.ts'
-import { Rights } from '../../src/placement/rights.ts'
+import { UserPermissions } from '../../src/placement/rights.ts'
 import type { TokenKey } from '../../src/placement/token-keys.ts'
 import { ClusterView } from '../../src/placement/view.ts'
 import { started } from './commands.ts'
@@ -47,8 +47,8 @@ class Rules {
     return this.access.users.map(({ name, roles }) => `${name}: ${roles.join(', ')}`)
   }
 
-  rightsOf(name: string): Rights {
-    return new Rights(
+  rightsOf(name: string): UserPermissions {
+    return new UserPermissions(
       this.access.users.find((user) => user.name === name)!,
       this.access,
     )
@@ -182,7 +182,7 @@ describe('users and roles', () => {
 describe('permissions', () => {
   const bytes = (text: string) => Buffer.from(text, 'latin1')
 
-  function granted(...grants: readonly Grant[]): Rights {
+  function granted(...grants: readonly Grant[]): UserPermissions {
     const rules = new Rules()
     rules.apply({ kind: 'add-role', name: 'some', grants })
     rules.apply({ kind: 'add-user', name: 'ada', roles: ['some'], password: undefined })

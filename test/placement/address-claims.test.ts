@@ -25,34 +25,34 @@ const REGISTRY = [registered(1, 7401), registered(2, 7402), registered(3, 7403)]
 describe('the address of a node', () => {
   it('is free if no other node is registered at it', () => {
     const claims = new AddressClaims()
-    claims.heard(ONE, at(7500), 1_000)
+    claims.record(ONE, at(7500), 1_000)
     assert.equal(claims.holder(ONE, REGISTRY), undefined)
   })
 
   it('is rejected, naming the other node, while that node keeps reporting it', () => {
     const claims = new AddressClaims()
-    claims.heard(TWO, at(7402), 500)
-    claims.heard(ONE, at(7402), 1_000)
-    assert.deepEqual(claims.holder(ONE, REGISTRY), { node: TWO, isThere: false })
-    claims.heard(TWO, at(7402), 1_500)
-    claims.heard(ONE, at(7402), 2_000)
-    assert.deepEqual(claims.holder(ONE, REGISTRY), { node: TWO, isThere: true })
+    claims.record(TWO, at(7402), 500)
+    claims.record(ONE, at(7402), 1_000)
+    assert.deepEqual(claims.holder(ONE, REGISTRY), { node: TWO, isConfirmed: false })
+    claims.record(TWO, at(7402), 1_500)
+    claims.record(ONE, at(7402), 2_000)
+    assert.deepEqual(claims.holder(ONE, REGISTRY), { node: TWO, isConfirmed: true })
   })
 
   it('is free once both nodes that swapped addresses have reported', () => {
     const claims = new AddressClaims()
-    claims.heard(ONE, at(7402), 1_000)
-    assert.deepEqual(claims.holder(ONE, REGISTRY), { node: TWO, isThere: false })
-    claims.heard(TWO, at(7401), 1_100)
+    claims.record(ONE, at(7402), 1_000)
+    assert.deepEqual(claims.holder(ONE, REGISTRY), { node: TWO, isConfirmed: false })
+    claims.record(TWO, at(7401), 1_100)
     assert.equal(claims.holder(TWO, REGISTRY), undefined)
     assert.equal(claims.holder(ONE, REGISTRY), undefined)
   })
 
   it('with two registered nodes conflicts with the one that still reports it', () => {
     const claims = new AddressClaims()
-    claims.heard(ONE, at(7402), 1_000)
-    claims.heard(THREE, at(7402), 1_100)
+    claims.record(ONE, at(7402), 1_000)
+    claims.record(THREE, at(7402), 1_100)
     const both = [registered(2, 7402), registered(3, 7402)]
-    assert.deepEqual(claims.holder(ONE, both), { node: THREE, isThere: true })
+    assert.deepEqual(claims.holder(ONE, both), { node: THREE, isConfirmed: true })
   })
 })

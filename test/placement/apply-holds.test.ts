@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { DEFAULT_KEYSPACE, timestamp } from '../../src/base/ids.ts'
 import type { PlacementReply } from '../../src/placement/command.ts'
-import { HOLD_AGE_MS_MAX, HOLDS_MAX, type Hold } from '../../src/placement/holds.ts'
+import { PROTECTION_MS_MAX, PROTECTED_TIMESTAMPS_MAX, type ProtectedTimestamp } from '../../src/placement/holds.ts'
 import { PlacementMachine } from '../../src/placement/machine.ts'
 import type { CommandOf } from './commands.ts'
 import { keyspaceCommand, send, started } from './commands.ts'
@@ -19,7 +19,7 @@ const take = (changes: Partial<CommandOf<'take-hold'>> = {}): CommandOf<'take-ho
   ...changes,
 })
 
-function held(reply: PlacementReply): Hold {
+function held(reply: PlacementReply): ProtectedTimestamp {
   assert(reply.kind === 'hold', JSON.stringify(reply))
   return reply.hold
 }
@@ -35,7 +35,7 @@ describe('protected timestamps', () => {
     const machine = started()
     const first = held(send(machine, take()))
     const second = held(send(machine, take({ keyspace: DEFAULT_KEYSPACE, purpose: 'scan' })))
-    assert.deepEqual(machine.view.holds, [first, second])
+    assert.deepEqual(machine.view.protectedTimestamps, [first, second])
     assert.notEqual(first.id, second.id)
     const renewal = {
       kind: 'renew-hold',
@@ -48,7 +48,7 @@ describe('protected timestamps', () => {
     assert.equal(send(machine, release).kind, 'done')
     assert.equal(send(machine, release).kind, 'done', 'a repeated release succeeds')
     assert.deepEqual(
-      machine.view.holds.map(({ id }) => id),
+      machine.view.protectedTimestamps.map(({ id }) => id),
       [second.id],
     )
   })
@@ -59,7 +59,7 @@ describe('protected timestamps', () => {
     const late = { kind: 'renew-hold', at: after(60e6), hold: id, lifeMs: 60_000 } as const
     assert.equal(refusal(send(machine, late)), 'NOT_FOUND')
     send(machine, { kind: 'release-hold', at: after(60e6), hold: 0 })
-    assert.deepEqual(machine.view.holds, [])
+    assert.deepEqual(machine.view.protectedTimestamps, [])
   })
 
   it('last at most a day, however often they are renewed', () => {
@@ -69,7 +69,7 @@ describe('protected timestamps', () => {
       const renewal = { kind: 'renew-hold', at: timestamp(at), hold: hold.id } as const
       hold = held(send(machine, { ...renewal, lifeMs: 3_600_000 }))
     }
-    assert.equal(hold.expiresAt, NOW + HOLD_AGE_MS_MAX * 1000)
+    assert.equal(hold.expiresAt, NOW + PROTECTION_MS_MAX * 1000)
   })
 
   it('must be within the retention of every keyspace that they cover', () => {
@@ -97,15 +97,15 @@ describe('protected timestamps', () => {
       const reply = send(machine, take(changes as never))
       assert.equal(refusal(reply), 'INVALID_ARGUMENT', JSON.stringify(changes))
     }
-    assert.deepEqual(machine.view.holds, [])
+    assert.deepEqual(machine.view.protectedTimestamps, [])
   })
 
   it('are limited in number', () => {
     const machine = started()
-    for (let i = 0; i < HOLDS_MAX; i++) held(send(machine, take()))
+    for (let i = 0; i < PROTECTED_TIMESTAMPS_MAX; i++) held(send(machine, take()))
     assert.equal(refusal(send(machine, take())), 'OVERLOADED')
     held(send(machine, take({ at: after(61e6), readAt: after(61e6) })))
-    assert.equal(machine.view.holds.length, 1)
+    assert.equal(machine.view.protectedTimestamps.length, 1)
   })
 
   it('are included in deltas and snapshots', () => {
@@ -114,6 +114,6 @@ describe('protected timestamps', () => {
     const hold = held(send(machine, take()))
     assert.deepEqual(machine.deltaSince(version).holds, [hold])
     assert.equal(machine.deltaSince(machine.version).holds, undefined)
-    assert.deepEqual(PlacementMachine.fromSnapshot(machine.toSnapshot()).view.holds, [hold])
+    assert.deepEqual(PlacementMachine.fromSnapshot(machine.toSnapshot()).view.protectedTimestamps, [hold])
   })
 })

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { nodeId, shardId, timestamp, type NodeId } from '../../src/base/ids.ts'
 import type { PlacementReply } from '../../src/placement/command.ts'
 import { emptiedNodes, endedTasks, progressOf } from '../../src/placement/decide/task-work.ts'
-import { foundingGroup } from '../../src/placement/founders.ts'
+import { initialGroup } from '../../src/placement/founders.ts'
 import { PlacementMachine } from '../../src/placement/machine.ts'
 import type { Task, TaskRequest, TaskState } from '../../src/placement/task.ts'
 import { replicaOn } from '../../src/shard/descriptor.ts'
@@ -94,7 +94,7 @@ describe('tasks', () => {
     ask(machine, { kind: 'remove', node: nodeId(4) })
     const { view } = machine
     const over = (members: readonly number[]) => {
-      const placement = foundingGroup('c', members.map(nodeId))
+      const placement = initialGroup('c', members.map(nodeId))
       const { shards } = view
       const seen = { shards, placement, node: (id: NodeId) => view.node(id) }
       return endedTasks(machine.tasks(), seen, machine.operators(), timestamp(7_000)).length

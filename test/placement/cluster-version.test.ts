@@ -5,7 +5,7 @@ import { RELEASE, releaseOf, type VersionRange } from '../../src/base/release.ts
 import {
   versionCommand,
   versionOutlook,
-  type SpokenBy,
+  type VersionReport,
 } from '../../src/placement/cluster-version.ts'
 import { gateProblem, isKnownTo } from '../../src/placement/gates.ts'
 import { PlacementMachine } from '../../src/placement/machine.ts'
@@ -17,7 +17,7 @@ const FIVE = releaseOf([STEP, STEP, STEP, STEP, STEP])
 
 const upTo = (newest: number): VersionRange => ({ oldest: 1, newest })
 
-function said(node: number, newest: number, bootCounter = 1): SpokenBy {
+function said(node: number, newest: number, bootCounter = 1): VersionReport {
   return { node: nodeId(node), bootCounter, speaks: upTo(newest) }
 }
 
@@ -37,7 +37,7 @@ function register(machine: PlacementMachine, id: number, counter: number, speaks
   )
 }
 
-function raise(machine: PlacementMachine, to: number, reports: readonly SpokenBy[]) {
+function raise(machine: PlacementMachine, to: number, reports: readonly VersionReport[]) {
   return send(machine, versionCommand(machine.view, FIVE, { to, held: false }, reports))
 }
 
@@ -90,9 +90,9 @@ describe('the cluster version', () => {
 })
 
 describe('the reachable cluster version', () => {
-  const outlook = (reports: readonly SpokenBy[], release = FIVE) => {
-    const { reachable, holders } = versionOutlook(withNodes().view, reports, release)
-    return [reachable, holders.map(({ node, speaks }) => [node, speaks?.newest])]
+  const outlook = (reports: readonly VersionReport[], release = FIVE) => {
+    const { reachable, blockers } = versionOutlook(withNodes().view, reports, release)
+    return [reachable, blockers.map(({ node, speaks }) => [node, speaks?.newest])]
   }
 
   it('is limited by the node with the oldest software, which is named', () => {

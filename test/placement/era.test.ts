@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict'
 import { nodeId, replicaId } from '../../src/base/ids.ts'
-import { eraOf, nextEpoch, UNHEARD_MAX } from '../../src/placement/era.ts'
+import { recoveryEpochOf, nextEpoch, COUNTER_GAP } from '../../src/placement/era.ts'
 import { PlacementMachine } from '../../src/placement/machine.ts'
 import { ClusterView } from '../../src/placement/view.ts'
 import { bootstrapCommand, machineAfter, registerCommand, send } from './commands.ts'
@@ -12,7 +12,7 @@ import { bootstrapCommand, machineAfter, registerCommand, send } from './command
 /** Nodes 1 to 3 and a shard map. The log ends at entry 9. */
 function begun(): PlacementMachine {
   const machine = machineAfter([bootstrapCommand, { kind: 'create-initial-shards' }])
-  machine.beginEra(9, nodeId(1))
+  machine.startRecoveryEpoch(9, nodeId(1))
   return PlacementMachine.fromSnapshot(machine.toSnapshot())
 }
 
@@ -26,9 +26,9 @@ describe('a recovery of the placement group', () => {
       placement!.replicas.map(({ node, role }) => [node, role]),
       [[1, 'voter']],
     )
-    assert.equal(eraOf(placement), 1)
+    assert.equal(recoveryEpochOf(placement), 1)
     assert.ok(placement!.settled)
-    assert.ok(placement!.replicas[0]!.replica > replicaId(UNHEARD_MAX))
+    assert.ok(placement!.replicas[0]!.replica > replicaId(COUNTER_GAP))
   })
 
   it('produces a map that every copy accepts, even one that is ahead of the survivor', () => {
@@ -40,7 +40,7 @@ describe('a recovery of the placement group', () => {
     assert.ok(delta.full)
     assert.ok(copy.apply(delta))
     assert.equal(copy.version, machine.version)
-    assert.equal(eraOf(copy.placement), 1)
+    assert.equal(recoveryEpochOf(copy.placement), 1)
   })
 
   it('gives different survivors different epochs, however often each has recovered', () => {
@@ -48,10 +48,10 @@ describe('a recovery of the placement group', () => {
     for (const node of [1, 2, 3]) {
       for (const machine of [machineAfter([bootstrapCommand]), begun()]) {
         for (let round = 0; round < 3; round++) {
-          const before = eraOf(machine.view.placement)
+          const before = recoveryEpochOf(machine.view.placement)
           const announced = nextEpoch(machine.view, nodeId(node))
-          machine.beginEra(machine.appliedIndex, nodeId(node))
-          const epoch = eraOf(machine.view.placement)
+          machine.startRecoveryEpoch(machine.appliedIndex, nodeId(node))
+          const epoch = recoveryEpochOf(machine.view.placement)
           assert.equal(epoch, announced)
           assert.ok(epoch > before)
           assert.equal(owners.get(epoch) ?? node, node, `two nodes use epoch ${epoch}`)
@@ -63,13 +63,13 @@ describe('a recovery of the placement group', () => {
 
   it('gives the rival with the higher epoch the higher ids and the newer map', () => {
     const [lower, higher] = [begun(), machineAfter([bootstrapCommand])]
-    higher.beginEra(higher.appliedIndex, nodeId(2))
+    higher.startRecoveryEpoch(higher.appliedIndex, nodeId(2))
     const [low, high] = [lower, higher].map((machine) => {
       const reply = send(machine, register(0, 'new'))
       assert.ok(reply.kind === 'node')
       return reply.node.id
     })
-    assert.ok(high! - low! >= UNHEARD_MAX)
+    assert.ok(high! - low! >= COUNTER_GAP)
     assert.ok(higher.version > lower.version)
     assert.equal(send(higher, register(low!, 'rival')).kind, 'node')
   })
@@ -77,7 +77,7 @@ describe('a recovery of the placement group', () => {
   it('allocates no id that the lost members may have allocated', () => {
     const machine = begun()
     const reply = send(machine, register(0, 'new'))
-    assert.ok(reply.kind === 'node' && reply.node.id > UNHEARD_MAX, JSON.stringify(reply))
+    assert.ok(reply.kind === 'node' && reply.node.id > COUNTER_GAP, JSON.stringify(reply))
   })
 
   it('accepts nodes with ids that the lost members may have allocated, and no others', () => {
@@ -85,6 +85,6 @@ describe('a recovery of the placement group', () => {
     const known = send(machine, register(7, 'seven'))
     assert.ok(known.kind === 'node' && known.node.id === nodeId(7), JSON.stringify(known))
     assert.equal(send(machine, register(7, 'another')).kind, 'error')
-    assert.equal(send(machine, register(2 * UNHEARD_MAX, 'far')).kind, 'error')
+    assert.equal(send(machine, register(2 * COUNTER_GAP, 'far')).kind, 'error')
   })
 })

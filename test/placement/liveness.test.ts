@@ -2,14 +2,14 @@ import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { AssertionError } from '../../src/base/assert.ts'
 import { nodeId } from '../../src/base/ids.ts'
-import { Liveness } from '../../src/placement/liveness.ts'
+import { LivenessTracker } from '../../src/placement/liveness.ts'
 import type { NodeLiveness } from '../../src/placement/nodes.ts'
 
 const OPTIONS = { suspectAfterMs: 5_000, downAfterMs: 60_000 }
 const NODE = nodeId(1)
 
 function livenessWith(state: NodeLiveness) {
-  const liveness = new Liveness(OPTIONS)
+  const liveness = new LivenessTracker(OPTIONS)
   liveness.track(NODE, state, 0)
   return liveness
 }
@@ -57,7 +57,7 @@ describe('liveness', () => {
   })
 
   it('of a new leader waits the full timeout before it marks a node down', () => {
-    const liveness = new Liveness(OPTIONS)
+    const liveness = new LivenessTracker(OPTIONS)
     liveness.track(NODE, 'up', 1_000_000)
     assert.deepEqual(liveness.due(1_004_999), [])
     assert.deepEqual(liveness.due(1_059_999), change('up', 'suspect'))
@@ -80,7 +80,7 @@ describe('liveness', () => {
   })
 
   it('returns changes sorted by node, each with the expected current state', () => {
-    const liveness = new Liveness(OPTIONS)
+    const liveness = new LivenessTracker(OPTIONS)
     for (const id of [9, 2, 5]) liveness.track(nodeId(id), 'up', id)
     assert.deepEqual(
       liveness.due(30_000).map(({ node }) => node),
@@ -116,6 +116,6 @@ describe('liveness', () => {
   })
 
   it('rejects inconsistent timeouts', () => {
-    assert.throws(() => new Liveness({ suspectAfterMs: 10, downAfterMs: 10 }), AssertionError)
+    assert.throws(() => new LivenessTracker({ suspectAfterMs: 10, downAfterMs: 10 }), AssertionError)
   })
 })

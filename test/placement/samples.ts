@@ -2,15 +2,15 @@
 import fc from 'fast-check'
 import type { NodeId, ShardId } from '../../src/base/ids.ts'
 import { nodeId, shardId, timestamp, TOKEN_END } from '../../src/base/ids.ts'
-import { Hosts } from '../../src/placement/decide/hosts.ts'
+import { ReplicaHosts } from '../../src/placement/decide/hosts.ts'
 import { NOTHING_OBSERVED } from '../../src/placement/decide/observations.ts'
-import { Targets } from '../../src/placement/decide/targets.ts'
+import { TargetSelector } from '../../src/placement/decide/targets.ts'
 import type { PlacementNode } from '../../src/placement/failure-domains.ts'
 import { initialPlacement } from '../../src/placement/initial-placement.ts'
 import type { NodeRecord } from '../../src/placement/nodes.ts'
 import type { PlanShard, ReplicaMove } from '../../src/placement/plan.ts'
 import { planSlices } from '../../src/placement/plan.ts'
-import { inOnePiece } from '../../src/placement/slices.ts'
+import { runToCompletion } from '../../src/placement/slices.ts'
 import { profile } from './commands.ts'
 
 /** Node count, shards, replicas, zones: from a developer's three nodes to a thousand. */
@@ -35,7 +35,7 @@ export const planOf = (
   nodes: readonly PlacementNode[],
   replicas: number,
   takes?: (node: NodeId) => boolean,
-): readonly ReplicaMove[] => inOnePiece(planSlices(shards, nodes, replicas, takes))
+): readonly ReplicaMove[] => runToCompletion(planSlices(shards, nodes, replicas, takes))
 
 /** The layout after the replicas of node `gone` are rebuilt elsewhere, the way repair does it. */
 export function repaired(
@@ -52,15 +52,15 @@ export function repaired(
       ...node,
     }
   })
-  const hosts = new Hosts(records, NOTHING_OBSERVED, replicas)
+  const hosts = new ReplicaHosts(records, NOTHING_OBSERVED, replicas)
   const loads = Int32Array.from(loadsOf(shards, hosts.list).slice(0, hosts.list.length))
-  const targets = new Targets(hosts, loads, shards.length, replicas, () => true)
+  const targets = new TargetSelector(hosts, loads, shards.length, replicas, () => true)
   return shards.map((shard) => {
     if (!shard.nodes.includes(gone)) return shard
     const staying = shard.nodes.filter((node) => node !== gone)
-    const target = targets.choose(staying, shard.nodes, { strict: false, patient: false })
+    const target = targets.choose(staying, shard.nodes, { strict: false, preferWaiting: false })
     if (target.kind !== 'node') throw new Error(`no node accepts a replica of shard ${shard.shard}`)
-    targets.take(target.node)
+    targets.reserve(target.node)
     return { ...shard, nodes: [...staying, target.node] }
   })
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { nodeId, PLACEMENT_SHARD, timestamp } from '../../src/base/ids.ts'
 import type { Waiting } from '../../src/placement/decide/waiting.ts'
-import { foundingGroup } from '../../src/placement/founders.ts'
+import { initialGroup } from '../../src/placement/founders.ts'
 import type { Task } from '../../src/placement/task.ts'
 import { ClusterView } from '../../src/placement/view.ts'
 import { placementWork } from '../../src/placement/work.ts'
@@ -29,7 +29,7 @@ describe('the placement work report', () => {
     }
     const [report] = placementWork({
       ...{ tasks: [task], operators: [], shards: new ClusterView().shards },
-      placement: foundingGroup('c', [1, 2, 3].map(nodeId)),
+      placement: initialGroup('c', [1, 2, 3].map(nodeId)),
       ...{ bytes: new Map(), waiting: [waiting], maintenance: [], now: AT },
     }).tasks
     return report!

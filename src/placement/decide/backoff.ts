@@ -6,8 +6,8 @@
 import type { ShardId, Timestamp } from '../../base/ids.ts'
 import { isMoreUrgent, type Operator, type OperatorReason } from '../operator.ts'
 
-const FIRST_WAIT_US = 5_000_000
-const LONGEST_WAIT_US = 300_000_000
+const INITIAL_DELAY_US = 5_000_000
+const MAX_DELAY_US = 300_000_000
 
 interface Failures {
   count: number
@@ -29,7 +29,7 @@ export class Backoff {
   private counted = new Set<number>()
 
   /** @param operators running operators and the history, sorted by id */
-  notice(operators: Iterable<Operator>): void {
+  observe(operators: Iterable<Operator>): void {
     const counted = new Set<number>()
     for (const { id, shard, reason, state, note, changedAt } of operators) {
       if (state === 'running') continue
@@ -43,12 +43,12 @@ export class Backoff {
 
   failed({ shard, reason }: Attempt, at: Timestamp, why: string): void {
     const count = (this.failures.get(shard)?.count ?? 0) + 1
-    const wait = Math.min(LONGEST_WAIT_US, FIRST_WAIT_US * 2 ** (count - 1))
+    const wait = Math.min(MAX_DELAY_US, INITIAL_DELAY_US * 2 ** (count - 1))
     this.failures.set(shard, { count, retryAt: at + wait, why, reason })
   }
 
   /** The last failure's message while the shard is backing off; undefined if it may retry. */
-  waits({ shard, reason }: Attempt, now: Timestamp): string | undefined {
+  blockingFailure({ shard, reason }: Attempt, now: Timestamp): string | undefined {
     const known = this.failures.get(shard)
     if (known === undefined || known.retryAt <= now) return undefined
     return isMoreUrgent(reason, known.reason) ? undefined : known.why

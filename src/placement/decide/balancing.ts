@@ -10,7 +10,7 @@ import type { Operator } from '../operator.ts'
 import type { PlanShard, ReplicaMove } from '../plan.ts'
 import { planSlices } from '../plan.ts'
 import type { Slices } from '../slices.ts'
-import type { Hosts } from './hosts.ts'
+import type { ReplicaHosts } from './hosts.ts'
 import type { Observations } from './observations.ts'
 import { isCrowded } from './survey.ts'
 
@@ -26,7 +26,7 @@ export interface BalanceInput {
   readonly shards: ShardMap
   /** Running operators, which are treated as already completed. */
   readonly running: readonly Operator[]
-  readonly hosts: Hosts
+  readonly hosts: ReplicaHosts
   readonly replicas: number
   readonly observed: Observations['shards']
   /** Version of the shard map. */
@@ -34,11 +34,11 @@ export interface BalanceInput {
   readonly now: Timestamp
 }
 
-export class Balancing {
+export class BalanceScheduler {
   private work: Slices<readonly ReplicaMove[]> | undefined
   private movesLeft: readonly ReplicaMove[] = []
   /** The inputs and the time of the last plan. */
-  private hosts = ''
+  private hostsFingerprint = ''
   private version = -1
   private plannedAt = 0
   /** Number of remaining moves, and when that number last changed. */
@@ -56,7 +56,7 @@ export class Balancing {
   }
 
   /** Replaces the remaining moves with this subset. */
-  keep(moves: readonly ReplicaMove[]): void {
+  retain(moves: readonly ReplicaMove[]): void {
     this.movesLeft = moves
   }
 
@@ -64,9 +64,9 @@ export class Balancing {
    * Starts computing a new plan if one is due.
    * @param isIdle whether no more urgent operator is currently changing the map
    */
-  look(input: BalanceInput, isCalm: boolean): void {
-    const hosts = input.hosts.fingerprint()
-    if (hosts !== this.hosts) {
+  replanIfDue(input: BalanceInput, isIdle: boolean): void {
+    const hostsFingerprint = input.hosts.fingerprint()
+    if (hostsFingerprint !== this.hostsFingerprint) {
       this.work = undefined
       this.movesLeft = []
     }
@@ -76,13 +76,13 @@ export class Balancing {
     }
     // A plan that makes no progress, because its moves keep failing, must not block replanning
     // forever.
-    const isUnderWay = this.left > 0 && input.now < this.leftSince + LONG_PAUSE_US
-    if (!isCalm || this.work !== undefined || isUnderWay) return
+    const isInProgress = this.left > 0 && input.now < this.leftSince + LONG_PAUSE_US
+    if (!isIdle || this.work !== undefined || isInProgress) return
     const pause = input.version === this.version ? LONG_PAUSE_US : PAUSE_US
-    if (hosts === this.hosts && input.now < this.plannedAt + pause) return
+    if (hostsFingerprint === this.hostsFingerprint && input.now < this.plannedAt + pause) return
     if (input.hosts.list.length === 0) return
     this.plannedAt = input.now
-    this.hosts = hosts
+    this.hostsFingerprint = hostsFingerprint
     this.version = input.version
     this.work = balanceMoves(input)
   }
@@ -104,8 +104,8 @@ export class Balancing {
 /** Computes the moves that balance replicas, and no others. */
 export function* balanceMoves(input: BalanceInput): Slices<readonly ReplicaMove[]> {
   const { hosts, replicas } = input
-  const shards = (yield* planShards(input)).filter(({ nodes }) => isInOrder(nodes, hosts))
-  return yield* planSlices(shards, hosts.list, replicas, (node) => hosts.takes(node))
+  const shards = (yield* planShards(input)).filter(({ nodes }) => isWellPlaced(nodes, hosts))
+  return yield* planSlices(shards, hosts.list, replicas, (node) => hosts.acceptsReplicas(node))
 }
 
 /**
@@ -113,8 +113,8 @@ export function* balanceMoves(input: BalanceInput): Slices<readonly ReplicaMove[
  * queues fix shards that are not. A plan that included them would assume a load that never
  * materializes, and the next plan would undo its moves.
  */
-function isInOrder(nodes: readonly NodeId[], hosts: Hosts): boolean {
-  const places = nodes.map((node) => hosts.placeOf(node) ?? -1)
+function isWellPlaced(nodes: readonly NodeId[], hosts: ReplicaHosts): boolean {
+  const places = nodes.map((node) => hosts.indexOf(node) ?? -1)
   return places.length === hosts.wanted && !places.includes(-1) && !isCrowded(hosts, places)
 }
 

@@ -16,32 +16,32 @@ import type { ReplicaMove } from '../plan.ts'
 import type { Task } from '../task.ts'
 import type { ClusterView } from '../view.ts'
 import { Backoff } from './backoff.ts'
-import { Balancing } from './balancing.ts'
-import { Hosts } from './hosts.ts'
+import { BalanceScheduler } from './balancing.ts'
+import { ReplicaHosts } from './hosts.ts'
 import type { Observations } from './observations.ts'
-import type { PaceLimits } from './pace.ts'
-import { DEFAULT_PACE, Pace } from './pace.ts'
+import type { OperatorLimits } from './pace.ts'
+import { DEFAULT_OPERATOR_LIMITS, OperatorLimiter } from './pace.ts'
 import { Round } from './round.ts'
 import type { SplitLimits } from './splitting.ts'
-import { DEFAULT_SPLIT_LIMITS, Splitting } from './splitting.ts'
-import { survey } from './survey.ts'
-import { Targets } from './targets.ts'
-import { askedWork } from './task-work.ts'
-import { settleNeed } from './urgent.ts'
+import { DEFAULT_SPLIT_LIMITS, SplitChecker } from './splitting.ts'
+import { scanShards } from './survey.ts'
+import { TargetSelector } from './targets.ts'
+import { requestedWork } from './task-work.ts'
+import { scheduleFix } from './urgent.ts'
 import type { Waiting } from './waiting.ts'
-import { withdrawal } from './withdraw.ts'
+import { cancellationReason } from './withdraw.ts'
 
-export interface DecidingOptions {
-  readonly pace: PaceLimits
+export interface SchedulerOptions {
+  readonly operatorLimits: OperatorLimits
   readonly splits: SplitLimits
 }
 
-export const DEFAULT_DECIDING: DecidingOptions = Object.freeze({
-  pace: DEFAULT_PACE,
+export const DEFAULT_SCHEDULER_OPTIONS: SchedulerOptions = Object.freeze({
+  operatorLimits: DEFAULT_OPERATOR_LIMITS,
   splits: DEFAULT_SPLIT_LIMITS,
 })
 
-export interface DecidingInput {
+export interface SchedulerInput {
   readonly view: ClusterView
   /** Replication factor. */
   readonly replicas: number
@@ -52,7 +52,7 @@ export interface DecidingInput {
   readonly now: Timestamp
 }
 
-export interface Decision {
+export interface ScheduleResult {
   /** Commands to propose now. If an `operator-add` is rejected, the caller must call `rejected`. */
   readonly commands: readonly Extract<
     PlacementCommand,
@@ -64,49 +64,49 @@ export interface Decision {
   readonly waitingCount: (reason: OperatorReason) => number
 }
 
-export class Deciding {
-  private readonly options: DecidingOptions
+export class PlacementScheduler {
+  private readonly options: SchedulerOptions
   private readonly backoff = new Backoff()
-  private readonly balancing = new Balancing()
-  private readonly splitting = new Splitting()
+  private readonly balancer = new BalanceScheduler()
+  private readonly splitChecker = new SplitChecker()
 
-  constructor(options: DecidingOptions = DEFAULT_DECIDING) {
+  constructor(options: SchedulerOptions = DEFAULT_SCHEDULER_OPTIONS) {
     this.options = options
   }
 
   /** Records that the state machine rejected a proposed operator, so that the shard backs off. */
-  refused(operator: Pick<Operator, 'shard' | 'reason'>, now: Timestamp, why: string): void {
+  rejected(operator: Pick<Operator, 'shard' | 'reason'>, now: Timestamp, why: string): void {
     this.backoff.failed(operator, now, why)
   }
 
   /** Whether no rebalancing is pending; see `BalanceScheduler.isDone`. */
   get isBalanced(): boolean {
-    return this.balancing.isDone
+    return this.balancer.isDone
   }
 
   /** Continues computing the rebalancing plan; see `BalanceScheduler.plan`. */
   plan(): boolean {
-    return this.balancing.plan()
+    return this.balancer.plan()
   }
 
-  decide(input: DecidingInput): Decision {
+  schedule(input: SchedulerInput): ScheduleResult {
     const { view, replicas, operators, observations, now } = input
     const { shards } = view
     const nodes = view.nodes()
-    const hosts = new Hosts(nodes, observations, replicas)
+    const hosts = new ReplicaHosts(nodes, observations, replicas)
     const running = operators.filter(({ state }) => state === 'running')
-    this.backoff.notice(operators)
-    const { needs, loads } = survey(shards, hosts, replicas, observations.broken)
-    const pace = new Pace(this.options.pace, running, observations.shards)
-    const targets = new Targets(hosts, loads, shards.size, replicas, (node) => {
-      return pace.mayReceive(node)
+    this.backoff.observe(operators)
+    const { fixes, loads } = scanShards(shards, hosts, replicas, observations.broken)
+    const limiter = new OperatorLimiter(this.options.operatorLimits, running, observations.shards)
+    const targets = new TargetSelector(hosts, loads, shards.size, replicas, (node) => {
+      return limiter.mayReceive(node)
     })
-    for (const operator of running) targets.foresee(operator, shards)
+    for (const operator of running) targets.projectOperator(operator, shards)
     const round = new Round({
       now,
       shards,
       running: new Map(running.map((operator) => [operator.shard, operator])),
-      pace,
+      limiter,
       targets,
       backoff: this.backoff,
     })
@@ -115,30 +115,30 @@ export class Deciding {
     })
     const broken = haveAllReported ? observations.broken : undefined
     for (const operator of running) {
-      const reason = withdrawal(operator, shards, hosts, broken)
+      const reason = cancellationReason(operator, shards, hosts, broken)
       if (reason !== undefined) round.cancel(operator, reason)
     }
     const context = { round, hosts, nodes, replicas, observations }
     for (const reason of ['repair', 'vacate', 'domains'] as const) {
-      for (const need of needs) {
-        if (need.reason === reason) settleNeed(need, shards.byShard(need.shard)!, context)
+      for (const fix of fixes) {
+        if (fix.reason === reason) scheduleFix(fix, shards.byShard(fix.shard)!, context)
       }
     }
-    const isCalm = round.commands.length === 0 && running.every(({ reason }) => !isUrgent(reason))
-    const asked = askedWork(input.tasks, shards)
-    for (const { shard, from, to } of asked.moves) {
+    const isIdle = round.commands.length === 0 && running.every(({ reason }) => !isUrgent(reason))
+    const requested = requestedWork(input.tasks, shards)
+    for (const { shard, from, to } of requested.moves) {
       round.move('asked', shards.byShard(shard)!, from, to)
     }
-    for (const { shard, token } of asked.splits) {
+    for (const { shard, token } of requested.splits) {
       if (round.claim('asked', shard)) round.propose('asked', shard, { kind: 'split', token })
     }
     if (view.settings.balance === 1) {
       const version = view.version
       const observed = observations.shards
-      this.balancing.look({ shards, running, hosts, replicas, observed, version, now }, isCalm)
-      this.balancing.keep(this.balancing.moves.filter((move) => carryOut(round, move, shards)))
+      this.balancer.replanIfDue({ shards, running, hosts, replicas, observed, version, now }, isIdle)
+      this.balancer.retain(this.balancer.moves.filter((move) => scheduleMove(round, move, shards)))
     }
-    this.splitting.propose(round, observations, this.options.splits)
+    this.splitChecker.propose(round, observations, this.options.splits)
     return {
       commands: round.commands,
       waiting: round.waiting,
@@ -156,11 +156,11 @@ function isUrgent(reason: OperatorReason): boolean {
  * several replicas of one shard, each move assumes that the earlier ones are done, so it is not
  * checked until then.
  */
-function carryOut(round: Round, { shard, from, to }: ReplicaMove, shards: ShardMap): boolean {
+function scheduleMove(round: Round, { shard, from, to }: ReplicaMove, shards: ShardMap): boolean {
   const descriptor = shards.byShard(shard)
   if (descriptor === undefined) return false
   if (round.claimed.has(shard)) return true
-  if (round.parts.running.has(shard)) {
+  if (round.context.running.has(shard)) {
     round.claim('balance', shard)
     return true
   }

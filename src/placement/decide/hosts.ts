@@ -10,7 +10,7 @@ import { isLost } from '../lost-shards.ts'
 import { hasLabels, mayHoldReplicas, type NodeRecord } from '../nodes.ts'
 import type { Observations } from './observations.ts'
 
-export class Hosts {
+export class ReplicaHosts {
   /**
    * The hosts, sorted by id. `domains` and all load arrays refer to a host by its index in this
    * list.
@@ -19,7 +19,7 @@ export class Hosts {
   readonly domains: FailureDomains
   /** Achievable replication factor: at most one replica per host. */
   readonly wanted: number
-  private readonly places = new Map<NodeId, number>()
+  private readonly indexes = new Map<NodeId, number>()
   private readonly records: ReadonlyMap<NodeId, NodeRecord>
   private readonly observations: Pick<Observations, 'nodes' | 'maintenance'>
 
@@ -32,14 +32,14 @@ export class Hosts {
     this.records = new Map(nodes.map((node) => [node.id, node]))
     this.observations = observations
     this.list = nodes.filter((node) => mayHoldReplicas(node) && !this.hasDeadDisk(node.id))
-    this.list.forEach(({ id }, place) => this.places.set(id, place))
+    this.list.forEach(({ id }, index) => this.indexes.set(id, index))
     this.domains = new FailureDomains(this.list, replicas)
     this.wanted = Math.min(replicas, this.list.length)
   }
 
   /** The node's index in `list`; undefined if it is not a host. */
-  placeOf(node: NodeId): number | undefined {
-    return this.places.get(node)
+  indexOf(node: NodeId): number | undefined {
+    return this.indexes.get(node)
   }
 
   /** Whether the node's replicas count as lost. */
@@ -62,13 +62,13 @@ export class Hosts {
   }
 
   /** Whether the node currently accepts new replicas. */
-  takes(node: NodeId): boolean {
+  acceptsReplicas(node: NodeId): boolean {
     const isFull = (this.observations.nodes.get(node)?.disk ?? 'good') !== 'good'
-    return this.places.has(node) && this.isLive(node) && !isFull
+    return this.indexes.has(node) && this.isLive(node) && !isFull
   }
 
   /** Whether the node is a member in an active maintenance window, and so is expected to return. */
-  isExpected(node: NodeId, now: Timestamp): boolean {
+  isInMaintenance(node: NodeId, now: Timestamp): boolean {
     const record = this.records.get(node)
     if (record?.intent !== 'member') return false
     return this.observations.maintenance.some(
@@ -81,7 +81,7 @@ export class Hosts {
    */
   fingerprint(): string {
     return this.list
-      .map(({ id, capacity }) => `${id}${this.takes(id) ? '+' : '-'}${capacity}`)
+      .map(({ id, capacity }) => `${id}${this.acceptsReplicas(id) ? '+' : '-'}${capacity}`)
       .join(' ')
   }
 

@@ -8,7 +8,7 @@ import type { Descriptor } from '../../shard/descriptor.ts'
 import { isJointMembership, replicaOn } from '../../shard/descriptor.ts'
 import type { Operator } from '../operator.ts'
 import type { ClusterView } from '../view.ts'
-import type { Hosts } from './hosts.ts'
+import type { ReplicaHosts } from './hosts.ts'
 import type { Observations } from './observations.ts'
 
 export interface LeaderMove {
@@ -26,7 +26,7 @@ const TOLERANCE = 1.1
  * Factor by which a shard's load is overestimated at the destination. Load figures are noisy, and
  * without this margin a few busy shards would move back and forth indefinitely.
  */
-const CAUTION = 1.5
+const HYSTERESIS = 1.5
 /** Maximum transfers of busy shards per round. Each delays clients by a few milliseconds. */
 const MOVES_MAX = 16
 /**
@@ -37,7 +37,7 @@ const IDLE_MOVES_MAX = 128
 
 export interface LeadersInput {
   readonly shards: ClusterView['shards']
-  readonly hosts: Hosts
+  readonly hosts: ReplicaHosts
   readonly operators: readonly Operator[]
   readonly observations: Observations
   /**
@@ -48,9 +48,9 @@ export interface LeadersInput {
 }
 
 /** The nodes that are eligible to lead. */
-function ableToLead(hosts: Hosts, { nodes }: Observations): Hosts['list'] {
+function ableToLead(hosts: ReplicaHosts, { nodes }: Observations): ReplicaHosts['list'] {
   return hosts.list.filter(({ id }) => {
-    return hosts.placeOf(id) !== undefined && hosts.isLive(id) && nodes.get(id)?.reluctant !== true
+    return hosts.indexOf(id) !== undefined && hosts.isLive(id) && nodes.get(id)?.shouldNotLead !== true
   })
 }
 
@@ -60,51 +60,51 @@ function ableToLead(hosts: Hosts, { nodes }: Observations): Hosts['list'] {
  */
 export function leaderMoves(input: LeadersInput): readonly LeaderMove[] {
   const { shards, hosts, observations, asked = new Set() } = input
-  const leading = new Leading(ableToLead(hosts, observations))
+  const leading = new LeaderLoads(ableToLead(hosts, observations))
   const busy = new Set(
     input.operators.filter(({ state }) => state === 'running').map(({ shard }) => shard),
   )
   for (const [shard, { leader, load }] of observations.shards) {
     if (leader !== 0) leading.add(shard, leader, load + IDLE_LOAD)
   }
-  const isWrong = (shard: ShardId, node: NodeId): boolean => {
+  const isBroken = (shard: ShardId, node: NodeId): boolean => {
     const broken = observations.broken.get(shard)
     const descriptor = broken && shards.byShard(shard)
     const place = descriptor && replicaOn(descriptor, node)
     return place !== undefined && broken!.includes(place.replica)
   }
   const moves: LeaderMove[] = []
-  const left = { busy: MOVES_MAX, idle: IDLE_MOVES_MAX }
-  const kindOf = (load: number): keyof typeof left => (load > IDLE_LOAD ? 'busy' : 'idle')
+  const budget = { busy: MOVES_MAX, idle: IDLE_MOVES_MAX }
+  const kindOf = (load: number): keyof typeof budget => (load > IDLE_LOAD ? 'busy' : 'idle')
   const move = (shard: ShardId, from: NodeId, load: number, mustLeave: boolean): boolean => {
     const descriptor = busy.has(shard) ? undefined : shards.byShard(shard)
     if (descriptor === undefined || isJointMembership(descriptor)) return false
     const to = successorOf(descriptor, from, load, observations.broken.get(shard) ?? [], leading)
     if (to === undefined || !(mustLeave || leading.helps(load, from, to.node))) return false
     leading.move(load, from, to.node)
-    left[kindOf(load)]--
+    budget[kindOf(load)]--
     moves.push({ shard, from, to: to.node, replica: to.replica })
     return true
   }
   for (const shard of observations.broken.keys()) {
     const { leader, load } = observations.shards.get(shard) ?? { leader: 0, load: 0 }
-    if (leader !== 0 && isWrong(shard, leader)) move(shard, leader, load + IDLE_LOAD, true)
+    if (leader !== 0 && isBroken(shard, leader)) move(shard, leader, load + IDLE_LOAD, true)
   }
   for (const [node, led] of leading.misplaced()) {
     // The node may be unreachable only from placement. If it really cannot lead, its followers will
     // elect another leader.
-    if (hosts.placeOf(node) !== undefined && !hosts.isLive(node)) continue
+    if (hosts.indexOf(node) !== undefined && !hosts.isLive(node)) continue
     const [again, first] = [true, false].map((was) => {
       return led.filter(({ shard }) => asked.has(shard) === was)
     })
     for (const { shard, load } of [...first!, ...again!]) {
-      if (left[kindOf(load)] > 0) move(shard, node, load, true)
+      if (budget[kindOf(load)] > 0) move(shard, node, load, true)
     }
   }
   for (const node of leading.overloaded()) {
     for (const { shard, load } of leading.largestFirst(node)) {
       if (!leading.isOverloaded(node)) break
-      if (left[kindOf(load)] > 0 && !asked.has(shard)) move(shard, node, load, false)
+      if (budget[kindOf(load)] > 0 && !asked.has(shard)) move(shard, node, load, false)
     }
   }
   return moves
@@ -116,7 +116,7 @@ function successorOf(
   from: NodeId,
   load: number,
   broken: readonly ReplicaId[],
-  leading: Leading,
+  leading: LeaderLoads,
 ): Descriptor['replicas'][number] | undefined {
   return replicas
     .filter(({ role, node, replica }) => {
@@ -127,21 +127,21 @@ function successorOf(
     )[0]
 }
 
-interface Led {
+interface LedShard {
   readonly shard: ShardId
   readonly load: number
 }
 
 /** Leader load per node. */
-class Leading {
+class LeaderLoads {
   /** Relative weight of each node that is eligible to lead. */
   private readonly capacities: ReadonlyMap<NodeId, number>
   private readonly capacity: number
   private readonly loads = new Map<NodeId, number>()
-  private readonly led = new Map<NodeId, Led[]>()
+  private readonly led = new Map<NodeId, LedShard[]>()
   private total = 0
 
-  constructor(nodes: Hosts['list']) {
+  constructor(nodes: ReplicaHosts['list']) {
     this.capacities = new Map(nodes.map(({ id, capacity }) => [id, capacity]))
     this.capacity = [...this.capacities.values()].reduce((sum, capacity) => sum + capacity, 0)
   }
@@ -159,7 +159,7 @@ class Leading {
   }
 
   /** The shards led by ineligible nodes, by node. */
-  misplaced(): (readonly [NodeId, readonly Led[]])[] {
+  misplaced(): (readonly [NodeId, readonly LedShard[]])[] {
     return [...this.led].filter(([node]) => !this.has(node)).sort(([a], [b]) => a - b)
   }
 
@@ -173,7 +173,7 @@ class Leading {
     return this.pressure(node) > (this.total / this.capacity) * TOLERANCE
   }
 
-  largestFirst(node: NodeId): readonly Led[] {
+  largestFirst(node: NodeId): readonly LedShard[] {
     return [...(this.led.get(node) ?? [])].sort((a, b) => b.load - a.load || a.shard - b.shard)
   }
 
@@ -186,7 +186,7 @@ class Leading {
    * Whether the destination's load after the transfer is clearly below the source's load before it.
    */
   helps(load: number, from: NodeId, to: NodeId): boolean {
-    return this.pressure(to, load * CAUTION) < this.pressure(from)
+    return this.pressure(to, load * HYSTERESIS) < this.pressure(from)
   }
 
   move(load: number, from: NodeId, to: NodeId): void {

@@ -1,6 +1,6 @@
 /** Estimates how long replica moves take, for the plans shown to administrators. */
 import type { NodeId } from '../../base/ids.ts'
-import { DEFAULT_PACE } from './pace.ts'
+import { DEFAULT_OPERATOR_LIMITS } from './pace.ts'
 
 /** Seconds of overhead per move: each operator step is polled once a second. */
 const STEPS_S = 6
@@ -28,7 +28,7 @@ export function moveSeconds(
   }
   const times = [...byNode].map(([to, { count, bytes }]) => {
     const nodes = to === 0 ? Math.max(1, receivers) : 1
-    const rounds = Math.ceil(count / nodes / DEFAULT_PACE.snapshotsPerNode)
+    const rounds = Math.ceil(count / nodes / DEFAULT_OPERATOR_LIMITS.snapshotsPerNode)
     const copying = bytesPerSecond === 0 ? 0 : bytes / nodes / bytesPerSecond
     return rounds * STEPS_S + copying
   })

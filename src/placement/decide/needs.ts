@@ -7,9 +7,9 @@ import type { NodeId, ReplicaId, ShardId } from '../../base/ids.ts'
 import type { Descriptor, ReplicaPlace } from '../../shard/descriptor.ts'
 import { isJointMembership } from '../../shard/descriptor.ts'
 import type { OperatorReason } from '../operator.ts'
-import type { Hosts } from './hosts.ts'
+import type { ReplicaHosts } from './hosts.ts'
 
-export interface Need {
+export interface ReplicaFix {
   readonly shard: ShardId
   readonly reason: Extract<OperatorReason, 'repair' | 'vacate' | 'domains'>
   /** The replica to remove; undefined if the shard only lacks one. */
@@ -37,30 +37,30 @@ export type Fullness = (node: NodeId) => number
  * @param fullness among replicas that violate a failure-domain limit, the one on the fullest host
  *   is removed
  */
-export function needOf(
+export function neededFix(
   descriptor: Descriptor,
-  hosts: Hosts,
+  hosts: ReplicaHosts,
   replicas: number,
   broken: readonly ReplicaId[] = [],
   fullness: Fullness = () => 0,
-): Need | undefined {
+): ReplicaFix | undefined {
   if (isJointMembership(descriptor)) return undefined
   const voters = descriptor.replicas.filter(({ role }) => role === 'voter')
   const isLost = ({ node }: ReplicaPlace): boolean => hosts.hasLost(node)
   const isBroken = ({ replica }: ReplicaPlace): boolean => broken.includes(replica)
-  const need = (reason: Need['reason'], leaving: ReplicaPlace | undefined, adds: boolean): Need => {
+  const fix = (reason: ReplicaFix['reason'], leaving: ReplicaPlace | undefined, adds: boolean): ReplicaFix => {
     const live = voters.filter(({ node }) => hosts.isLive(node))
     const staying = voters.filter((place) => place !== leaving)
-    const answering = staying.filter((place) => live.includes(place))
-    const left = answering.filter((place) => !isBroken(place)).length
+    const available = staying.filter((place) => live.includes(place))
+    const left = available.filter((place) => !isBroken(place)).length
     const voting = staying.length + (adds ? 1 : 0)
     const needed = Math.min(staying.length, Math.floor(voting / 2) + 1)
-    const silent = staying.find((place) => !live.includes(place))
+    const unavailable = staying.find((place) => !live.includes(place))
     const { shard } = descriptor
     return {
       ...{ shard, reason, leaving, adds, live: live.length, left },
       majority: Math.floor(voters.length / 2) + 1,
-      missing: answering.length < needed ? silent?.node : undefined,
+      missing: available.length < needed ? unavailable?.node : undefined,
     }
   }
   const isSurplus = voters.length > replicas
@@ -69,28 +69,28 @@ export function needOf(
   // replaced first.
   const repairs = [voters.find(isBroken), voters.find(isLost)]
     .filter((place) => place !== undefined)
-    .map((place) => need('repair', place, !isSurplus))
+    .map((place) => fix('repair', place, !isSurplus))
   const repair = repairs.find(({ missing }) => missing === undefined) ?? repairs.at(-1)
   if (repair !== undefined) return repair
-  if (voters.length < hosts.wanted) return need('repair', undefined, true)
+  if (voters.length < hosts.wanted) return fix('repair', undefined, true)
   const draining = voters.find(({ node }) => hosts.isDraining(node))
   if (draining !== undefined) {
     const others = voters.filter((place) => place !== draining)
-    return need('vacate', draining, !isSurplus || crowdedOf(others, hosts, fullness) !== undefined)
+    return fix('vacate', draining, !isSurplus || crowdedOf(others, hosts, fullness) !== undefined)
   }
   const crowded = crowdedOf(voters, hosts, fullness)
-  if (isSurplus) return need('domains', crowded ?? voters.at(-1), false)
-  return crowded && need('domains', crowded, true)
+  if (isSurplus) return fix('domains', crowded ?? voters.at(-1), false)
+  return crowded && fix('domains', crowded, true)
 }
 
 /** A replica whose failure domain holds too many replicas of the shard. */
 function crowdedOf(
   voters: readonly ReplicaPlace[],
-  hosts: Hosts,
+  hosts: ReplicaHosts,
   fullness: Fullness,
 ): ReplicaPlace | undefined {
-  const staying = voters.filter(({ node }) => hosts.placeOf(node) !== undefined)
-  const places = staying.map(({ node }) => hosts.placeOf(node)!)
+  const staying = voters.filter(({ node }) => hosts.indexOf(node) !== undefined)
+  const places = staying.map(({ node }) => hosts.indexOf(node)!)
   const crowded = staying.filter((_, at) => !hosts.domains.allows(places, at, places[at]!))
   const most = Math.max(...crowded.map(({ node }) => fullness(node)))
   // On a tie choose the last, because the first replica is the intended leader.

@@ -28,7 +28,7 @@ export interface NodeReport {
    * Whether the node should not lead: it is unhealthy (a full disk, for example), shutting down, or
    * under leader eviction.
    */
-  readonly reluctant: boolean
+  readonly shouldNotLead: boolean
 }
 
 /** A maintenance window, which suspends replica repair during planned work. */
@@ -58,10 +58,10 @@ export function brokenReplicas(
   alarms: Iterable<readonly [NodeId, readonly Alarm[]]>,
 ): Observations['broken'] {
   const broken = new Map<ShardId, ReplicaId[]>()
-  for (const [teller, told] of alarms) {
+  for (const [reporter, reported] of alarms) {
     // The last report of a node that is not up may be outdated.
-    if (view.node(teller)?.liveness !== 'up') continue
-    for (const { shard, node } of told) {
+    if (view.node(reporter)?.liveness !== 'up') continue
+    for (const { shard, node } of reported) {
       const descriptor = view.shards.byShard(shard)
       const place = descriptor && node !== 0 ? replicaOn(descriptor, node) : undefined
       if (place !== undefined) broken.set(shard, [...(broken.get(shard) ?? []), place.replica])

@@ -4,10 +4,10 @@
  * only a few at a time.
  */
 import type { NodeId, ShardId } from '../../base/ids.ts'
-import { isMoreUrgent, presentStep, type Operator, type OperatorReason } from '../operator.ts'
+import { isMoreUrgent, currentStep, type Operator, type OperatorReason } from '../operator.ts'
 import type { Observations } from './observations.ts'
 
-export interface PaceLimits {
+export interface OperatorLimits {
   /** Maximum concurrent snapshots per node, in each direction. */
   readonly snapshotsPerNode: number
   /**
@@ -17,24 +17,24 @@ export interface PaceLimits {
   readonly operators: number
 }
 
-export const DEFAULT_PACE: PaceLimits = Object.freeze({ snapshotsPerNode: 2, operators: 128 })
+export const DEFAULT_OPERATOR_LIMITS: OperatorLimits = Object.freeze({ snapshotsPerNode: 2, operators: 128 })
 
-export class Pace {
-  private readonly limits: PaceLimits
+export class OperatorLimiter {
+  private readonly limits: OperatorLimits
   private readonly shards: Observations['shards']
-  private readonly into = new Map<NodeId, number>()
-  private readonly outOf = new Map<NodeId, number>()
+  private readonly incoming = new Map<NodeId, number>()
+  private readonly outgoing = new Map<NodeId, number>()
   private running = 0
 
-  constructor(limits: PaceLimits, operators: Iterable<Operator>, shards: Observations['shards']) {
+  constructor(limits: OperatorLimits, operators: Iterable<Operator>, shards: Observations['shards']) {
     this.limits = limits
     this.shards = shards
     for (const operator of operators) {
       if (operator.state !== 'running') continue
       const { action, shard } = operator
-      const step = presentStep(operator)
+      const step = currentStep(operator)
       const isCopying = step === 'add-learner' || step === 'catch-up'
-      this.take(shard, action.kind === 'replace' && isCopying ? action.add : 0)
+      this.reserve(shard, action.kind === 'replace' && isCopying ? action.add : 0)
     }
   }
 
@@ -47,23 +47,23 @@ export class Pace {
   /** Whether the shard's leader may send another snapshot. */
   maySend(shard: ShardId): boolean {
     const sender = this.senderOf(shard)
-    return sender === 0 || (this.outOf.get(sender) ?? 0) < this.limits.snapshotsPerNode
+    return sender === 0 || (this.outgoing.get(sender) ?? 0) < this.limits.snapshotsPerNode
   }
 
   mayReceive(node: NodeId): boolean {
-    return (this.into.get(node) ?? 0) < this.limits.snapshotsPerNode
+    return (this.incoming.get(node) ?? 0) < this.limits.snapshotsPerNode
   }
 
   /**
    * Counts a starting operator.
    * @param receiver the node that receives a snapshot; 0 = none
    */
-  take(shard: ShardId, receiver: NodeId | 0): void {
+  reserve(shard: ShardId, receiver: NodeId | 0): void {
     this.running++
     if (receiver === 0) return
     const sender = this.senderOf(shard)
-    this.into.set(receiver, (this.into.get(receiver) ?? 0) + 1)
-    if (sender !== 0) this.outOf.set(sender, (this.outOf.get(sender) ?? 0) + 1)
+    this.incoming.set(receiver, (this.incoming.get(receiver) ?? 0) + 1)
+    if (sender !== 0) this.outgoing.set(sender, (this.outgoing.get(sender) ?? 0) + 1)
   }
 
   private senderOf(shard: ShardId): NodeId | 0 {

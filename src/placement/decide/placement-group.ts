@@ -9,10 +9,10 @@ import { groupSize } from '../group-size.ts'
 import { votersWanted } from '../live-voters.ts'
 import type { NodeRecord } from '../nodes.ts'
 import type { Operator, OperatorReason, OperatorRequest } from '../operator.ts'
-import { Hosts } from './hosts.ts'
-import { needOf } from './needs.ts'
+import { ReplicaHosts } from './hosts.ts'
+import { neededFix } from './needs.ts'
 import { NOTHING_OBSERVED } from './observations.ts'
-import { Targets } from './targets.ts'
+import { TargetSelector } from './targets.ts'
 import type { Waiting, WaitingCode } from './waiting.ts'
 
 export interface GroupChange {
@@ -24,7 +24,7 @@ export interface GroupChange {
  * Whether the operator only grows the group while a lost member awaits replacement. The larger
  * group may need the lost member for a quorum, in which case the operator could only time out.
  */
-export function holdsUp({ action }: Operator, { reason, request }: GroupChange): boolean {
+export function blocksRepair({ action }: Operator, { reason, request }: GroupChange): boolean {
   const grows = action.kind === 'replace' && action.remove === 0
   return grows && reason === 'repair' && request.remove !== 0
 }
@@ -44,14 +44,14 @@ export function groupChange(
   // With fewer than three nodes the group keeps the replicas it has.
   const size = wanted === 1 ? group.replicas.length : wanted
   // Disk state is ignored, because the placement state is small.
-  const hosts = new Hosts(nodes, NOTHING_OBSERVED, size)
-  const need = needOf(group, hosts, size)
-  if (need === undefined) return undefined
-  const { reason, leaving, adds, left, missing } = need
+  const hosts = new ReplicaHosts(nodes, NOTHING_OBSERVED, size)
+  const fix = neededFix(group, hosts, size)
+  if (fix === undefined) return undefined
+  const { reason, leaving, adds, left, missing } = fix
   const waits = (code: WaitingCode, detail = ''): Waiting => {
     return { reason, shard: PLACEMENT_SHARD, code, detail }
   }
-  if (need.live < need.majority) return waits('NO_QUORUM')
+  if (fix.live < fix.majority) return waits('NO_QUORUM')
   if (missing !== undefined) return waits('NODE_DOWN', `${missing}`)
   const isDeparting = leaving !== undefined && departing.includes(leaving.node)
   const remove = leaving?.replica ?? 0
@@ -59,8 +59,8 @@ export function groupChange(
     const present = group.replicas.map(({ node }) => node)
     const staying = present.filter((node) => node !== leaving?.node)
     const loads = new Int32Array(hosts.list.length)
-    const manner = { strict: reason === 'domains', patient: false }
-    const target = new Targets(hosts, loads, 1, size, () => true).choose(staying, present, manner)
+    const policy = { strict: reason === 'domains', preferWaiting: false }
+    const target = new TargetSelector(hosts, loads, 1, size, () => true).choose(staying, present, policy)
     if (target.kind === 'node') {
       return { reason, request: { kind: 'replace', add: target.node, remove } }
     }
@@ -69,8 +69,8 @@ export function groupChange(
     const domain = target.kind === 'none' ? target.domain : ''
     if (leaving === undefined || reason === 'domains') return waits('NO_TARGET', domain)
     const record = nodes.find(({ id }) => id === leaving.node)
-    const isGone = record === undefined || record.intent === 'removed'
-    if (!isGone && !isDeparting) return waits('NO_TARGET', domain)
+    const isRemoved = record === undefined || record.intent === 'removed'
+    if (!isRemoved && !isDeparting) return waits('NO_TARGET', domain)
   }
   // Dropping a departing node counts as a repair, which excludes that node from the required number
   // of voters.

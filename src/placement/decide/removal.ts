@@ -7,7 +7,7 @@ import type { Descriptor } from '../../shard/descriptor.ts'
 import { isVoting } from '../../shard/descriptor.ts'
 import type { NodeRecord } from '../nodes.ts'
 import type { ClusterView } from '../view.ts'
-import { Hosts } from './hosts.ts'
+import { ReplicaHosts } from './hosts.ts'
 import type { Observations } from './observations.ts'
 import { domainOf } from './targets.ts'
 
@@ -39,7 +39,7 @@ export function removalProblems(
   input: RemovalInput,
 ): readonly RemovalProblem[] {
   const { view, replicas, observations } = input
-  const hosts = new Hosts(view.nodes(), observations, replicas)
+  const hosts = new ReplicaHosts(view.nodes(), observations, replicas)
   const problems: RemovalProblem[] = []
   for (const descriptor of affected(nodes, input)) {
     const broken = observations.broken.get(descriptor.shard) ?? []
@@ -68,7 +68,7 @@ export function drainProblems(
   const { view, replicas, observations } = input
   const records = new Map<NodeId, NodeRecord>(view.nodes().map((node) => [node.id, node]))
   const staying = view.nodes().filter(({ id }) => !nodes.includes(id))
-  const hosts = new Hosts(staying, observations, replicas)
+  const hosts = new ReplicaHosts(staying, observations, replicas)
   const problems: RemovalProblem[] = []
   for (const { shard, replicas: places } of affected(nodes, input)) {
     const voters = places.filter(({ role }) => isVoting(role))

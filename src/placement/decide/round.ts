@@ -9,10 +9,10 @@ import { replicaOn } from '../../shard/descriptor.ts'
 import type { PlacementCommand } from '../command.ts'
 import type { ShardMap } from '../map.ts'
 import type { Operator, OperatorReason, OperatorRequest } from '../operator.ts'
-import { givesWay } from '../operator.ts'
+import { isPreemptedBy } from '../operator.ts'
 import type { Backoff } from './backoff.ts'
-import type { Pace } from './pace.ts'
-import type { Targets } from './targets.ts'
+import type { OperatorLimiter } from './pace.ts'
+import type { TargetSelector } from './targets.ts'
 import type { Waiting, WaitingCode } from './waiting.ts'
 import { waitingFor } from './waiting.ts'
 
@@ -26,18 +26,18 @@ const TIMEOUT_MS = 3_600_000
 
 type Proposal = Extract<PlacementCommand, { kind: 'operator-add' | 'operator-cancel' }>
 
-export interface RoundParts {
+export interface RoundContext {
   readonly now: Timestamp
   readonly shards: ShardMap
   /** Running operators by shard. */
   readonly running: ReadonlyMap<ShardId, Operator>
-  readonly pace: Pace
-  readonly targets: Targets
+  readonly limiter: OperatorLimiter
+  readonly targets: TargetSelector
   readonly backoff: Backoff
 }
 
 export class Round {
-  readonly parts: RoundParts
+  readonly context: RoundContext
   readonly commands: Proposal[] = []
   /** The first blocked shards of each queue. */
   readonly waiting: Waiting[] = []
@@ -45,8 +45,8 @@ export class Round {
   readonly claimed = new Set<ShardId>()
   private readonly waitingCounts = new Map<OperatorReason, number>()
 
-  constructor(parts: RoundParts) {
-    this.parts = parts
+  constructor(context: RoundContext) {
+    this.context = context
   }
 
   waitingCount(reason: OperatorReason): number {
@@ -66,28 +66,28 @@ export class Round {
   claim(reason: OperatorReason, shard: ShardId): boolean {
     if (this.claimed.has(shard)) return false
     this.claimed.add(shard)
-    const running = this.parts.running.get(shard)
-    if (running !== undefined && !givesWay(running, reason, this.parts.shards.byShard(shard))) {
+    const running = this.context.running.get(shard)
+    if (running !== undefined && !isPreemptedBy(running, reason, this.context.shards.byShard(shard))) {
       const own = waitingFor(running)
       if (running.reason === reason) this.wait(reason, shard, own.code, own.detail)
       else this.wait(reason, shard, 'SHARD_BUSY', `${running.id}`)
       return false
     }
-    const failure = this.parts.backoff.waits({ shard, reason }, this.parts.now)
+    const failure = this.context.backoff.blockingFailure({ shard, reason }, this.context.now)
     if (failure !== undefined) this.wait(reason, shard, 'FAILED', failure)
-    else if (!this.parts.pace.admits(reason)) this.wait(reason, shard, 'THROTTLED')
+    else if (!this.context.limiter.admits(reason)) this.wait(reason, shard, 'THROTTLED')
     else return true
     return false
   }
 
   /** Proposes an operator on a claimed shard. */
   propose(reason: OperatorReason, shard: ShardId, request: OperatorRequest): void {
-    const { now, pace, targets } = this.parts
+    const { now, limiter, targets } = this.context
     const receiver = request.kind === 'replace' ? request.add : 0
-    pace.take(shard, receiver)
-    if (receiver !== 0) targets.take(receiver)
-    const isPatient = reason === 'repair' || reason === 'vacate'
-    const timeoutMs = isPatient ? 0 : TIMEOUT_MS
+    limiter.reserve(shard, receiver)
+    if (receiver !== 0) targets.reserve(receiver)
+    const hasNoTimeout = reason === 'repair' || reason === 'vacate'
+    const timeoutMs = hasNoTimeout ? 0 : TIMEOUT_MS
     this.commands.push({ kind: 'operator-add', at: now, shard, request, reason, timeoutMs })
   }
 
@@ -101,7 +101,7 @@ export class Round {
     const leaving = replicas.find(({ node }) => node === from)
     if (from !== 0 && leaving?.role !== 'voter') return false
     if (replicaOn(descriptor, to) !== undefined) return false
-    const { pace, targets } = this.parts
+    const { limiter, targets } = this.context
     const staying = replicas.filter(({ node }) => node !== from).map(({ node }) => node)
     const obstacle = targets.obstacle(staying, to)
     // A blocked balance move is dropped and replanned. A requested move waits, so that the
@@ -109,7 +109,7 @@ export class Round {
     if (obstacle !== undefined && reason === 'balance') return false
     if (!this.claim(reason, shard)) return true
     if (obstacle !== undefined) this.wait(reason, shard, obstacle.code, obstacle.detail)
-    else if (!pace.mayReceive(to) || !pace.maySend(shard)) this.wait(reason, shard, 'THROTTLED')
+    else if (!limiter.mayReceive(to) || !limiter.maySend(shard)) this.wait(reason, shard, 'THROTTLED')
     else this.propose(reason, shard, { kind: 'replace', add: to, remove: leaving?.replica ?? 0 })
     return true
   }
@@ -118,7 +118,7 @@ export class Round {
     this.claimed.add(operator.shard)
     this.commands.push({
       kind: 'operator-cancel',
-      at: this.parts.now,
+      at: this.context.now,
       operator: operator.id,
       reason,
     })

@@ -24,12 +24,12 @@ export const DEFAULT_SPLIT_LIMITS: SplitLimits = Object.freeze({
 
 const HOT_FOR_US = 60_000_000
 
-export class Splitting {
+export class SplitChecker {
   /** When each hot shard first exceeded the load limit. */
   private hotSince = new Map<ShardId, Timestamp>()
 
   propose(round: Round, { shards, nodes }: Observations, limits: SplitLimits): void {
-    const { now } = round.parts
+    const { now } = round.context
     const maxLoad = Math.max(limits.maxLoad, halfOfNode(shards, nodes.size))
     const hotSince = new Map<ShardId, Timestamp>()
     for (const [shard, { bytes, load, byteMiddle, loadMiddle }] of shards) {

@@ -6,78 +6,78 @@
 import type { NodeId, ShardId } from '../../base/ids.ts'
 import type { Descriptor } from '../../shard/descriptor.ts'
 import type { ShardMap } from '../map.ts'
-import type { Hosts } from './hosts.ts'
-import { needOf, type Need } from './needs.ts'
+import type { ReplicaHosts } from './hosts.ts'
+import { neededFix, type ReplicaFix } from './needs.ts'
 import type { Observations } from './observations.ts'
 
-export interface Survey {
+export interface ShardScan {
   /** Sorted by the number of live voters beyond the quorum, fewest first, then by shard id. */
-  readonly needs: readonly Need[]
+  readonly fixes: readonly ReplicaFix[]
   /** Replica count per host, in the order of `ReplicaHosts.list`. */
   readonly loads: Int32Array
 }
 
-export function survey(
+export function scanShards(
   shards: ShardMap,
-  hosts: Hosts,
+  hosts: ReplicaHosts,
   replicas: number,
   broken: Observations['broken'],
-): Survey {
+): ShardScan {
   const loads = new Int32Array(hosts.list.length)
-  const unusual: Descriptor[] = []
-  const places: number[] = []
+  const candidates: Descriptor[] = []
+  const hostIndexes: number[] = []
   for (const slot of shards.slots()) {
     const count = shards.replicaCountAt(slot)
-    places.length = count
+    hostIndexes.length = count
     let isPlain = count === hosts.wanted
     for (let position = 0; position < count; position++) {
-      const place = hosts.placeOf(shards.nodeAt(slot, position)) ?? -1
-      places[position] = place
-      if (place < 0) isPlain = false
-      else loads[place]!++
+      const hostIndex = hosts.indexOf(shards.nodeAt(slot, position)) ?? -1
+      hostIndexes[position] = hostIndex
+      if (hostIndex < 0) isPlain = false
+      else loads[hostIndex]!++
     }
-    if (!isPlain || isCrowded(hosts, places) || isNamed(broken, shards.shardAt(slot))) {
-      unusual.push(shards.descriptorAt(slot))
+    if (!isPlain || isCrowded(hosts, hostIndexes) || hasBrokenReplica(broken, shards.shardAt(slot))) {
+      candidates.push(shards.descriptorAt(slot))
     }
   }
-  const needs = needsOf(unusual, hosts, replicas, broken, loads)
-  const spare = ({ live, majority }: Need): number => live - majority
-  needs.sort((a, b) => spare(a) - spare(b) || a.shard - b.shard)
-  return { needs, loads }
+  const fixes = neededFixes(candidates, hosts, replicas, broken, loads)
+  const spare = ({ live, majority }: ReplicaFix): number => live - majority
+  fixes.sort((a, b) => spare(a) - spare(b) || a.shard - b.shard)
+  return { fixes, loads }
 }
 
-function needsOf(
+function neededFixes(
   descriptors: readonly Descriptor[],
-  hosts: Hosts,
+  hosts: ReplicaHosts,
   replicas: number,
   broken: Observations['broken'],
   loads: Int32Array,
-): Need[] {
+): ReplicaFix[] {
   // Excludes replicas already chosen for removal, so that not every shard picks the same host.
   const staying = loads.slice()
   const fullness = (node: NodeId): number => {
-    const place = hosts.placeOf(node)
-    return place === undefined ? 0 : staying[place]! / hosts.list[place]!.capacity
+    const hostIndex = hosts.indexOf(node)
+    return hostIndex === undefined ? 0 : staying[hostIndex]! / hosts.list[hostIndex]!.capacity
   }
-  const needs: Need[] = []
+  const fixes: ReplicaFix[] = []
   for (const descriptor of descriptors) {
-    const need = needOf(descriptor, hosts, replicas, broken.get(descriptor.shard), fullness)
-    if (need === undefined) continue
-    needs.push(need)
-    const place = need.leaving && hosts.placeOf(need.leaving.node)
-    if (place !== undefined) staying[place]!--
+    const fix = neededFix(descriptor, hosts, replicas, broken.get(descriptor.shard), fullness)
+    if (fix === undefined) continue
+    fixes.push(fix)
+    const hostIndex = fix.leaving && hosts.indexOf(fix.leaving.node)
+    if (hostIndex !== undefined) staying[hostIndex]!--
   }
-  return needs
+  return fixes
 }
 
 /** Whether replicas on these hosts violate a failure-domain limit. */
-export function isCrowded({ domains }: Hosts, places: readonly number[]): boolean {
-  for (let position = 1; position < places.length; position++) {
-    if (!domains.allows(places, position, places[position]!)) return true
+export function isCrowded({ domains }: ReplicaHosts, hostIndexes: readonly number[]): boolean {
+  for (let position = 1; position < hostIndexes.length; position++) {
+    if (!domains.allows(hostIndexes, position, hostIndexes[position]!)) return true
   }
   return false
 }
 
-function isNamed(broken: Observations['broken'], shard: ShardId): boolean {
+function hasBrokenReplica(broken: Observations['broken'], shard: ShardId): boolean {
   return broken.size > 0 && broken.has(shard)
 }

@@ -10,7 +10,7 @@ import { FAILURE_DOMAIN_LABELS } from '../failure-domains.ts'
 import { replicaOn } from '../../shard/descriptor.ts'
 import type { ShardMap } from '../map.ts'
 import type { Operator } from '../operator.ts'
-import type { Hosts } from './hosts.ts'
+import type { ReplicaHosts } from './hosts.ts'
 
 /** Factor of its share up to which a host is filled when a better host is merely busy. */
 const SHARE_TOLERANCE = 1.05
@@ -31,8 +31,8 @@ interface Obstacle {
   readonly detail: string
 }
 
-export class Targets {
-  private readonly hosts: Hosts
+export class TargetSelector {
+  private readonly hosts: ReplicaHosts
   private readonly shares: Float64Array
   private readonly loads: Int32Array
   private readonly mayReceive: (node: NodeId) => boolean
@@ -42,7 +42,7 @@ export class Targets {
    * @param shards total number of shards
    */
   constructor(
-    hosts: Hosts,
+    hosts: ReplicaHosts,
     loads: Int32Array,
     shards: number,
     replicas: number,
@@ -63,25 +63,25 @@ export class Targets {
    */
   choose(
     staying: readonly NodeId[],
-    barred: readonly NodeId[],
-    manner: { readonly strict: boolean; readonly patient: boolean },
+    excluded: readonly NodeId[],
+    policy: { readonly strict: boolean; readonly preferWaiting: boolean },
   ): Target {
     const { list, domains } = this.hosts
-    const places = this.placesOf(staying)
-    const least = manner.strict ? domains.limits.length : 0
+    const indexes = this.indexesOf(staying)
+    const least = policy.strict ? domains.limits.length : 0
     for (let levels = domains.limits.length; levels >= least; levels--) {
       let best = -1
       let closed = -1
       let isBusy = false
-      for (let place = 0; place < list.length; place++) {
-        const { id } = list[place]!
-        if (barred.includes(id) || !domains.allows(places, -1, place, levels)) continue
-        if (!this.hosts.takes(id)) closed = place
+      for (let index = 0; index < list.length; index++) {
+        const { id } = list[index]!
+        if (excluded.includes(id) || !domains.allows(indexes, -1, index, levels)) continue
+        if (!this.hosts.acceptsReplicas(id)) closed = index
         else if (!this.mayReceive(id)) isBusy = true
-        else if (best < 0 || this.pressure(place) < this.pressure(best)) best = place
+        else if (best < 0 || this.pressure(index) < this.pressure(best)) best = index
       }
       const isFull = best >= 0 && this.loads[best]! >= this.shares[best]! * SHARE_TOLERANCE
-      if (manner.patient && isBusy && isFull) return { kind: 'busy' }
+      if (policy.preferWaiting && isBusy && isFull) return { kind: 'busy' }
       if (best >= 0) return { kind: 'node', node: list[best]!.id }
       if (isBusy) return { kind: 'busy' }
       if (closed >= 0) return { kind: 'none', domain: domainOf(list[closed]!.labels) }
@@ -92,42 +92,42 @@ export class Targets {
   /** Why `node` cannot hold a replica alongside those on `staying`; undefined if it can. */
   obstacle(staying: readonly NodeId[], node: NodeId): Obstacle | undefined {
     const { domains, list } = this.hosts
-    const place = this.hosts.placeOf(node)
-    if (place === undefined || !this.hosts.takes(node))
+    const index = this.hosts.indexOf(node)
+    if (index === undefined || !this.hosts.acceptsReplicas(node))
       return { code: 'NODE_DOWN', detail: `${node}` }
-    const places = this.placesOf(staying)
+    const indexes = this.indexesOf(staying)
     for (let levels = domains.limits.length; levels >= 0; levels--) {
-      if (domains.allows(places, -1, place, levels)) return undefined
+      if (domains.allows(indexes, -1, index, levels)) return undefined
       // A narrower level is enforced only if some host satisfies it.
-      const better = list.find((_, other) => domains.allows(places, -1, other, levels))
+      const better = list.find((_, other) => domains.allows(indexes, -1, other, levels))
       if (better !== undefined) return { code: 'NO_TARGET', detail: domainOf(better.labels) }
     }
     return undefined
   }
 
   /** Adjusts the loads as if the running operator had completed. */
-  foresee({ shard, action }: Operator, shards: ShardMap): void {
+  projectOperator({ shard, action }: Operator, shards: ShardMap): void {
     const descriptor = shards.byShard(shard)
     if (action.kind !== 'replace' || descriptor === undefined) return
     const leaving = descriptor.replicas.find(({ replica }) => replica === action.remove)
-    const place = leaving && this.hosts.placeOf(leaving.node)
-    if (place !== undefined) this.loads[place]!--
-    if (action.add !== 0 && replicaOn(descriptor, action.add) === undefined) this.take(action.add)
+    const index = leaving && this.hosts.indexOf(leaving.node)
+    if (index !== undefined) this.loads[index]!--
+    if (action.add !== 0 && replicaOn(descriptor, action.add) === undefined) this.reserve(action.add)
   }
 
   /** Counts a replica that is about to be added to the node. */
-  take(node: NodeId): void {
-    const place = this.hosts.placeOf(node)
-    if (place !== undefined) this.loads[place]!++
+  reserve(node: NodeId): void {
+    const index = this.hosts.indexOf(node)
+    if (index !== undefined) this.loads[index]!++
   }
 
-  private placesOf(nodes: readonly NodeId[]): number[] {
-    return nodes.map((node) => this.hosts.placeOf(node)).filter((place) => place !== undefined)
+  private indexesOf(nodes: readonly NodeId[]): number[] {
+    return nodes.map((node) => this.hosts.indexOf(node)).filter((index) => index !== undefined)
   }
 
   /** The host's load relative to its share, after adding one replica. */
-  private pressure(place: number): number {
-    return (this.loads[place]! + 1) / Math.max(this.shares[place]!, 1e-9)
+  private pressure(index: number): number {
+    return (this.loads[index]! + 1) / Math.max(this.shares[index]!, 1e-9)
   }
 }
 

@@ -19,18 +19,18 @@ export interface TaskProgress {
 }
 
 /** A split that an administrator requested. */
-export interface AskedSplit {
+export interface RequestedSplit {
   readonly shard: TaskMove['shard']
   readonly token: number
 }
 
 /** The remaining moves and splits that administrators requested, in request order. */
-export function askedWork(
+export function requestedWork(
   tasks: readonly Task[],
   shards: ShardMap,
-): { readonly moves: readonly TaskMove[]; readonly splits: readonly AskedSplit[] } {
+): { readonly moves: readonly TaskMove[]; readonly splits: readonly RequestedSplit[] } {
   const moves: TaskMove[] = []
-  const splits: AskedSplit[] = []
+  const splits: RequestedSplit[] = []
   for (const { state, request } of tasks) {
     if (state !== 'running') continue
     if (request.kind === 'move') {
@@ -133,8 +133,8 @@ function outcomeOf(
   if (state === 'done') return state
   if (state === 'left') return view.node(move.to)?.intent === 'removed' ? 'void' : state
   const own = operators.filter(({ shard, action, reason }) => {
-    const isAsked = reason === 'asked' && action.kind === 'replace'
-    return isAsked && shard === move.shard && action.add === move.to
+    const isRequested = reason === 'asked' && action.kind === 'replace'
+    return isRequested && shard === move.shard && action.add === move.to
   })
   // During a swap both nodes may have a voter.
   if (own.some((operator) => operator.state === 'running')) return 'left'
@@ -161,7 +161,7 @@ export function replicasOn(shards: ShardMap, node: NodeId): number {
 }
 
 /** Whether a shard boundary exists at the requested token. */
-export function isSplit({ token }: AskedSplit, shards: ShardMap): boolean {
+export function isSplit({ token }: RequestedSplit, shards: ShardMap): boolean {
   const slot = shards.slotOf(token as Parameters<ShardMap['slotOf']>[0])
   return slot >= 0 && shards.startAt(slot) === token
 }

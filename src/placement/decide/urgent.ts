@@ -6,15 +6,15 @@
 import type { Descriptor, ReplicaPlace } from '../../shard/descriptor.ts'
 import { votersWanted } from '../live-voters.ts'
 import type { NodeRecord } from '../nodes.ts'
-import type { Hosts } from './hosts.ts'
-import type { Need } from './needs.ts'
+import type { ReplicaHosts } from './hosts.ts'
+import type { ReplicaFix } from './needs.ts'
 import type { Observations } from './observations.ts'
 import type { Round } from './round.ts'
 import type { Target } from './targets.ts'
 
-export interface UrgentContext {
+export interface FixContext {
   readonly round: Round
-  readonly hosts: Hosts
+  readonly hosts: ReplicaHosts
   readonly nodes: readonly NodeRecord[]
   /** Replication factor. */
   readonly replicas: number
@@ -22,22 +22,22 @@ export interface UrgentContext {
 }
 
 /** Proposes an operator for the fix, or records why it is blocked. */
-export function settleNeed(need: Need, descriptor: Descriptor, context: UrgentContext): void {
+export function scheduleFix(fix: ReplicaFix, descriptor: Descriptor, context: FixContext): void {
   const { round, hosts, observations } = context
-  const { shard, reason, leaving, live, majority } = need
+  const { shard, reason, leaving, live, majority } = fix
   if (!round.claim(reason, shard)) return
   if (live < majority) {
     round.wait(reason, shard, 'NO_QUORUM')
     return
   }
-  if (need.missing !== undefined) {
-    round.wait(reason, shard, 'NODE_DOWN', `${need.missing}`)
+  if (fix.missing !== undefined) {
+    round.wait(reason, shard, 'NODE_DOWN', `${fix.missing}`)
     return
   }
   // Maintenance does not suspend the repair of a shard that one more failure would leave without a
   // quorum.
-  const isHeld = live > majority && leaving !== undefined && reason === 'repair'
-  if (isHeld && hosts.isExpected(leaving.node, round.parts.now)) {
+  const canWait = live > majority && leaving !== undefined && reason === 'repair'
+  if (canWait && hosts.isInMaintenance(leaving.node, round.context.now)) {
     round.wait(reason, shard, 'PAUSED', 'maintenance')
     return
   }
@@ -48,24 +48,24 @@ export function settleNeed(need: Need, descriptor: Descriptor, context: UrgentCo
     round.wait(reason, shard, 'PAUSED', 'leadership must first move off the broken replica')
     return
   }
-  if (!need.adds) {
-    removeOnly(need, context)
+  if (!fix.adds) {
+    removeOnly(fix, context)
     return
   }
-  const isWrong = reason === 'repair' && leaving !== undefined && hosts.isLive(leaving.node)
-  const { pace, targets } = round.parts
-  if (!pace.maySend(shard)) {
+  const isBroken = reason === 'repair' && leaving !== undefined && hosts.isLive(leaving.node)
+  const { limiter, targets } = round.context
+  if (!limiter.maySend(shard)) {
     round.wait(reason, shard, 'THROTTLED')
     return
   }
   const targetBeside = (places: readonly ReplicaPlace[]): Target => {
     const present = places.map(({ node }) => node)
     const staying = present.filter((node) => node !== leaving?.node)
-    const manner = { strict: reason === 'domains', patient: reason !== 'repair' }
-    return targets.choose(staying, present, manner)
+    const policy = { strict: reason === 'domains', preferWaiting: reason !== 'repair' }
+    return targets.choose(staying, present, policy)
   }
   const target = targetBeside(descriptor.replicas)
-  const running = round.parts.running.get(shard)
+  const running = round.context.running.get(shard)
   if (target.kind === 'node') {
     const remove = leaving?.replica ?? 0
     round.propose(reason, shard, { kind: 'replace', add: target.node, remove })
@@ -77,9 +77,9 @@ export function settleNeed(need: Need, descriptor: Descriptor, context: UrgentCo
     // The running operator's learner occupies the only available node, and may be waiting for the
     // very node that is lost.
     round.cancel(running, 'a more urgent change needs its target node')
-  } else if (isWrong || (leaving !== undefined && hosts.isRemoved(leaving.node))) {
+  } else if (isBroken || (leaving !== undefined && hosts.isRemoved(leaving.node))) {
     // Once the broken replica is removed, its node can accept a new one.
-    removeOnly(need, context)
+    removeOnly(fix, context)
   } else round.wait(reason, shard, 'NO_TARGET', target.domain)
 }
 
@@ -87,8 +87,8 @@ export function settleNeed(need: Need, descriptor: Descriptor, context: UrgentCo
  * Removes a replica without replacing it: it is surplus, its node has been removed, or it is broken
  * and no other node can accept a new one.
  */
-function removeOnly(need: Need, { round, nodes, replicas }: UrgentContext): void {
-  const { shard, reason, leaving, left } = need
+function removeOnly(fix: ReplicaFix, { round, nodes, replicas }: FixContext): void {
+  const { shard, reason, leaving, left } = fix
   if (
     leaving === undefined ||
     left < votersWanted(nodes, replicas, reason === 'repair' ? leaving.node : 0)

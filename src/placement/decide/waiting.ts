@@ -1,7 +1,7 @@
 /** The reasons, shown to administrators, why scheduled work is not progressing. */
 import type { ShardId } from '../../base/ids.ts'
 import type { Operator, OperatorReason } from '../operator.ts'
-import { presentStep } from '../operator.ts'
+import { currentStep } from '../operator.ts'
 
 export type WaitingCode =
   /** A new replica is receiving data. Detail: progress as `done/total`. */
@@ -37,7 +37,7 @@ export interface Waiting {
 export function waitingFor(operator: Operator): Waiting {
   const { id, shard, reason, progress, note } = operator
   const { done, total } = progress
-  switch (presentStep(operator)) {
+  switch (currentStep(operator)) {
     case 'add-learner':
     case 'catch-up':
       return { reason, shard, code: 'CATCHING_UP', detail: `${done}/${total}` }

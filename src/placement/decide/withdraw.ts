@@ -7,24 +7,24 @@
 import type { NodeId } from '../../base/ids.ts'
 import { mayCancel, type Operator } from '../operator.ts'
 import type { ShardMap } from '../map.ts'
-import type { Hosts } from './hosts.ts'
+import type { ReplicaHosts } from './hosts.ts'
 import type { Observations } from './observations.ts'
 
 /**
  * Why the operator should be cancelled; undefined if it should continue.
  * @param broken the broken replicas; undefined until every live node has reported
  */
-export function withdrawal(
+export function cancellationReason(
   operator: Operator,
   shards: ShardMap,
-  hosts: Hosts,
+  hosts: ReplicaHosts,
   broken: Observations['broken'] | undefined,
 ): string | undefined {
   const { action, reason, shard } = operator
   const descriptor = shards.byShard(shard)
   if (action.kind !== 'replace' || !mayCancel(operator, descriptor)) return undefined
   const { add, remove } = action
-  if (add !== 0 && hosts.placeOf(add) === undefined) return `node ${add} is not accepting replicas`
+  if (add !== 0 && hosts.indexOf(add) === undefined) return `node ${add} is not accepting replicas`
   const voters = (descriptor?.replicas ?? []).filter(({ role }) => role === 'voter')
   const lost = voters.filter(({ node }) => hosts.hasLost(node))
   if (lost.length > 0 && lost.length * 2 >= voters.length) return 'the shard has lost its quorum'
@@ -37,9 +37,9 @@ export function withdrawal(
     return undefined
   }
   const { node } = leaving
-  const isGoing = (id: NodeId): boolean => hosts.hasLost(id) || hosts.isDraining(id)
+  const isLeaving = (id: NodeId): boolean => hosts.hasLost(id) || hosts.isDraining(id)
   if (reason === 'repair' && broken !== undefined && !hosts.hasLost(node))
     return `node ${node} is back`
-  if (reason === 'vacate' && !isGoing(node)) return `node ${node} is no longer draining`
+  if (reason === 'vacate' && !isLeaving(node)) return `node ${node} is no longer draining`
   return undefined
 }

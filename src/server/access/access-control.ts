@@ -15,7 +15,7 @@ import {
   type User,
 } from '../../placement/access.ts'
 import { gateProblem } from '../../placement/gates.ts'
-import { Rights } from '../../placement/rights.ts'
+import { UserPermissions } from '../../placement/rights.ts'
 import type { TokenKey } from '../../placement/token-keys.ts'
 import { readToken, signToken } from '../../security/access-token.ts'
 import { RevokedSet, type CertificateId } from '../../security/certificate-id.ts'
@@ -263,7 +263,7 @@ export class AccessControl {
     const revokedBefore = this.rules?.revoked
     this.rules = rules
     this.byUser = new Map(
-      rules.users.map((user) => [user.name, new Demand(new Rights(user, rules))]),
+      rules.users.map((user) => [user.name, new Demand(new UserPermissions(user, rules))]),
     )
     if (rules.revoked !== revokedBefore) {
       this.revoked.add(rules.revoked)
@@ -271,7 +271,7 @@ export class AccessControl {
     }
     const changed = new Set<string>()
     for (const [name, { rights }] of before) {
-      if (this.byUser.get(name)?.rights.text !== rights.text) changed.add(name)
+      if (this.byUser.get(name)?.rights.fingerprint !== rights.fingerprint) changed.add(name)
     }
     if (changed.size > 0) this.options.changed(changed)
   }

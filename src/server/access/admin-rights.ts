@@ -29,7 +29,7 @@ const ofKeyspace = {
 }
 const ofHold = {
   check: (may: Demand, { id }: { readonly id: number }, view: ClusterView) => {
-    const hold = view.holds.find((each) => each.id === id)
+    const hold = view.protectedTimestamps.find((each) => each.id === id)
     // A protected timestamp that no longer exists has no keyspace. The handler then changes
     // nothing.
     if (hold === undefined && may.rights.coversSome('admin')) return

@@ -8,8 +8,8 @@ import { keyOfBytes, keyText } from '../../base/ids.ts'
 import { truncated } from '../../base/text.ts'
 import { bytesOf } from '../../net/wire/request-context.ts'
 import { endOfPrefix } from '../../net/wire/read-codec.ts'
-import { EVERY_KEYSPACE, type ClusterRight, type KeyRight } from '../../placement/access.ts'
-import type { Rights } from '../../placement/rights.ts'
+import { EVERY_KEYSPACE, type ClusterPermission, type KeyPermission } from '../../placement/access.ts'
+import type { UserPermissions } from '../../placement/rights.ts'
 
 type Bytes = Uint8Array | null | undefined
 type Name = string | null | undefined
@@ -27,18 +27,18 @@ const NO_BYTES = new Uint8Array(0)
 const SHOWN_CHARS = 100
 
 export class Demand {
-  readonly rights: Rights
+  readonly rights: UserPermissions
 
-  constructor(rights: Rights) {
+  constructor(rights: UserPermissions) {
     this.rights = rights
   }
 
   /** @throws RingKvError PERMISSION_DENIED, like all checks of this class */
-  cluster(right: ClusterRight): void {
+  cluster(right: ClusterPermission): void {
     if (!this.rights.allows(right)) throw this.missing(right, 'the cluster')
   }
 
-  key(right: KeyRight, keyspace: Name, key: Bytes): void {
+  key(right: KeyPermission, keyspace: Name, key: Bytes): void {
     const name = keyspace || DEFAULT_KEYSPACE
     if (this.rights.coversKey(right, name, bytesOf(key))) return
     throw this.missing(right, `key ${shownKey(bytesOf(key))} of keyspace "${shown(name)}"`)
@@ -51,7 +51,7 @@ export class Demand {
   }
 
   /** Requires the permission on every key of the range. */
-  range(right: KeyRight, range: KeyRange): void {
+  range(right: KeyPermission, range: KeyRange): void {
     const name = range.keyspace || DEFAULT_KEYSPACE
     const prefix = bytesOf(range.prefix)
     const from = bytesOf(range.start)
@@ -83,7 +83,7 @@ export class Demand {
     throw this.missing('admin', which)
   }
 
-  private missing(right: KeyRight | ClusterRight, what: string): RingKvError {
+  private missing(right: KeyPermission | ClusterPermission, what: string): RingKvError {
     const { name } = this.rights.user
     return rejectionError(
       'PERMISSION_DENIED',

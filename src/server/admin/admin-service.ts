@@ -12,7 +12,7 @@ import type { wire } from '../../net/wire/protobuf.ts'
 import type { ClusterReports } from '../../net/peer/transport.ts'
 import { UndecodableRequest } from '../../net/wire/request-check.ts'
 import { ADMIN_SERVICE, type Handlers } from '../../net/grpc/services.ts'
-import { isResting, type NodeRecord } from '../../placement/nodes.ts'
+import { isEvictingLeaders, type NodeRecord } from '../../placement/nodes.ts'
 import { isVoting } from '../../shard/descriptor.ts'
 import { adoptClock, aheadOf, clockOf, wrongClocks } from './clocks.ts'
 import type { Audit } from './audit.ts'
@@ -305,7 +305,7 @@ async function listNodes(node: Node): Promise<wire.NodeInfo.$Properties[]> {
       liveness,
       intent,
       state: intent === 'member' ? liveness : intent,
-      restsUntil: isResting(each, node.clock.peek()) ? restsUntil : 0,
+      restsUntil: isEvictingLeaders(each, node.clock.peek()) ? restsUntil : 0,
       version,
       replicas: replicas.get(id) ?? 0,
       leaders: leaders.get(id) ?? 0,

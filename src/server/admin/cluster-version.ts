@@ -3,7 +3,7 @@ import { RingKvError } from '../../base/errors.ts'
 import { FIRST_VERSION } from '../../base/release.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import type { ClusterReports } from '../../net/peer/transport.ts'
-import { versionCommand, versionOutlook, type Holder } from '../../placement/cluster-version.ts'
+import { versionCommand, versionOutlook, type BlockingNode } from '../../placement/cluster-version.ts'
 import type { Node } from '../node/node.ts'
 import { proposeAgain } from './propose.ts'
 
@@ -33,9 +33,9 @@ export async function finalizeVersion(
   const { view } = node.cluster
   const { release } = node.environment
   const { number, held } = view.clusterVersion
-  const { reachable, holders } = versionOutlook(view, reports.nodes, release)
-  if (!hold && holders.length > 0) {
-    const who = holders.map((holder) => describe(node, holder)).join('; ')
+  const { reachable, blockers } = versionOutlook(view, reports.nodes, release)
+  if (!hold && blockers.length > 0) {
+    const who = blockers.map((holder) => describe(node, holder)).join('; ')
     throw new RingKvError('CONFLICT', `the cluster stays at version ${number}: ${who}`)
   }
   const to = hold ? number : reachable
@@ -60,8 +60,8 @@ export async function finalizeVersion(
 async function reportsOfAll(node: Node): Promise<ClusterReports> {
   for (let waitedMs = 0; ; waitedMs += ASK_AGAIN_MS) {
     const reports = await node.membership.placement.reports()
-    const { holders } = versionOutlook(node.cluster.view, reports.nodes, node.environment.release)
-    const isWhole = !reports.notLeader && holders.every(({ speaks }) => speaks !== undefined)
+    const { blockers } = versionOutlook(node.cluster.view, reports.nodes, node.environment.release)
+    const isWhole = !reports.notLeader && blockers.every(({ speaks }) => speaks !== undefined)
     if (isWhole || waitedMs >= REPORTED_WITHIN_MS) return reports
     await node.membership.placement.heard(() => false, ASK_AGAIN_MS)
   }
@@ -70,7 +70,7 @@ async function reportsOfAll(node: Node): Promise<ClusterReports> {
 function infoOf(node: Node, reports: ClusterReports): wire.VersionInfo.$Properties {
   const { view } = node.cluster
   const { number, software, held } = view.clusterVersion
-  const { reachable, holders } = versionOutlook(view, reports.nodes, node.environment.release)
+  const { reachable, blockers } = versionOutlook(view, reports.nodes, node.environment.release)
   return {
     version: number,
     software,
@@ -78,14 +78,14 @@ function infoOf(node: Node, reports: ClusterReports): wire.VersionInfo.$Properti
     reachable,
     holders: reports.notLeader
       ? []
-      : holders.map(({ node: id, speaks }) => {
+      : blockers.map(({ node: id, speaks }) => {
           return { node: id, software: softwareOn(node, id), newest: speaks?.newest ?? 0 }
         }),
     unknown: reports.notLeader,
   }
 }
 
-function describe(node: Node, { node: id, speaks }: Holder): string {
+function describe(node: Node, { node: id, speaks }: BlockingNode): string {
   if (speaks === undefined) return `node ${id} has not reported its version: start it, or remove it`
   return `node ${id} runs RingKV ${softwareOn(node, id)}, which supports cluster versions up to ${speaks.newest}`
 }

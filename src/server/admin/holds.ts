@@ -7,7 +7,7 @@ import { timestamp } from '../../base/ids.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { unknownKeyspace } from '../../net/wire/request-context.ts'
 import type { PlacementCommand } from '../../placement/command.ts'
-import type { Hold } from '../../placement/holds.ts'
+import type { ProtectedTimestamp } from '../../placement/holds.ts'
 import type { Node } from '../node/node.ts'
 
 /**
@@ -57,7 +57,7 @@ export async function releaseHold(
 /** The unexpired protected timestamps in this node's view. */
 export function listHolds(node: Node): wire.HoldInfo.$Properties[] {
   const now = node.clock.peek()
-  const lasting = node.cluster.view.holds.filter(({ expiresAt }) => expiresAt > now)
+  const lasting = node.cluster.view.protectedTimestamps.filter(({ expiresAt }) => expiresAt > now)
   return lasting.map((hold) => holdInfo(node, hold))
 }
 
@@ -71,7 +71,7 @@ async function changeHold(
   throw new RingKvError('INTERNAL', `unexpected placement reply ${reply.kind}`)
 }
 
-function holdInfo(node: Node, hold: Hold): wire.HoldInfo.$Properties {
+function holdInfo(node: Node, hold: ProtectedTimestamp): wire.HoldInfo.$Properties {
   const { id, keyspace, readAt, purpose, takenAt, expiresAt } = hold
   const name = keyspace === 0 ? '' : (node.cluster.view.keyspace(keyspace)?.name ?? `#${keyspace}`)
   return { id, keyspace: name, readAt, purpose, takenAt, expiresAt }

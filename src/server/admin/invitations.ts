@@ -6,7 +6,7 @@ import { RingKvError } from '../../base/errors.ts'
 import { timestamp } from '../../base/ids.ts'
 import { textPrefix } from '../../base/text.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
-import { INVITATION_MS_MAX, takingProblem, type Invitation } from '../../placement/invitations.ts'
+import { INVITATION_MS_MAX, redemptionProblem, type Invitation } from '../../placement/invitations.ts'
 import type { Node } from '../node/node.ts'
 import { changeRules, rulesOf } from './access-rules.ts'
 import { callerOf } from './guard.ts'
@@ -98,7 +98,7 @@ export class Invitations {
     const { directory } = request
     const secretHash = hex(request.secretHash.subarray(0, HASH_BYTES))
     const found = rulesOf(node).invitations.find((each) => each.secretHash === secretHash)
-    const problem = takingProblem(found, directory, clock.peek())
+    const problem = redemptionProblem(found, directory, clock.peek())
     if (problem !== undefined) throw new RingKvError(problem.error, problem.message)
     if (taking.has(secretHash)) {
       const details = { retryAfterMs: RETRY_AFTER_MS }

@@ -3,10 +3,10 @@ import { RingKvError } from '../../base/errors.ts'
 import { nodeId, shardId, type NodeId, type ShardId } from '../../base/ids.ts'
 import { TRANSFER_BEGUN, type MembersAnswer } from '../../net/peer/transport.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
-import { Hosts } from '../../placement/decide/hosts.ts'
+import { ReplicaHosts } from '../../placement/decide/hosts.ts'
 import type { RemovalInput } from '../../placement/decide/removal.ts'
-import { survey } from '../../placement/decide/survey.ts'
-import { Targets } from '../../placement/decide/targets.ts'
+import { scanShards } from '../../placement/decide/survey.ts'
+import { TargetSelector } from '../../placement/decide/targets.ts'
 import { moveProblem, moveState, type TaskMove } from '../../placement/task.ts'
 import { replicaOn, type Descriptor } from '../../shard/descriptor.ts'
 import type { Node } from '../node/node.ts'
@@ -57,9 +57,9 @@ function obstacleOf(
   { replicas: places }: Descriptor,
   { view, replicas, observations }: RemovalInput,
 ): string | undefined {
-  const hosts = new Hosts(view.nodes(), observations, replicas)
-  const { loads } = survey(view.shards, hosts, replicas, observations.broken)
-  const targets = new Targets(hosts, loads, view.shards.size, replicas, () => true)
+  const hosts = new ReplicaHosts(view.nodes(), observations, replicas)
+  const { loads } = scanShards(view.shards, hosts, replicas, observations.broken)
+  const targets = new TargetSelector(hosts, loads, view.shards.size, replicas, () => true)
   const staying = places.map(({ node }) => node).filter((node) => node !== from && node !== to)
   const obstacle = targets.obstacle(staying, to)
   if (obstacle === undefined) return undefined

@@ -11,7 +11,7 @@ import {
   type RemovalInput,
   type RemovalProblem,
 } from '../../placement/decide/removal.ts'
-import { isResting, type NodeIntent } from '../../placement/nodes.ts'
+import { isEvictingLeaders, type NodeIntent } from '../../placement/nodes.ts'
 import { isVoting, replicaOn, type Descriptor } from '../../shard/descriptor.ts'
 import type { Node } from '../node/node.ts'
 import { nodeNamed, planOf, problemsText, removalInput } from './preflight.ts'
@@ -74,7 +74,7 @@ export async function undrainNode(
   const target = nodeId(id)
   const record = nodeNamed(node.cluster, target)
   const { intent } = record
-  const rested = isResting(record, node.clock.peek())
+  const rested = isEvictingLeaders(record, node.clock.peek())
   const { tasks } = await node.membership.placement.work()
   const running = tasks.find(({ task: { state, request } }) => {
     return state === 'running' && 'node' in request && request.node === target

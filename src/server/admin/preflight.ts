@@ -14,7 +14,7 @@ import {
 } from '../../placement/decide/observations.ts'
 import type { RemovalInput, RemovalProblem } from '../../placement/decide/removal.ts'
 import { mayHoldReplicas, type NodeRecord } from '../../placement/nodes.ts'
-import { survivable } from '../../placement/survivable.ts'
+import { faultTolerance } from '../../placement/survivable.ts'
 import type { TaskMove } from '../../placement/task.ts'
 import type { ClusterView } from '../../placement/view.ts'
 import type { Descriptor } from '../../shard/descriptor.ts'
@@ -72,7 +72,7 @@ export function planOf(
     const descriptor = view.shards.byShard(shard)
     return descriptor === undefined ? [] : [{ from, descriptor }]
   })
-  const failures = survivable(changes, (id) => view.node(id)?.liveness === 'up')
+  const failures = faultTolerance(changes, (id) => view.node(id)?.liveness === 'up')
   const receivers = view.nodes().filter((node) => mayHoldReplicas(node)).length
   return {
     moves: planned,
@@ -113,7 +113,7 @@ function observationsOf(reports: ClusterReports, view: ClusterView): Observation
     ),
     nodes: new Map(
       reports.nodes.map(({ node, standing }) => {
-        return [node, { disk: standing.diskFull ? 'full' : 'good', reluctant: false }]
+        return [node, { disk: standing.diskFull ? 'full' : 'good', shouldNotLead: false }]
       }),
     ),
   }

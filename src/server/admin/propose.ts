@@ -2,7 +2,7 @@
  * Proposes administrators' commands to the placement group, with retries across leader elections.
  */
 import { RingKvError } from '../../base/errors.ts'
-import type { PlacementCommand, PlacementRefusal, PlacementReply } from '../../placement/command.ts'
+import type { PlacementCommand, PlacementRejection, PlacementReply } from '../../placement/command.ts'
 import type { Task } from '../../placement/task.ts'
 import type { Node } from '../node/node.ts'
 
@@ -18,7 +18,7 @@ const RETRY_MS = 200
 export async function proposeAgain(
   node: Node,
   command: PlacementCommand,
-): Promise<Exclude<PlacementReply, PlacementRefusal>> {
+): Promise<Exclude<PlacementReply, PlacementRejection>> {
   const reply = await answered(node, command)
   if (reply.kind === 'error') throw new RingKvError(reply.error, reply.message)
   return reply

@@ -5,7 +5,7 @@
  */
 import type { wire } from '../../net/wire/protobuf.ts'
 import { balanceMoves } from '../../placement/decide/balancing.ts'
-import { Hosts } from '../../placement/decide/hosts.ts'
+import { ReplicaHosts } from '../../placement/decide/hosts.ts'
 import { planDifference, planId } from '../../placement/decide/plan-id.ts'
 import type { RemovalInput } from '../../placement/decide/removal.ts'
 import { TASK_MOVES_MAX, type TaskMove } from '../../placement/task.ts'
@@ -70,7 +70,7 @@ export class Rebalancing {
     const slices = balanceMoves({
       shards: view.shards,
       running: operators.filter(({ state }) => state === 'running'),
-      hosts: new Hosts(view.nodes(), observations, replicas),
+      hosts: new ReplicaHosts(view.nodes(), observations, replicas),
       replicas,
       observed: observations.shards,
       version: view.version,

@@ -12,9 +12,9 @@ import {
   ROOT,
   type AccessChange,
   type AccessRules,
-  type ClusterRight,
+  type ClusterPermission,
   type Grant,
-  type KeyRight,
+  type KeyPermission,
   type Role,
   type User,
 } from '../../placement/access.ts'
@@ -177,6 +177,6 @@ function encodeRight(grant: Grant): wire.Right.$Properties {
 
 /** The result is validated with the command that contains it. */
 function decodeRight({ name, keyspace, prefix }: wire.Right.$Properties): Grant {
-  if (!keyspace) return { right: (name ?? '') as ClusterRight }
-  return { right: (name ?? '') as KeyRight, keyspace, prefix: keyOfBytes(bytesOf(prefix)) }
+  if (!keyspace) return { right: (name ?? '') as ClusterPermission }
+  return { right: (name ?? '') as KeyPermission, keyspace, prefix: keyOfBytes(bytesOf(prefix)) }
 }

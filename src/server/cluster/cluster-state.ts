@@ -6,7 +6,7 @@
 import type { KeyspaceId, NodeId, ReplicaId, ShardId } from '../../base/ids.ts'
 import { featuresAt, RELEASE, type Release } from '../../base/release.ts'
 import type { RequestContext, KeyspaceRef } from '../../net/wire/request-context.ts'
-import { eraOf } from '../../placement/era.ts'
+import { recoveryEpochOf } from '../../placement/era.ts'
 import type { Keyspace } from '../../placement/keyspaces.ts'
 import { ClusterView, type MapDelta } from '../../placement/view.ts'
 import type { KeyspaceRules, Limits } from '../../shard/messages/command.ts'
@@ -63,7 +63,7 @@ export class ClusterState implements RequestContext {
   }
 
   private beginsEra({ full, placement }: MapDelta): boolean {
-    return full && eraOf(placement) > eraOf(this.view.placement)
+    return full && recoveryEpochOf(placement) > recoveryEpochOf(this.view.placement)
   }
 
   /**

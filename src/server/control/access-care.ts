@@ -4,7 +4,7 @@
  * authenticates by certificate, so there is never a default password.
  */
 import type { HybridClock } from '../../base/hybrid-clock.ts'
-import { FIRST_USER, type AccessChange } from '../../placement/access.ts'
+import { INITIAL_USER, type AccessChange } from '../../placement/access.ts'
 import { newTokenKey } from '../../placement/token-keys.ts'
 import type { Secrets } from '../../security/secrets.ts'
 import type { PlacementReplica } from './placement-replica.ts'
@@ -47,7 +47,7 @@ export class AccessCare {
     const { access } = machine.view
     const now = this.clock.peek()
     const newKey = () => newTokenKey((bytes) => secrets.random(bytes), now)
-    if (access === undefined) return { kind: 'begin', admin: FIRST_USER.name, key: newKey() }
+    if (access === undefined) return { kind: 'begin', admin: INITIAL_USER.name, key: newKey() }
     const [newest] = access.tokenKeys
     this.voidSince = newest === undefined ? (this.voidSince ?? now) : undefined
     const isDue =

@@ -27,7 +27,7 @@ import { AddressClaims } from '../../placement/address-claims.ts'
 import { commandProblem } from '../../placement/command-check.ts'
 import { fullBytesOf } from '../../placement/keyspaces.ts'
 import type { Waiting } from '../../placement/decide/waiting.ts'
-import { DEFAULT_LIVENESS, Liveness } from '../../placement/liveness.ts'
+import { DEFAULT_LIVENESS, LivenessTracker } from '../../placement/liveness.ts'
 import { usesNothing, type KeyspaceUse } from '../../shard/state/usage.ts'
 import type { LeaderHint } from '../cluster/leader-table.ts'
 import { Decisions, type ShardLoadReport } from './decisions.ts'
@@ -86,7 +86,7 @@ export interface PlacementControllerOptions extends Omit<ReachabilityOptions, 'c
 
 export class PlacementController {
   private readonly options: PlacementControllerOptions
-  private liveness: Liveness
+  private liveness: LivenessTracker
   private reachability: Reachability
   private lastTickMs = Infinity
   private addresses = new AddressClaims()
@@ -233,12 +233,12 @@ export class PlacementController {
     if (known?.intent === 'removed' || !isRegistered(known, command)) {
       const problem = commandProblem(command)
       if (problem !== undefined) return { error: 'INVALID_ARGUMENT', message: problem }
-      const refusal = machine.registrationRefusal(command)
+      const refusal = machine.registrationRejection(command)
       if (refusal !== undefined) return refusal
     }
-    this.addresses.heard(node, address, this.options.monotonic.monotonicMs())
+    this.addresses.record(node, address, this.options.monotonic.monotonicMs())
     const holder = this.holderOfAddress(heartbeat)
-    if (holder?.isThere !== true) return undefined
+    if (holder?.isConfirmed !== true) return undefined
     const message = `node ${holder.node} already uses ${address}: give this node a different address`
     return { error: 'INVALID_ARGUMENT', message }
   }
@@ -284,7 +284,7 @@ export class PlacementController {
     this.decisions.tick(replica)
     this.updateLiveness(replica, now)
     const at = this.options.clock.peek()
-    if (view.holds.some(({ expiresAt }) => expiresAt <= at)) {
+    if (view.protectedTimestamps.some(({ expiresAt }) => expiresAt <= at)) {
       void replica.propose({ kind: 'release-hold', at, hold: 0 })
     }
   }
@@ -356,8 +356,8 @@ export class PlacementController {
     this.decisions = this.newDecisions()
   }
 
-  private newLiveness(): Liveness {
-    return new Liveness({ ...DEFAULT_LIVENESS, downAfterMs: this.options.nodeDownAfterMs })
+  private newLiveness(): LivenessTracker {
+    return new LivenessTracker({ ...DEFAULT_LIVENESS, downAfterMs: this.options.nodeDownAfterMs })
   }
 
   private newReachability(): Reachability {

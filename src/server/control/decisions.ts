@@ -7,7 +7,7 @@ import type { Clock } from '../../base/clock.ts'
 import type { HybridClock } from '../../base/hybrid-clock.ts'
 import { token, type NodeId, type ShardId, type Token } from '../../base/ids.ts'
 import type { NodeHeartbeat, ShardReport as WireShardReport } from '../../net/peer/transport.ts'
-import { Deciding, type Decision } from '../../placement/decide/deciding.ts'
+import { PlacementScheduler, type ScheduleResult } from '../../placement/decide/deciding.ts'
 import {
   brokenReplicas,
   type NodeReport,
@@ -53,9 +53,9 @@ export interface DecisionsOptions {
 
 export class Decisions {
   private readonly options: DecisionsOptions
-  private readonly deciding = new Deciding()
+  private readonly deciding = new PlacementScheduler()
   private readonly spread: LeaderSpread
-  private last: Decision | undefined
+  private last: ScheduleResult | undefined
   /** Fingerprint of the last round's inputs, and its monotonic time. */
   private lastNews = ''
   private lastMs = -Infinity
@@ -71,7 +71,7 @@ export class Decisions {
   }
 
   /** The work that was blocked in the last round, with the reasons. */
-  get waiting(): Decision['waiting'] {
+  get waiting(): ScheduleResult['waiting'] {
     return this.last?.waiting ?? []
   }
 
@@ -88,7 +88,7 @@ export class Decisions {
     const observations = this.observations(machine)
     const nowMs = monotonic.monotonicMs()
     if (this.isCalm(this.newsOf(replica, observations), nowMs)) return
-    this.last = deciding.decide({
+    this.last = deciding.schedule({
       view: machine.view,
       replicas: cluster.replicas,
       operators: machine.operators(),
@@ -98,7 +98,7 @@ export class Decisions {
     })
     for (const command of this.last.commands) {
       this.propose(replica, command, (why) => {
-        if (command.kind === 'operator-add') deciding.refused(command, clock.peek(), why)
+        if (command.kind === 'operator-add') deciding.rejected(command, clock.peek(), why)
       })
     }
     for (const command of endedTasks(machine.tasks(), machine.view, machine.operators(), now)) {
@@ -111,7 +111,7 @@ export class Decisions {
 
   /** A string that changes whenever the scheduler's inputs may have changed. */
   private newsOf({ appliedIndex }: PlacementReplica, { nodes, broken }: Observations): string {
-    const told = [...nodes].map(([node, { disk, reluctant }]) => `${node} ${disk} ${reluctant}`)
+    const told = [...nodes].map(([node, { disk, shouldNotLead }]) => `${node} ${disk} ${shouldNotLead}`)
     return [appliedIndex, this.versionOfShards, ...told, 'broken', ...broken].join()
   }
 
@@ -164,7 +164,7 @@ export class Decisions {
     const nodes = new Map<NodeId, NodeReport>()
     for (const [node, { standing }] of reports.nodes) {
       const disk = standing.diskFull ? 'full' : 'good'
-      nodes.set(node, { disk, reluctant: !isWell(standing) })
+      nodes.set(node, { disk, shouldNotLead: !isWell(standing) })
     }
     const alarms = [...reports.nodes].map(([node, told]) => [node, told.alarms] as const)
     const broken = brokenReplicas(machine.view, alarms)

@@ -6,7 +6,7 @@
 import type { HybridClock } from '../../base/hybrid-clock.ts'
 import { PLACEMENT_SHARD } from '../../base/ids.ts'
 import { Backoff } from '../../placement/decide/backoff.ts'
-import { groupChange, holdsUp } from '../../placement/decide/placement-group.ts'
+import { groupChange, blocksRepair } from '../../placement/decide/placement-group.ts'
 import { emptiedNodes } from '../../placement/decide/task-work.ts'
 import type { Waiting } from '../../placement/decide/waiting.ts'
 import { isMoreUrgent, mayCancel } from '../../placement/operator.ts'
@@ -38,7 +38,7 @@ export class GroupCare {
     const { machine } = replica
     const { placement, shards } = machine.view
     const operators = machine.operators()
-    this.backoff.notice(operators)
+    this.backoff.observe(operators)
     // Until the initial shards exist, an initial member may not have registered yet.
     if (placement === undefined || shards.size === 0 || this.isAsking) return
     const departing = emptiedNodes(machine.tasks(), shards)
@@ -47,7 +47,7 @@ export class GroupCare {
     this.waits = change !== undefined && 'code' in change ? change : undefined
     if (change === undefined || 'code' in change) return
     const attempt = { shard: PLACEMENT_SHARD, reason: change.reason }
-    const failure = this.backoff.waits(attempt, now)
+    const failure = this.backoff.blockingFailure(attempt, now)
     if (failure !== undefined) {
       this.waits = { ...attempt, code: 'FAILED', detail: failure }
       return
@@ -56,7 +56,7 @@ export class GroupCare {
       return shard === PLACEMENT_SHARD && state === 'running'
     })
     if (running !== undefined && !isMoreUrgent(change.reason, running.reason)) {
-      if (holdsUp(running, change) && mayCancel(running, placement)) {
+      if (blocksRepair(running, change) && mayCancel(running, placement)) {
         const reason = 'a lost member must be replaced first'
         void replica.propose({ kind: 'operator-cancel', at: now, operator: running.id, reason })
       }

@@ -5,7 +5,7 @@
  */
 import type { NodeId, ShardId } from '../../base/ids.ts'
 import type { MembersAnswer, MembersRequest } from '../../net/peer/transport.ts'
-import { Hosts } from '../../placement/decide/hosts.ts'
+import { ReplicaHosts } from '../../placement/decide/hosts.ts'
 import { leaderMoves } from '../../placement/decide/leaders.ts'
 import type { Observations } from '../../placement/decide/observations.ts'
 import type { PlacementMachine } from '../../placement/machine.ts'
@@ -40,7 +40,7 @@ export class LeaderSpread {
     this.lastMs ??= nowMs
     if (cluster === undefined || nowMs - this.lastMs < EVERY_MS) return
     this.lastMs = nowMs
-    const hosts = new Hosts(view.nodes(), observations, cluster.replicas)
+    const hosts = new ReplicaHosts(view.nodes(), observations, cluster.replicas)
     const { shards } = view
     const operators = machine.operators()
     for (const [shard, atMs] of this.asked) {

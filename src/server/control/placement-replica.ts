@@ -14,10 +14,10 @@ import {
   decodeCommand,
   encodeCommand,
   type PlacementCommand,
-  type PlacementRefusal,
+  type PlacementRejection,
   type PlacementReply,
 } from '../../placement/command.ts'
-import { versionRefusal } from '../../placement/cluster-version.ts'
+import { versionRejection } from '../../placement/cluster-version.ts'
 import { gateProblem } from '../../placement/gates.ts'
 import { PlacementMachine } from '../../placement/machine.ts'
 import type { MapDelta } from '../../placement/view.ts'
@@ -152,12 +152,12 @@ export class PlacementReplica implements Replica, ReplicatedState {
    * Checks the feature gates: a command must not enter the log while some member may not support
    * it.
    */
-  private refusalOf(command: PlacementCommand): PlacementRefusal | undefined {
+  private refusalOf(command: PlacementCommand): PlacementRejection | undefined {
     const { view } = this.machine
     const raises = command.kind === 'set-cluster-version'
     const problem = gateProblem(command.kind, raises ? command.to : view.clusterVersion.number)
     if (problem !== undefined) return { kind: 'error', error: 'UNIMPLEMENTED', message: problem }
-    return raises ? versionRefusal(view, command) : undefined
+    return raises ? versionRejection(view, command) : undefined
   }
 
   /** A Raft snapshot for a follower that is behind the retained log. */

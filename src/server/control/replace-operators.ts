@@ -10,7 +10,7 @@ import type { MembersAnswer, MembersRequest } from '../../net/peer/transport.ts'
 import { mayHoldReplicas } from '../../placement/nodes.ts'
 import {
   mayCancel,
-  presentStep,
+  currentStep,
   type Operator,
   type OperatorReport,
 } from '../../placement/operator.ts'
@@ -143,7 +143,7 @@ function nextOf(
   view: ClusterView,
 ): Next {
   const place = add === 0 ? undefined : replicaOn(descriptor, add)
-  const step = presentStep(operator)
+  const step = currentStep(operator)
   if ((step === 'add-learner' || step === 'catch-up') && !mayTake(view, add)) {
     return { kind: 'failed', note: `node ${add} no longer accepts replicas` }
   }

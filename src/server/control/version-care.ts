@@ -3,7 +3,7 @@
  * administrator has pinned it (`held`).
  */
 import type { Release } from '../../base/release.ts'
-import { versionCommand, versionOutlook, type SpokenBy } from '../../placement/cluster-version.ts'
+import { versionCommand, versionOutlook, type VersionReport } from '../../placement/cluster-version.ts'
 import type { PlacementReplica } from './placement-replica.ts'
 
 /**
@@ -21,7 +21,7 @@ export class VersionCare {
   }
 
   /** Call once a second on the placement leader, with each node's latest report. */
-  tick(replica: PlacementReplica, reports: readonly SpokenBy[]): void {
+  tick(replica: PlacementReplica, reports: readonly VersionReport[]): void {
     const { view } = replica.machine
     const { number, held } = view.clusterVersion
     // A pin is ignored until there are shards: an empty cluster has nothing to roll back.
@@ -41,12 +41,12 @@ export class VersionCare {
   /**
    * Whether the initial shards may be created. A new cluster must first reach the newest version.
    */
-  mayFound(replica: PlacementReplica, reports: readonly SpokenBy[], now: number): boolean {
+  mayFound(replica: PlacementReplica, reports: readonly VersionReport[], now: number): boolean {
     const { cluster, view } = replica.machine
-    const { holders, reachable } = versionOutlook(view, reports, this.release)
+    const { blockers, reachable } = versionOutlook(view, reports, this.release)
     // `tick` postpones the raise while entries are unapplied. It must precede the shards.
     if (reachable > view.clusterVersion.number && !this.isAsking) return false
     const isOld = now - (cluster?.createdAt ?? 0) > FOUNDING_MICROS
-    return isOld || holders.every(({ speaks }) => speaks !== undefined)
+    return isOld || blockers.every(({ speaks }) => speaks !== undefined)
   }
 }

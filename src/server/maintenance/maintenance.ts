@@ -46,7 +46,7 @@ export class Maintenance {
       clock: peers.clock,
       monotonic: peers.time,
       settings: () => cluster.shardSettings,
-      holds: () => cluster.view.holds,
+      holds: () => cluster.view.protectedTimestamps,
       unsealed: (shard) => driver.unsealed(shard),
     })
     this.compactions = new Compactions({ clock, engine, replicas, fatal })

@@ -5,7 +5,7 @@
  * transfer leaderships to it.
  */
 import type { NodeId } from '../../base/ids.ts'
-import { isResting } from '../../placement/nodes.ts'
+import { isEvictingLeaders } from '../../placement/nodes.ts'
 import type { NodeContext } from '../context/node-context.ts'
 import { LeaderHandover } from '../multiraft/leader-handover.ts'
 import type { RaftDriver } from '../multiraft/raft-driver.ts'
@@ -47,7 +47,7 @@ export class LeaderFitness {
     this.room.look(environment.resources().diskFreeBytes)
     const { isShort } = this.room
     if (isShort !== heartbeats.localHealth.diskFull) this.logDiskSpace(isShort)
-    const resting = isResting(cluster.view.node(self) ?? {}, clock.peek())
+    const resting = isEvictingLeaders(cluster.view.node(self) ?? {}, clock.peek())
     this.driver.setHealth({ stopping: this.stopping, diskFull: isShort, resting })
     if (!isWell(heartbeats.localHealth) || time.wrong) this.giveAway()
   }

@@ -5,7 +5,7 @@
  * clock majority. The sole voter of the placement group must therefore be able to continue alone.
  */
 import type { NodeId } from '../../base/ids.ts'
-import { eraOf } from '../../placement/era.ts'
+import { recoveryEpochOf } from '../../placement/era.ts'
 import type { ClusterView } from '../../placement/view.ts'
 
 /**
@@ -17,5 +17,5 @@ export function ownClockAfterMs(view: ClusterView, self: NodeId, downAfterMs: nu
   if (voters.length !== 1 || voters[0] !== self) return Infinity
   // With `kvd placement-recover` an administrator has declared the other voters lost. Without it
   // this is a cluster of two, whose other node may only be slow to start.
-  return eraOf(view.placement) > 0 ? 0 : downAfterMs
+  return recoveryEpochOf(view.placement) > 0 ? 0 : downAfterMs
 }

@@ -6,7 +6,7 @@
 import { HybridClock } from '../../base/hybrid-clock.ts'
 import { nodeId, type NodeId, type ShardId, type Timestamp } from '../../base/ids.ts'
 import { SuspendDetector } from '../../base/suspend-detector.ts'
-import { eraOf } from '../../placement/era.ts'
+import { recoveryEpochOf } from '../../placement/era.ts'
 import { placementNodesOf, type MapDelta } from '../../placement/view.ts'
 import type { NodeContext } from '../context/node-context.ts'
 import { raftTicks } from '../context/raft-ticks.ts'
@@ -92,7 +92,7 @@ export class Peers {
       peers: this.known,
       clockSync: time,
       announcements: this.announcements,
-      recoveryEpoch: () => eraOf(cluster.view.placement),
+      recoveryEpoch: () => recoveryEpochOf(cluster.view.placement),
     })
   }
 

@@ -17,7 +17,7 @@ import { LazySet } from '../../base/rare-map.ts'
 import type { Clock } from '../../base/clock.ts'
 import type { HybridClock } from '../../base/hybrid-clock.ts'
 import { timestamp, type KeyspaceId, type Timestamp } from '../../base/ids.ts'
-import type { Hold } from '../../placement/holds.ts'
+import type { ProtectedTimestamp } from '../../placement/holds.ts'
 import type { Command } from '../../shard/messages/command.ts'
 import { ownCall } from '../calls/calls.ts'
 import type { KvReplica } from './kv-replica.ts'
@@ -42,7 +42,7 @@ export interface GcPointsOptions {
   readonly clock: HybridClock
   readonly monotonic: Clock
   readonly settings: () => ShardSettings
-  readonly holds: () => readonly Hold[]
+  readonly holds: () => readonly ProtectedTimestamp[]
 }
 
 export class GcPoints {

@@ -16,8 +16,8 @@ import { nodeId, PLACEMENT_SHARD, type NodeId, type ReplicaId } from '../../base
 import type { Release } from '../../base/release.ts'
 import type { NodeConfig } from '../../config/config.ts'
 import type { RaftEnvelope } from '../../net/peer/transport.ts'
-import { eraOf } from '../../placement/era.ts'
-import { foundersOf, foundingGroup } from '../../placement/founders.ts'
+import { recoveryEpochOf } from '../../placement/era.ts'
+import { initialVotersOf, initialGroup } from '../../placement/founders.ts'
 import { PlacementMachine } from '../../placement/machine.ts'
 import type { MapDelta } from '../../placement/view.ts'
 import { NO_MEMBERS, NONE, type RawNode } from '../../raft/index.ts'
@@ -197,7 +197,7 @@ export class PlacementHost {
    */
   eraHeard(era: number): void {
     const { placement } = this.replicas
-    if (placement === undefined || era <= eraOf(placement.descriptor)) return
+    if (placement === undefined || era <= recoveryEpochOf(placement.descriptor)) return
     if (placement.node.isRetired) return
     placement.node.retire()
     this.options.driver.touch(PLACEMENT_SHARD)
@@ -275,11 +275,11 @@ export class PlacementHost {
 
   private foundingGroup(): Descriptor {
     const { config } = this.options
-    return foundingGroup(config.clusterId, foundingNodes(config))
+    return initialGroup(config.clusterId, foundingNodes(config))
   }
 }
 
 /** The initial members of a new cluster's placement group; empty on a node that joined later. */
 export function foundingNodes({ members }: Pick<NodeConfig, 'members'>): readonly NodeId[] {
-  return foundersOf(members).map(({ node }) => nodeId(node))
+  return initialVotersOf(members).map(({ node }) => nodeId(node))
 }

@@ -8,8 +8,8 @@ import { assert } from '../../base/assert.ts'
 import { FatalError } from '../../base/errors.ts'
 import { nodeId, PLACEMENT_SHARD, type NodeId, type ReplicaId } from '../../base/ids.ts'
 import { decodeCommand } from '../../placement/command.ts'
-import { EPOCH_MAX, nextEpoch, UNHEARD_MAX } from '../../placement/era.ts'
-import { foundersOf, foundingGroup } from '../../placement/founders.ts'
+import { EPOCH_MAX, nextEpoch, COUNTER_GAP } from '../../placement/era.ts'
+import { initialVotersOf, initialGroup } from '../../placement/founders.ts'
 import { PlacementMachine } from '../../placement/machine.ts'
 import { placementNodesOf, type ClusterView } from '../../placement/view.ts'
 import { decodeConfChange, type Entry } from '../../raft/index.ts'
@@ -62,8 +62,8 @@ export async function recoverPlacementIn(
   apply: boolean,
 ): Promise<PlacementLeft> {
   const { membership, engine, contacts } = directory
-  const founders = foundersOf(membership?.founding?.members ?? []).map(({ node }) => nodeId(node))
-  const founding = foundingGroup(membership?.clusterId ?? '', founders)
+  const founders = initialVotersOf(membership?.founding?.members ?? []).map(({ node }) => nodeId(node))
+  const founding = initialGroup(membership?.clusterId ?? '', founders)
   const remains = membership && (await placementRemains(directory, founding))
   if (membership === undefined || remains === undefined) {
     const members = contacts.placement.length === 0 ? '' : `: ${contacts.placement.join(', ')}`
@@ -113,10 +113,10 @@ async function beginAnew(
   node: NodeId,
   { machine, lastIndex, lastTerm }: Remains,
 ): Promise<void> {
-  machine.beginEra(lastIndex, node)
+  machine.startRecoveryEpoch(lastIndex, node)
   const row = encodePlacementRow({
     appliedIndex: machine.appliedIndex,
-    appliedTerm: lastTerm + UNHEARD_MAX,
+    appliedTerm: lastTerm + COUNTER_GAP,
     snapshot: machine.toSnapshot(),
   })
   const batch = new WriteBatch().put(PLACEMENT_ROW_KEY, row)

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import type { NodeId } from '../../../src/base/ids.ts'
 import { nodeId, replicaId, shardId, timestamp, token } from '../../../src/base/ids.ts'
-import { Deciding } from '../../../src/placement/decide/deciding.ts'
+import { PlacementScheduler } from '../../../src/placement/decide/deciding.ts'
 import { loadMiddle } from '../../../src/placement/decide/load-middle.ts'
 import type { Observations, ShardReport } from '../../../src/placement/decide/observations.ts'
 import { NOTHING_OBSERVED } from '../../../src/placement/decide/observations.ts'
@@ -11,7 +11,7 @@ import type { Waiting } from '../../../src/placement/decide/waiting.ts'
 import type { PlacementMachine } from '../../../src/placement/machine.ts'
 import { bootstrapCommand, machineAfter, profile, registerCommand, send } from '../commands.ts'
 
-const WELL = { disk: 'good', reluctant: false } as const
+const WELL = { disk: 'good', shouldNotLead: false } as const
 
 /** Nodes 1 … `count`, each in its own zone, with eight shards. */
 function cluster(count: number, replicas = 3): PlacementMachine {
@@ -32,10 +32,10 @@ function decide(
   machine: PlacementMachine,
   second = 1,
   observed: Partial<Observations> = {},
-  deciding = new Deciding(),
+  deciding = new PlacementScheduler(),
   replicas = machine.cluster!.replicas,
 ) {
-  const decision = deciding.decide({
+  const decision = deciding.schedule({
     view: machine.view,
     replicas,
     operators: machine.operators(),
@@ -98,7 +98,7 @@ describe('the placement scheduler', () => {
   it('names the failure domain whose only free node is full', () => {
     const machine = cluster(4)
     send(machine, { kind: 'set-node-intent', node: nodeId(3), to: 'draining' })
-    const nodes = new Map([[nodeId(4), { disk: 'full', reluctant: false } as const]])
+    const nodes = new Map([[nodeId(4), { disk: 'full', shouldNotLead: false } as const]])
     const { codes } = decide(machine, 1, { nodes })
     assert.ok(codes.includes('NO_TARGET(zone=z4)'), codes.join(' '))
   })
@@ -112,11 +112,11 @@ describe('the placement scheduler', () => {
   it('backs off exponentially after failures, without delaying other shards', () => {
     const machine = cluster(4)
     dies(machine, 4)
-    const deciding = new Deciding()
+    const deciding = new PlacementScheduler()
     const [first] = decide(machine, 1, {}, deciding).adds
     const { shard } = first!
     const tries = [1, 5, 6, 7, 15, 16].map((second) => {
-      if (second === 1 || second === 6) deciding.refused(first!, timestamp(second * 1e6), 'no')
+      if (second === 1 || second === 6) deciding.rejected(first!, timestamp(second * 1e6), 'no')
       return decide(machine, second, {}, deciding).adds.some((add) => add.shard === shard)
     })
     assert.deepEqual(tries, [false, false, false, false, false, true])
@@ -128,10 +128,10 @@ describe('the placement scheduler', () => {
       replicas.some(({ node }) => node === nodeId(4)),
     )!.shard
     const shards = new Map([[shard, reportOf({ bytes: 2 ** 30, byteMiddle: token(1) })]])
-    const deciding = new Deciding()
+    const deciding = new PlacementScheduler()
     for (const second of [1, 10, 30]) {
       const [split] = decide(machine, second, { shards }, deciding).adds
-      deciding.refused(split!, timestamp(second * 1e6), 'no')
+      deciding.rejected(split!, timestamp(second * 1e6), 'no')
     }
     dies(machine, 4)
     const waiting = decide(machine, 31, {}, deciding).waiting.filter((one) => one.shard === shard)
@@ -153,7 +153,7 @@ describe('the placement scheduler', () => {
 
   it('cancels adding a replica when the shard loses another, and replaces that one first', () => {
     const machine = cluster(6)
-    const toFive = (second: number) => decide(machine, second, {}, new Deciding(), 5)
+    const toFive = (second: number) => decide(machine, second, {}, new PlacementScheduler(), 5)
     const growth = toFive(1).adds[0]!
     send(machine, growth)
     const [lost] = machine.view.shards.byShard(growth.shard)!.replicas
@@ -301,7 +301,7 @@ describe('the placement scheduler', () => {
       [shardId(1), reportOf({ bytes: 2 ** 30, byteMiddle: middle })],
       [shardId(2), reportOf({ load: 1e6 })],
     ])
-    const deciding = new Deciding()
+    const deciding = new PlacementScheduler()
     const first = decide(machine, 1, { shards }, deciding)
     assert.deepEqual(
       first.adds.map(({ request }) => request),
@@ -315,7 +315,7 @@ describe('the placement scheduler', () => {
     const decideWith = (count: number): readonly string[] => {
       const ids = Array.from({ length: count }, (_, index) => shardId(index + 1))
       const shards = new Map(ids.map((id) => [id, reportOf({ load: 1e6 })]))
-      const deciding = new Deciding()
+      const deciding = new PlacementScheduler()
       decide(machine, 1, { shards, nodes: allWell(3) }, deciding)
       return decide(machine, 61, { shards, nodes: allWell(3) }, deciding).codes
     }
@@ -327,12 +327,12 @@ describe('the placement scheduler', () => {
     const machine = cluster(3)
     send(machine, { kind: 'set-settings', changes: { balance: 1 } })
     send(machine, registerCommand('fresh', profile(7404, 'z4')))
-    const deciding = new Deciding()
+    const deciding = new PlacementScheduler()
     const plansAt: number[] = []
     for (let second = 1; second < 1300; second += 10) {
       // Every attempt fails.
       for (const add of decide(machine, second, {}, deciding).adds) {
-        deciding.refused(add, timestamp(second * 1e6), 'no')
+        deciding.rejected(add, timestamp(second * 1e6), 'no')
       }
       if (deciding.plan()) plansAt.push(second)
       while (deciding.plan());

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import type { NodeId, ShardId } from '../../../src/base/ids.ts'
 import { nodeId, shardId } from '../../../src/base/ids.ts'
-import { Hosts } from '../../../src/placement/decide/hosts.ts'
+import { ReplicaHosts } from '../../../src/placement/decide/hosts.ts'
 import { leaderMoves } from '../../../src/placement/decide/leaders.ts'
 import type {
   NodeReport,
@@ -30,7 +30,7 @@ function movesFor(
     }),
   )
   const observations = { ...NOTHING_OBSERVED, shards, nodes, broken }
-  const hosts = new Hosts(machine.view.nodes(), observations, 3)
+  const hosts = new ReplicaHosts(machine.view.nodes(), observations, 3)
   const operators = machine.operators()
   return leaderMoves({ shards: machine.view.shards, hosts, operators, observations })
 }
@@ -95,7 +95,7 @@ describe('leaders', () => {
   it('move off nodes that are draining or have clock skew, and never onto them', () => {
     const machine = started()
     send(machine, { kind: 'set-node-intent', node: nodeId(1), to: 'draining' })
-    const skewed = new Map([[nodeId(2), { disk: 'good', reluctant: true } as const]])
+    const skewed = new Map([[nodeId(2), { disk: 'good', shouldNotLead: true } as const]])
     const moves = movesFor(machine, [1, 1, 1, 2, 2, 2, 3, 3].map(nodeId), all(10), skewed)
     assert.deepEqual([...new Set(moves.map(({ to }) => to))], [3])
     assert.equal(moves.length, 6)

@@ -8,12 +8,12 @@ import type { NodeId, ReplicaId, ShardId } from '../../../src/base/ids.ts'
 import { nodeId, replicaId, timestamp } from '../../../src/base/ids.ts'
 import type { SeededRandom } from '../../../src/base/random.ts'
 import type { PlacementCommand } from '../../../src/placement/command.ts'
-import type { Decision } from '../../../src/placement/decide/deciding.ts'
-import { DEFAULT_DECIDING, Deciding } from '../../../src/placement/decide/deciding.ts'
+import type { ScheduleResult } from '../../../src/placement/decide/deciding.ts'
+import { DEFAULT_SCHEDULER_OPTIONS, PlacementScheduler } from '../../../src/placement/decide/deciding.ts'
 import type { NodeReport, ShardReport } from '../../../src/placement/decide/observations.ts'
 import { votersWanted } from '../../../src/placement/live-voters.ts'
 import type { Operator, OperatorReason } from '../../../src/placement/operator.ts'
-import { presentStep } from '../../../src/placement/operator.ts'
+import { currentStep } from '../../../src/placement/operator.ts'
 import type { Descriptor, ReplicaPlace } from '../../../src/shard/descriptor.ts'
 import { bootstrapCommand, machineAfter, profile, send } from '../commands.ts'
 
@@ -35,7 +35,7 @@ export interface Change {
 
 const SIZE = 64 * 1024 * 1024
 
-const WELL: NodeReport = { disk: 'good', reluctant: false }
+const WELL: NodeReport = { disk: 'good', shouldNotLead: false }
 
 export class Model {
   readonly machine
@@ -44,9 +44,9 @@ export class Model {
   readonly broken = new Map<ShardId, ReplicaId[]>()
   /** Percentage of catch-ups that fail in each second. */
   failures = 0
-  decision: Decision | undefined
-  private readonly deciding = new Deciding({
-    ...DEFAULT_DECIDING,
+  decision: ScheduleResult | undefined
+  private readonly deciding = new PlacementScheduler({
+    ...DEFAULT_SCHEDULER_OPTIONS,
     splits: { maxBytes: Infinity, maxLoad: Infinity },
   })
   private readonly random: SeededRandom
@@ -101,7 +101,7 @@ export class Model {
   turn(): void {
     this.seconds++
     while (this.deciding.plan());
-    this.decision = this.deciding.decide({
+    this.decision = this.deciding.schedule({
       view: this.machine.view,
       replicas: this.options.replicas,
       operators: this.machine.operators(),
@@ -166,7 +166,7 @@ export class Model {
     if (!this.hasQuorum(descriptor)) return
     const { add, remove } = action
     const isAddLive = add === 0 || this.isLive(add)
-    switch (presentStep(operator)) {
+    switch (currentStep(operator)) {
       case 'add-learner': {
         assert.ok(add !== 0)
         const learner = { replica: replicaId(descriptor.nextReplica), node: add } as const

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { nodeId, replicaId, timestamp } from '../../../src/base/ids.ts'
 import { groupChange } from '../../../src/placement/decide/placement-group.ts'
-import { foundingGroup } from '../../../src/placement/founders.ts'
+import { initialGroup } from '../../../src/placement/founders.ts'
 import type { NodeRecord } from '../../../src/placement/nodes.ts'
 import { profile } from '../commands.ts'
 
@@ -28,7 +28,7 @@ function changeOf(
   nodes: readonly NodeRecord[],
   departing: readonly number[] = [],
 ): string | undefined {
-  const group = foundingGroup('c', members.map(nodeId))
+  const group = initialGroup('c', members.map(nodeId))
   const change = groupChange(group, nodes, departing.map(nodeId))
   if (change === undefined) return undefined
   return 'code' in change
@@ -78,7 +78,7 @@ describe('the placement group', () => {
 
   it('does not change without a quorum, or before its last change is finalized', () => {
     assert.equal(changeOf([1, 2, 3], nodesOf(5, { 2: down, 3: down })), 'repair: NO_QUORUM')
-    const group = foundingGroup('c', [nodeId(1), nodeId(2), nodeId(3)])
+    const group = initialGroup('c', [nodeId(1), nodeId(2), nodeId(3)])
     const nodes = nodesOf(4, { 2: down })
     assert.equal(groupChange({ ...group, settled: false }, nodes), undefined)
   })
@@ -94,7 +94,7 @@ describe('the placement group', () => {
 
   it('prefers an unused failure domain for a new member', () => {
     const nodes = nodesOf(5, { 3: down, 4: { labels: { zone: 'zone-0' } } })
-    const change = groupChange(foundingGroup('c', [1, 2, 3].map(nodeId)), nodes)
+    const change = groupChange(initialGroup('c', [1, 2, 3].map(nodeId)), nodes)
     assert(change !== undefined && 'request' in change)
     assert.deepEqual(change.request, { kind: 'replace', add: 5, remove: replicaId(3) })
   })

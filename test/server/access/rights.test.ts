@@ -10,27 +10,27 @@ import { RingKvError } from '../../../src/base/errors.ts'
 import { ADMIN_SERVICE, KV_SERVICE } from '../../../src/net/grpc/services.ts'
 import { encodeMessage, wire } from '../../../src/net/wire/protobuf.ts'
 import {
-  CLUSTER_RIGHTS,
-  KEY_RIGHTS,
+  CLUSTER_PERMISSIONS,
+  KEY_PERMISSIONS,
   ROOT,
-  type ClusterRight,
+  type ClusterPermission,
   type Grant,
-  type KeyRight,
+  type KeyPermission,
 } from '../../../src/placement/access.ts'
-import { Rights } from '../../../src/placement/rights.ts'
+import { UserPermissions } from '../../../src/placement/rights.ts'
 import type { ClusterView } from '../../../src/placement/view.ts'
 import { ADMIN_RIGHTS } from '../../../src/server/access/admin-rights.ts'
 import { Demand } from '../../../src/server/access/demand.ts'
 import { REQUEST_RIGHTS } from '../../../src/server/access/request-rights.ts'
 
 type Body = Omit<wire.Request.$Properties, 'id'>
-type Needs = readonly KeyRight[]
+type Needs = readonly KeyPermission[]
 
 const PROTO = join(import.meta.dirname, '../../../proto/ringkv/v1')
 
 function userWith(grants: readonly Grant[], roles = ['some']): Demand {
   const user = { name: 'ada', roles, password: undefined, since: 1 }
-  return new Demand(new Rights(user, { roles: [{ name: 'some', grants }] }))
+  return new Demand(new UserPermissions(user, { roles: [{ name: 'some', grants }] }))
 }
 
 /** The error that the check throws; undefined if it passes. */
@@ -96,8 +96,8 @@ const OF_RANGE: readonly (readonly [Needs, (range: Range) => Body])[] = [
   [['read', 'write'], (range) => ({ deleteRange: { ...range, partitionOf: bytes('a:1') } })],
 ]
 
-const ALL_ROLES: readonly Needs[] = Array.from({ length: 2 ** KEY_RIGHTS.length }, (_, set) =>
-  KEY_RIGHTS.filter((_right, bit) => (set & (1 << bit)) !== 0),
+const ALL_ROLES: readonly Needs[] = Array.from({ length: 2 ** KEY_PERMISSIONS.length }, (_, set) =>
+  KEY_PERMISSIONS.filter((_right, bit) => (set & (1 << bit)) !== 0),
 )
 
 /** Scopes of a grant, and whether each covers the keys that start with a:1. */
@@ -111,7 +111,7 @@ const PLACES = [
 ] as const
 
 /** Grants of every permission on the key `FREE`. */
-const ON_FREE: readonly Grant[] = KEY_RIGHTS.map((right) => {
+const ON_FREE: readonly Grant[] = KEY_PERMISSIONS.map((right) => {
   return { right, keyspace: KEYSPACE, prefix: 'a:free' }
 })
 
@@ -234,7 +234,7 @@ describe('permissions of client requests', () => {
 })
 
 /** The permission that each Admin RPC needs: a cluster permission, or `admin` on the keyspace. */
-const ADMIN: Readonly<Record<keyof typeof ADMIN_SERVICE, ClusterRight | 'admin' | 'nothing'>> = {
+const ADMIN: Readonly<Record<keyof typeof ADMIN_SERVICE, ClusterPermission | 'admin' | 'nothing'>> = {
   ...{ Status: 'observe', ListNodes: 'observe', ListShards: 'observe', CheckRemoval: 'observe' },
   ...{ ListTasks: 'observe', ListEvents: 'observe', ListMaintenance: 'observe' },
   ...{ ListKeyspaces: 'observe', ShowKeyspace: 'observe', ListHolds: 'observe' },
@@ -257,7 +257,7 @@ describe('permissions of Admin RPCs', () => {
   type Check = (may: Demand, request: unknown, view: ClusterView) => void
   const HOLD = 7
   const withHold = {
-    holds: [{ id: HOLD, keyspace: 1 }],
+    protectedTimestamps: [{ id: HOLD, keyspace: 1 }],
     keyspace: () => ({ name: KEYSPACE }),
   } as unknown as ClusterView
   const allows = (may: Demand, name: keyof typeof ADMIN, request: object): boolean => {
@@ -290,7 +290,7 @@ describe('permissions of Admin RPCs', () => {
   it('are exactly the one that the RPC needs', () => {
     for (const [name, needed] of Object.entries(ADMIN) as [keyof typeof ADMIN, string][]) {
       const request = { name: KEYSPACE, keyspace: KEYSPACE, id: HOLD, oldPassword: '' }
-      for (const right of CLUSTER_RIGHTS) {
+      for (const right of CLUSTER_PERMISSIONS) {
         const expected = needed === right || needed === 'nothing'
         assert.equal(
           allows(userWith([{ right }]), name, request),
