@@ -32,7 +32,7 @@ const openSession: OpenSession = (_address, _hello, events) => {
         const answered = waiting
         waiting = []
         events.clock(systemClock.wallMicros())
-        for (const each of answered) each.receiver.answered(each.request.begin ? BEGUN : WRITTEN)
+        for (const each of answered) each.receiver.onResponse(each.request.begin ? BEGUN : WRITTEN)
       })
     },
     close: () => undefined,

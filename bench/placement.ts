@@ -10,8 +10,8 @@ import { HybridClock } from '../src/base/hybrid-clock.ts'
 import { keyspaceId, nodeId, shardId, timestamp } from '../src/base/ids.ts'
 import { RELEASE } from '../src/base/release.ts'
 import { PROTOCOL } from '../src/base/version.ts'
-import { decodeHeartbeat, encodeHeartbeat } from '../src/net/peer/placement-codec.ts'
-import type { NodeHeartbeat } from '../src/net/peer/transport.ts'
+import { decodeStatusReport, encodeStatusReport } from '../src/net/peer/placement-codec.ts'
+import type { StatusReport } from '../src/net/peer/transport.ts'
 import { encodeMessage, wire } from '../src/net/wire/protobuf.ts'
 import type { PlacementCommand } from '../src/placement/command.ts'
 import { BalanceScheduler, planShards } from '../src/placement/decide/balancing.ts'
@@ -185,14 +185,14 @@ function heartbeatOf(id: number): Buffer {
     ...{ configEpoch: 1, rangeEpoch: 2, byteMiddle: 7, load: 10, loadMiddle: 7 },
     usage: [{ keyspace: keyspaceId(1), keys: 1e5, bytes: 1e7, historyBytes: 1e7 }],
   }))
-  const heartbeat: NodeHeartbeat = {
+  const heartbeat: StatusReport = {
     ...{ node: nodeId(id), identity: `disk-${id}`, address: addresses.rpc, httpAddress: '' },
     ...{ labels, capacity: weight, version, bootId: 'one', bootCounter: 1, protocol: PROTOCOL },
     ...{ diskFreeBytes: 1e12, diskTotalBytes: 2e12, diskReserveBytes: 1e9 },
     ...{ memoryBytes: 1e9, memoryLimitBytes: 2e9, uptimeSeconds: 7, full: false },
-    ...{ standing: WELL, alarms: [], shards: led, speaks: RELEASE.supported },
+    ...{ healthFlags: WELL, alarms: [], shards: led, speaks: RELEASE.supported },
   }
-  return encodeMessage(wire.HeartbeatRequest, encodeHeartbeat('large', heartbeat))
+  return encodeMessage(wire.HeartbeatRequest, encodeStatusReport('large', heartbeat))
 }
 
 /** The fraction of a core needed to process the status reports of all nodes. */
@@ -232,8 +232,8 @@ function heartbeatShare(): number {
   const costs = Array.from({ length: RUNS }, () => {
     const from = spentMs()
     for (const frame of frames) {
-      const { refusal } = controller.heartbeat(decodeHeartbeat(wire.HeartbeatRequest.decode(frame)))
-      if (refusal !== undefined) throw new Error(refusal.message)
+      const { rejection } = controller.heartbeat(decodeStatusReport(wire.HeartbeatRequest.decode(frame)))
+      if (rejection !== undefined) throw new Error(rejection.message)
     }
     return spentMs() - from
   })

@@ -42,7 +42,7 @@ type Phase = 'quiet' | 'beats' | 'reports' | 'maps'
 const HUB = nodeId(1)
 const ANSWER = {
   ...{ notLeader: false, leader: HUB, wantFull: false, certain: true, identity: 'disk' },
-  ...{ wallMicros: 1_700_000_000_000_000, mapVersion: 7, refusal: undefined },
+  ...{ wallMicros: 1_700_000_000_000_000, mapVersion: 7, rejection: undefined },
 }
 /** A typical small map update: one replica has moved. */
 const CHANGE: MapUpdate = {
@@ -62,9 +62,9 @@ async function memberOf(node: NodeId): Promise<Member> {
   const watchers = new Set<(update: MapUpdate) => void>()
   const handlers: Partial<NodeHandlers> = {
     clockReading: () => undefined,
-    beat: () => undefined,
+    peerHeartbeat: () => undefined,
     peerLost: () => undefined,
-    heartbeat: () => ANSWER,
+    statusReport: () => ANSWER,
     watchMap: (_, push) => void watchers.add(push),
   }
   const options = {
@@ -114,7 +114,7 @@ async function crowd(hub: string): Promise<void> {
     },
     ...{ bootId: 'boot', bootCounter: 1, diskFreeBytes: 1e12, diskTotalBytes: 2e12 },
     ...{ diskReserveBytes: 1e9, memoryBytes: 1e9, memoryLimitBytes: 2e9, uptimeSeconds: 7 },
-    ...{ standing: WELL, alarms: [], shards: [] },
+    ...{ healthFlags: WELL, alarms: [], shards: [] },
   }
   // Staggers the peers, as in a real cluster.
   members.forEach((member, at) => {
@@ -122,7 +122,7 @@ async function crowd(hub: string): Promise<void> {
       () => {
         setInterval(() => {
           if (phase === 'beats') sendBeats(member, [HUB])
-          if (phase === 'reports') void member.transport.heartbeat(HUB, report)
+          if (phase === 'reports') void member.transport.reportStatus(HUB, report)
         }, INTERVAL_MS)
       },
       (INTERVAL_MS * at) / PEERS,

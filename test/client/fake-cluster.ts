@@ -76,7 +76,7 @@ class FakeSession implements Session {
     if (receiver === undefined || this.ended) return
     this.events.clock(this.cluster.time.wallMicros())
     this.open.delete(id)
-    receiver.answered(response)
+    receiver.onResponse(response)
   }
 
   get isOpen(): boolean {
@@ -99,7 +99,7 @@ class FakeSession implements Session {
   private breakOpen(): void {
     const receivers = [...this.open.values()]
     this.open.clear()
-    for (const receiver of receivers) receiver.broken()
+    for (const receiver of receivers) receiver.onBroken()
   }
 }
 

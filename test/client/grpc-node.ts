@@ -4,7 +4,7 @@ import { Server, ServerCredentials } from '@grpc/grpc-js'
 import type { sendUnaryData, ServerDuplexStream, ServerUnaryCall } from '@grpc/grpc-js'
 import { systemClock, systemScheduler } from '../../src/base/clock.ts'
 import { RingKvError } from '../../src/base/errors.ts'
-import { shownBy, type Shown } from '../../src/net/grpc/caller.ts'
+import { credentialsOf, type CallerCredentials } from '../../src/net/grpc/caller.ts'
 import { SERVER_OPTIONS } from '../../src/net/grpc/channel.ts'
 import { clusterIdInterceptor } from '../../src/net/grpc/cluster-id.ts'
 import { http2ServersOf } from '../../src/net/grpc/grpc-internals.ts'
@@ -32,7 +32,7 @@ export class GrpcNode {
   readonly sockets = new Set<Socket>()
   /** Requests with these names are executed but get no response. */
   readonly hangs = new Set<string>()
-  accepts: (shown: Shown) => boolean = () => true
+  accepts: (shown: CallerCredentials) => boolean = () => true
   /** The token that `Login` returns; undefined = the password is wrong. */
   token: string | undefined = 'first'
   /** The response of `WhoAmI`. */
@@ -50,7 +50,7 @@ export class GrpcNode {
     const interceptors = options.isOld === true ? [] : [clusterIdInterceptor(clusterId)]
     this.server = new Server({ ...SERVER_OPTIONS, interceptors })
     const Session = (call: ServerDuplexStream<Buffer, Buffer>): void => {
-      serveSession(call, this.sessionHandler(shownBy(call)), {
+      serveSession(call, this.sessionHandler(credentialsOf(call)), {
         scheduler: systemScheduler,
         clockReading: () => systemClock.wallMicros(),
         log: () => undefined,
@@ -68,7 +68,7 @@ export class GrpcNode {
         reply(null, this.caller)
       },
       DropKeyspace: (call: ServerUnaryCall<unknown, object>, reply: sendUnaryData<object>) =>
-        this.unary('DropKeyspace', reply, this.accepts(shownBy(call)) ? {} : undefined),
+        this.unary('DropKeyspace', reply, this.accepts(credentialsOf(call)) ? {} : undefined),
       Login: (_: unknown, reply: sendUnaryData<object>) => {
         const { token } = this
         this.unary('Login', reply, token === undefined ? undefined : { token, lifeMs: 900_000 })
@@ -112,7 +112,7 @@ export class GrpcNode {
     if (!this.hangs.has(name)) reply(null, response)
   }
 
-  private sessionHandler(shown: Shown): SessionHandler {
+  private sessionHandler(shown: CallerCredentials): SessionHandler {
     return {
       opened: (session) => session.pushRoutes({ full: true, nodes: this.members() }),
       closed: () => undefined,

@@ -30,7 +30,7 @@ describe('a node that is partitioned from the majority', () => {
         const news: boolean[] = []
         const session = {
           wantsRoutes: false,
-          sayCutOff: (isCutOff: boolean) => news.push(isCutOff),
+          notifyCutOff: (isCutOff: boolean) => news.push(isCutOff),
         }
         node.requests.gateway.opened(session as unknown as SessionRequester)
         return news

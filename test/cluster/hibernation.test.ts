@@ -39,7 +39,7 @@ async function asleep(cluster: RigCluster): Promise<void> {
 
 /** Shards with messages in this packet, except the placement group. */
 function spoken({ envelopes, beats = [] }: Packet): ShardId[] {
-  const columns = beats.flatMap(({ heartbeats, answers }) => [heartbeats, answers])
+  const columns = beats.flatMap(({ heartbeats, heartbeatResponses }) => [heartbeats, heartbeatResponses])
   return [
     ...envelopes.map(({ shard }) => shard),
     ...columns.flatMap(({ shards }) => shards),
@@ -365,7 +365,7 @@ describe('a lost hibernation message', () => {
     const lost = new Map<number, number>()
     cluster.network.tap = ({ from, beats = [] }) => {
       const count = lost.get(from) ?? 0
-      if (count >= 3 || !beats.some(({ answers }) => answers.asleep.includes(true))) return 'pass'
+      if (count >= 3 || !beats.some(({ heartbeatResponses }) => heartbeatResponses.asleep.includes(true))) return 'pass'
       lost.set(from, count + 1)
       return 'drop'
     }

@@ -105,7 +105,7 @@ describe('the health of nodes', () => {
       await start(3)
       const { transport, peers } = cluster.node(1).node
       sinon
-        .stub(transport, 'meet')
+        .stub(transport, 'exchangeContacts')
         .callThrough()
         .withArgs('localhost:7402')
         .resolves(peers.addressBook.contacts)

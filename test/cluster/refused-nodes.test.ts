@@ -106,7 +106,7 @@ describe('the problem list of a cluster', () => {
     memoryBytes: 2 ** 28,
     memoryLimitBytes: 2 ** 29,
     uptimeSeconds: 5,
-    standing: WELL,
+    healthFlags: WELL,
     alarms: [],
   }
   const well: ClusterReports = {
@@ -129,9 +129,9 @@ describe('the problem list of a cluster', () => {
   it('names a node with a disk, clock or memory problem, or one that is leaving', () => {
     const of = (changes: Partial<NodeReport>) =>
       kinds({ ...well, nodes: [{ ...report, ...changes }] })
-    assert.deepEqual(of({ standing: { ...WELL, diskFull: true } }), ['disk-full 2'])
-    assert.deepEqual(of({ standing: { ...WELL, diskStalled: true } }), ['disk-stalled 2'])
-    assert.deepEqual(of({ standing: { ...WELL, stopping: true } }), ['stopping 2'])
+    assert.deepEqual(of({ healthFlags: { ...WELL, diskFull: true } }), ['disk-full 2'])
+    assert.deepEqual(of({ healthFlags: { ...WELL, diskStalled: true } }), ['disk-stalled 2'])
+    assert.deepEqual(of({ healthFlags: { ...WELL, stopping: true } }), ['stopping 2'])
     assert.deepEqual(of({ memoryBytes: 2 ** 30 }), ['memory 2'])
     const alarm = { shard: shardId(4), node: nodeId(3), text: 'it differs' }
     assert.deepEqual(of({ alarms: [alarm] }), ['replicas-differ 3'])

@@ -1,7 +1,7 @@
 /** Suspended machines: the monotonic clock stops while the wall clock advances. */
 import assert from 'node:assert/strict'
 import { nodeId } from '../../src/base/ids.ts'
-import type { NodeHeartbeat } from '../../src/net/peer/transport.ts'
+import type { StatusReport } from '../../src/net/peer/transport.ts'
 import { wire } from '../../src/net/wire/protobuf.ts'
 import { RigCluster } from './rig/rig-cluster.ts'
 import type { RigNode } from './rig/rig-node.ts'
@@ -114,7 +114,7 @@ describe('a suspended machine', () => {
     leader = cluster.running.find(({ node }) => node.store.placement!.serving)!
     await overwriteDuringSuspend()
     const { registration } = others()[0]!.node.membership
-    const report: NodeHeartbeat = { ...registration.describe(), shards: [], full: false }
+    const report: StatusReport = { ...registration.describe(), shards: [], full: false }
     assert.equal(leader.node.membership.placementService.heartbeat(report).notLeader, true)
   })
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { connect } from 'node:http2'
 import { Metadata } from '@grpc/grpc-js'
-import { shownBy } from '../../src/net/grpc/caller.ts'
+import { credentialsOf } from '../../src/net/grpc/caller.ts'
 import { encodeMessage, wire } from '../../src/net/wire/protobuf.ts'
 import { useCluster } from './harness/cluster.ts'
 
@@ -30,7 +30,7 @@ describe('conventions of other gRPC libraries', () => {
     for (const scheme of ['Bearer', 'bearer', 'BEARER']) {
       const metadata = new Metadata()
       metadata.set('authorization', `${scheme} ToKen`)
-      assert.equal(shownBy({ metadata }).token, 'ToKen')
+      assert.equal(credentialsOf({ metadata }).token, 'ToKen')
     }
   })
 })

@@ -116,7 +116,7 @@ export class SimSession implements Session {
       const response = wire.Response.decode(bytes)
       const receiver = this.waiting.get(response.id)
       this.waiting.delete(response.id)
-      receiver?.answered(response)
+      receiver?.onResponse(response)
     }
   }
 
@@ -208,7 +208,7 @@ export class SimSession implements Session {
   private breakWaiting(): void {
     const receivers = [...this.waiting.values()]
     this.waiting.clear()
-    for (const receiver of receivers) receiver.broken()
+    for (const receiver of receivers) receiver.onBroken()
   }
 }
 
@@ -265,17 +265,17 @@ class ServerEnd implements SessionRequester {
     this.routes.push(encodeMessage(wire.Routes, routes))
   }
 
-  sayLeaving(): void {
+  notifyLeaving(): void {
     if (!this.connected || !this.life.isAlive) return
     this.session.fromNode(this.life, () => this.session.nodeLeaves())
   }
 
-  sayCutOff(isCutOff: boolean): void {
+  notifyCutOff(isCutOff: boolean): void {
     if (!this.connected || !this.life.isAlive) return
     this.session.fromNode(this.life, () => this.session.nodeCutOff(isCutOff))
   }
 
-  dismiss(): void {
+  forceReauthentication(): void {
     throw new Error('the simulated cluster is insecure')
   }
 

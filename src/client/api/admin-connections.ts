@@ -10,7 +10,7 @@ import { dial } from '../../net/grpc/channel.ts'
 import { clusterOfNode, expectCluster } from '../../net/grpc/cluster-id.ts'
 import type { Connection } from '../../net/grpc/connection.ts'
 import { ADMIN_SERVICE, KV_SERVICE, type Method } from '../../net/grpc/services.ts'
-import { showToken } from '../../net/grpc/caller.ts'
+import { withBearerToken } from '../../net/grpc/caller.ts'
 import { ERROR_TRAILER } from '../../net/wire/error-codec.ts'
 import { wire } from '../../net/wire/protobuf.ts'
 import { ClusterPin, SEEDS_AT_ONCE } from '../dispatch/cluster-pin.ts'
@@ -211,7 +211,7 @@ export class AdminConnections {
     try {
       await within(Math.min(reachMs, timeoutMs), link.verified)
       if (!this.open.has(link)) throw new Unreachable('the connection was closed')
-      const metadata = showToken(new Metadata(), name === 'Login' ? '' : this.token)
+      const metadata = withBearerToken(new Metadata(), name === 'Login' ? '' : this.token)
       return await new Promise((resolve, reject) => {
         link.connection.makeUnaryRequest(
           method.path,

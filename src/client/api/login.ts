@@ -99,7 +99,7 @@ export class SessionToken implements TokenSource {
   /**
    * The cluster may have invalidated all tokens, so log in again unless the password was rejected.
    */
-  refused(): boolean {
+  onRejected(): boolean {
     if (!this.hasPassword || this.connections.isClosed) return false
     if (this.state === 'valid') {
       this.state = 'renewing'

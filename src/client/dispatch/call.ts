@@ -57,11 +57,11 @@ export class Detour implements Way {
     this.owner = owner
   }
 
-  answered(response: WireResponse): void {
+  onResponse(response: WireResponse): void {
     this.owner.answered(this.call, response, this)
   }
 
-  broken(): void {
+  onBroken(): void {
     this.owner.broken(this.call, this)
   }
 }
@@ -130,11 +130,11 @@ export class Call implements Way {
       !init.sentBefore && init.completes !== true && init.kind !== 'once' && !this.isLongPoll
   }
 
-  answered(response: WireResponse): void {
+  onResponse(response: WireResponse): void {
     this.owner.answered(this, response, this)
   }
 
-  broken(): void {
+  onBroken(): void {
     this.owner.broken(this, this)
   }
 }

@@ -120,7 +120,7 @@ const LEAVING = 'the node is stopping'
 const PROBE: WireRequest = { timeoutMs: SILENT_AFTER_MS, begin: { floor: 0 } }
 const PROBE_BEHIND_WRITES: WireRequest = { begin: { floor: 0, behindCommits: true } }
 
-const IGNORE_ANSWER: Receiver = { answered: () => undefined, broken: () => undefined }
+const IGNORE_ANSWER: Receiver = { onResponse: () => undefined, onBroken: () => undefined }
 
 export class SessionPool {
   private readonly options: PoolOptions
@@ -312,12 +312,12 @@ export class SessionPool {
     else if (window.tick(this.ranMs)) {
       const ended = window.probeSent(outstanding, this.ranMs)
       this.probe(slot, PROBE_BEHIND_WRITES, {
-        answered: ({ error }) => {
+        onResponse: ({ error }) => {
           const sinceLookMs = this.ranSinceLookMs(this.options.clock.monotonicMs())
           // A rejected probe did not queue behind the writes, so it measures nothing.
           ended(error ? undefined : this.ranMs + sinceLookMs)
         },
-        broken: () => ended(undefined),
+        onBroken: () => ended(undefined),
       })
     }
   }
@@ -372,7 +372,7 @@ export class SessionPool {
         slot.isForeign = false
         const sentMs = clock.monotonicMs()
         const answered = (): void => slot.window.opened(clock.monotonicMs() - sentMs)
-        this.probe(slot, PROBE, { ...IGNORE_ANSWER, answered })
+        this.probe(slot, PROBE, { ...IGNORE_ANSWER, onResponse: answered })
       },
       clock: (reading) => {
         if (slot.session !== session) return
@@ -413,7 +413,7 @@ export class SessionPool {
       slot.session?.send({ ...request }, receiver)
     } catch {
       // The session accepts no more requests. The failure detector will notice its silence.
-      receiver.broken()
+      receiver.onBroken()
     }
   }
 

@@ -8,7 +8,7 @@ import type { CertificateId } from '../../security/certificate-id.ts'
 import { expiryOf, peerNameOf } from '../../security/subject.ts'
 import { verifiedPeerOf } from './verified-peer.ts'
 
-export interface Shown {
+export interface CallerCredentials {
   /** The name in the client certificate, if a trusted CA has signed it; otherwise undefined. */
   readonly certificate: string | undefined
   /** Expiry of the certificate, in milliseconds since 1970. */
@@ -37,7 +37,7 @@ export interface Identity {
   readonly problem: RingKvError | undefined
 }
 
-export type Identify = (shown: Shown) => Identity
+export type Identify = (credentials: CallerCredentials) => Identity
 
 const AUTHORIZATION = 'authorization'
 const BEARER = 'Bearer '
@@ -47,7 +47,7 @@ const BEARER_TOKEN = /^bearer +(.*)/i
 /** An unfinished call of any kind. */
 export type Call = Pick<ServerUnaryCall<unknown, unknown>, 'metadata'>
 
-export function shownBy(call: Call): Shown {
+export function credentialsOf(call: Call): CallerCredentials {
   const peer = verifiedPeerOf(call)
   const [authorization = ''] = call.metadata.get(AUTHORIZATION)
   const text = String(authorization)
@@ -60,7 +60,7 @@ export function shownBy(call: Call): Shown {
 }
 
 /** Adds the bearer token, if there is one, to the call metadata. */
-export function showToken(metadata: Metadata, token: string): Metadata {
+export function withBearerToken(metadata: Metadata, token: string): Metadata {
   if (token !== '') metadata.set(AUTHORIZATION, BEARER + token)
   return metadata
 }

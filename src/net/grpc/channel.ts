@@ -11,7 +11,7 @@ import { PING_INTERVAL_MS } from './keepalive.ts'
 import { nameOfServer } from './tls.ts'
 
 /** Largest response message that a node or client accepts, in bytes. Frames are much smaller. */
-const RESPONSE_BYTES_MAX = 64 << 20
+const RESPONSE_MESSAGE_BYTES_MAX = 64 << 20
 /**
  * Largest request, in bytes. Decoding can allocate many times the encoded size (a list of empty
  * strings takes two bytes per element), so this bounds the cost of one unauthenticated request. A
@@ -37,7 +37,7 @@ const COMMON_OPTIONS: ChannelOptions = {
 export const SERVER_OPTIONS: ChannelOptions = {
   ...COMMON_OPTIONS,
   'grpc.max_receive_message_length': MESSAGE_BYTES_MAX,
-  'grpc.max_send_message_length': RESPONSE_BYTES_MAX,
+  'grpc.max_send_message_length': RESPONSE_MESSAGE_BYTES_MAX,
   'grpc.keepalive_permit_without_calls': 1,
 }
 
@@ -53,7 +53,7 @@ export function dial(
 ): Connection {
   return new Connection(address, credentials, {
     ...COMMON_OPTIONS,
-    'grpc.max_receive_message_length': RESPONSE_BYTES_MAX,
+    'grpc.max_receive_message_length': RESPONSE_MESSAGE_BYTES_MAX,
     'grpc.max_send_message_length': REQUEST_BYTES_MAX,
     'grpc.use_local_subchannel_pool': 1,
     'grpc.service_config_disable_resolution': 1,

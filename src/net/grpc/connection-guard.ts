@@ -44,9 +44,9 @@ export interface ConnectionGuardOptions {
  * Time limit for the HTTP/2 handshake, in milliseconds. The preceding TLS handshake has its own
  * limit.
  */
-const GREETING_MS = 5_000
+const HANDSHAKE_MS = 5_000
 /** A call whose first message stalls is cut off after one to two times this many milliseconds. */
-const SILENT_MS = 10_000
+const STALL_MS = 10_000
 const LOG_EVERY_MS = 60_000
 
 type Stage = 'handshake' | 'client' | 'node'
@@ -58,10 +58,10 @@ export class ConnectionGuard {
   private readonly connections = new Map<string, Stage>()
   private readonly unfinished: EvictingBudget<Receiving>
   /** Calls without a complete message that are new or have received data since the last check. */
-  private begun = new Set<Receiving>()
+  private progressing = new Set<Receiving>()
   /** Calls without a complete message that have received nothing since the last check. */
-  private silent = new Set<Receiving>()
-  private look: Timer | undefined
+  private stalled = new Set<Receiving>()
+  private stallTimer: Timer | undefined
   private isLogged = false
 
   constructor(options: ConnectionGuardOptions) {
@@ -89,10 +89,10 @@ export class ConnectionGuard {
       stream.on('data', () => this.received(receiving))
       stream.once('close', () => {
         this.unfinished.setUsage(receiving, 0)
-        this.spoke(receiving)
+        this.untrack(receiving)
       })
-      this.begun.add(receiving)
-      this.look ??= this.options.scheduler.after(SILENT_MS, () => this.cutOffSilent())
+      this.progressing.add(receiving)
+      this.stallTimer ??= this.options.scheduler.after(STALL_MS, () => this.cutOffStalled())
     }
     // Return the call itself: a wrapper would add a cost to every message.
     return call
@@ -116,7 +116,7 @@ export class ConnectionGuard {
       listener.on('tlsClientError', (error: Error, { remoteAddress = '' }: TLSSocket) => {
         this.options.log({ kind: 'handshake-failed', peer: remoteAddress, reason: error.message })
       })
-      listener.on('session', (session: ServerHttp2Session) => this.began(session))
+      listener.on('session', (session: ServerHttp2Session) => this.onSession(session))
     }
   }
 
@@ -134,9 +134,9 @@ export class ConnectionGuard {
     this.checkCount(address, 'handshake', close)
   }
 
-  private began(session: ServerHttp2Session): void {
+  private onSession(session: ServerHttp2Session): void {
     const { socket } = session
-    const timer = this.options.scheduler.after(GREETING_MS, () => session.destroy())
+    const timer = this.options.scheduler.after(HANDSHAKE_MS, () => session.destroy())
     session.once('close', () => timer.cancel())
     session.once('remoteSettings', () => {
       timer.cancel()
@@ -180,24 +180,24 @@ export class ConnectionGuard {
     // It may have been cut off.
     if (receiving.stream.closed) return
     this.unfinished.setUsage(receiving, unfinishedBytesOf(receiving))
-    if (!this.begun.has(receiving) && !this.silent.has(receiving)) return
-    if (!isWithinMessage(receiving)) this.spoke(receiving)
-    else if (this.silent.delete(receiving)) this.begun.add(receiving)
+    if (!this.progressing.has(receiving) && !this.stalled.has(receiving)) return
+    if (!isWithinMessage(receiving)) this.untrack(receiving)
+    else if (this.stalled.delete(receiving)) this.progressing.add(receiving)
   }
 
-  private spoke(receiving: Receiving): void {
-    this.begun.delete(receiving)
-    this.silent.delete(receiving)
-    if (this.begun.size + this.silent.size > 0) return
-    this.look?.cancel()
-    this.look = undefined
+  private untrack(receiving: Receiving): void {
+    this.progressing.delete(receiving)
+    this.stalled.delete(receiving)
+    if (this.progressing.size + this.stalled.size > 0) return
+    this.stallTimer?.cancel()
+    this.stallTimer = undefined
   }
 
   /** Each stalled call costs memory, and a client can open very many. */
-  private cutOffSilent(): void {
-    for (const receiving of this.silent) cutOff(receiving)
-    this.silent = this.begun
-    this.begun = new Set()
-    this.look = this.options.scheduler.after(SILENT_MS, () => this.cutOffSilent())
+  private cutOffStalled(): void {
+    for (const receiving of this.stalled) cutOff(receiving)
+    this.stalled = this.progressing
+    this.progressing = new Set()
+    this.stallTimer = this.options.scheduler.after(STALL_MS, () => this.cutOffStalled())
   }
 }

@@ -73,7 +73,7 @@ export class ConnectionLimiter {
     for (const listener of http2ServersOf(server)) {
       // Prepended, because without TLS the library's own listener emits `session` synchronously.
       listener.prependListener('connection', (socket: Socket) => this.connected(socket))
-      listener.on('session', (session: ServerHttp2Session) => this.began(session))
+      listener.on('session', (session: ServerHttp2Session) => this.onSession(session))
       listener.on('error', this.options.acceptFailed)
     }
   }
@@ -90,7 +90,7 @@ export class ConnectionLimiter {
     })
   }
 
-  private began(session: ServerHttp2Session): void {
+  private onSession(session: ServerHttp2Session): void {
     const connection = this.byName.get(socketName(session.socket))
     if (connection === undefined) return
     connection.session = session

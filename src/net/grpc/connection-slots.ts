@@ -34,9 +34,9 @@ export class ConnectionSlots<Connection> {
   }
 
   accept(connection: Connection): void {
-    const room = this.freeClientSlots + this.limits.pendingConnections
+    const capacity = this.freeClientSlots + this.limits.pendingConnections
     // Never less than half, so that peers which have outgrown their reserve can still reconnect.
-    const pendingMax = Math.max(room, this.limits.pendingConnections / 2)
+    const pendingMax = Math.max(capacity, this.limits.pendingConnections / 2)
     for (const oldest of this.pending) {
       if (this.pending.size < pendingMax) break
       this.pending.delete(oldest)

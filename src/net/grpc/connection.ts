@@ -4,7 +4,7 @@
  */
 import { connect, type NetConnectOpts, type Socket } from 'node:net'
 import { Client, type ChannelCredentials, type ChannelOptions } from '@grpc/grpc-js'
-import { dialledConnections } from './keepalive.ts'
+import { dialedConnections } from './keepalive.ts'
 
 export class Connection extends Client {
   private readonly sockets = new Set<Socket>()
@@ -39,7 +39,7 @@ export class Connection extends Client {
     return new Promise((resolve, reject) => {
       const socket = connect(target, () => resolve(socket))
       this.sockets.add(socket)
-      dialledConnections.add(socket)
+      dialedConnections.add(socket)
       socket.on('error', reject)
       socket.once('close', () => {
         this.sockets.delete(socket)

@@ -35,10 +35,10 @@ export class FrameQueue {
   private readonly open = new FrameBuilder()
   private readonly closed: Buffer[] = []
   private closedBytes = 0
-  private planned = false
+  private isFlushScheduled = false
   private stopped = false
   private readonly flushAfterTurn = () => {
-    this.planned = false
+    this.isFlushScheduled = false
     this.flush()
   }
 
@@ -53,13 +53,13 @@ export class FrameQueue {
   }
 
   /** `unsentBytes` plus the bytes in flight. */
-  get untakenBytes(): number {
-    return this.unsentBytes + this.sender.bytesUnderWay
+  get pendingBytes(): number {
+    return this.unsentBytes + this.sender.bytesInFlight
   }
 
   /** Total number of frames that the stream has accepted. */
-  get takenFrames(): number {
-    return this.sender.takenFrames
+  get acceptedFrames(): number {
+    return this.sender.acceptedFrames
   }
 
   /**
@@ -80,18 +80,18 @@ export class FrameQueue {
       throw new MessageTooLarge(size, bytesMax)
     }
     if (this.open.size >= this.options.frameBytes) this.closeFrame()
-    this.plan()
+    this.scheduleFlush()
   }
 
   /** Sends a frame at the end of this turn even if it has only the fields that `finish` adds. */
   addEmptyFrame(): void {
     this.closeFrame()
-    this.plan()
+    this.scheduleFlush()
   }
 
   flush(): void {
     if (this.stopped) return
-    while ((this.closed.length > 0 || this.open.size > 0) && this.sender.hasRoom) {
+    while ((this.closed.length > 0 || this.open.size > 0) && this.sender.hasCapacity) {
       if (this.closed.length === 0) this.closeFrame()
       const frame = this.closed.shift()!
       this.closedBytes -= frame.length
@@ -101,9 +101,9 @@ export class FrameQueue {
   }
 
   /** Schedules a flush even if the queue is empty, so that `flushed` runs. */
-  plan(): void {
-    if (this.planned) return
-    this.planned = true
+  scheduleFlush(): void {
+    if (this.isFlushScheduled) return
+    this.isFlushScheduled = true
     this.options.scheduler.afterTurn(this.flushAfterTurn)
   }
 

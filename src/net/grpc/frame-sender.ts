@@ -9,48 +9,48 @@ export interface FrameStream {
   write(frame: Buffer, taken: (error?: Error | null) => void): boolean
 }
 
-const FRAMES_UNDER_WAY_MAX = 4
-const BYTES_UNDER_WAY_MAX = 1 << 20
+const FRAMES_IN_FLIGHT_MAX = 4
+const BYTES_IN_FLIGHT_MAX = 1 << 20
 
 export class FrameSender {
   private readonly stream: FrameStream
-  private readonly onRoom: () => void
+  private readonly onCapacity: () => void
   private frames = 0
   private bytes = 0
   private blocked = false
   private stopped = false
-  private takenCount = 0
+  private acceptedCount = 0
 
   /** `onCapacity` runs when capacity is available again after `hasCapacity` was false. */
-  constructor(stream: FrameStream, onRoom: () => void) {
+  constructor(stream: FrameStream, onCapacity: () => void) {
     this.stream = stream
-    this.onRoom = onRoom
+    this.onCapacity = onCapacity
   }
 
   /**
    * Whether another frame may be sent now. If not, `onCapacity` follows, unless the stream ends.
    */
-  get hasRoom(): boolean {
+  get hasCapacity(): boolean {
     if (this.stopped) return false
-    const room = this.frames < FRAMES_UNDER_WAY_MAX && this.bytes < BYTES_UNDER_WAY_MAX
-    if (!room) this.blocked = true
-    return room
+    const isBelowLimits = this.frames < FRAMES_IN_FLIGHT_MAX && this.bytes < BYTES_IN_FLIGHT_MAX
+    if (!isBelowLimits) this.blocked = true
+    return isBelowLimits
   }
 
   /** Bytes of frames that the stream has not accepted yet. */
-  get bytesUnderWay(): number {
+  get bytesInFlight(): number {
     return this.bytes
   }
 
   /** Total number of frames that the stream has accepted. */
-  get takenFrames(): number {
-    return this.takenCount
+  get acceptedFrames(): number {
+    return this.acceptedCount
   }
 
   send(frame: Buffer): void {
     this.frames++
     this.bytes += frame.length
-    this.stream.write(frame, () => this.taken(frame.length))
+    this.stream.write(frame, () => this.onAccepted(frame.length))
   }
 
   /** No callback runs after this. */
@@ -58,12 +58,12 @@ export class FrameSender {
     this.stopped = true
   }
 
-  private taken(size: number): void {
+  private onAccepted(size: number): void {
     this.frames--
-    this.takenCount++
+    this.acceptedCount++
     this.bytes -= size
-    if (this.stopped || !this.blocked || !this.hasRoom) return
+    if (this.stopped || !this.blocked || !this.hasCapacity) return
     this.blocked = false
-    this.onRoom()
+    this.onCapacity()
   }
 }

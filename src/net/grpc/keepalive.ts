@@ -77,7 +77,7 @@ export class KeepaliveMonitor {
 }
 
 /** Monitors every connection that this process dials. */
-export const dialledConnections = new KeepaliveMonitor('client', { every: everyInBackground })
+export const dialedConnections = new KeepaliveMonitor('client', { every: everyInBackground })
 
 /** Monitors the connections that a listening server accepts. */
 export function monitorConnections(

@@ -20,7 +20,7 @@ export interface CallShape {
 /** Creates the service, like the `addToServer` method of such packages. */
 export type AddToServer = (server: Pick<Server, 'addService'>) => void
 
-interface Made {
+interface LoadedService {
   readonly definition: ServiceDefinition
   readonly handlers: UntypedServiceImplementation
 }
@@ -30,14 +30,14 @@ interface Made {
  * @param methods keyed by their names in the protobuf file
  * @param create called once, at the first request
  */
-export function addLateService(
+export function addLazyService(
   server: Server,
   name: string,
   methods: Readonly<Record<string, CallShape>>,
-  make: AddToServer,
+  create: AddToServer,
 ): void {
-  let made: Made | undefined
-  const service = (): Made => (made ??= madeBy(make, `/${name}/`))
+  let loaded: LoadedService | undefined
+  const service = (): LoadedService => (loaded ??= loadService(create, `/${name}/`))
   const definition: Record<string, MethodDefinition<unknown, unknown>> = {}
   const handlers: UntypedServiceImplementation = {}
   for (const [method, shape] of Object.entries(methods)) {
@@ -52,8 +52,8 @@ export function addLateService(
     }
     const handler = (...call: unknown[]): void => {
       const { originalName = method } = real()
-      const answer = service().handlers[method] ?? service().handlers[originalName]
-      ;(answer as (...call: unknown[]) => void)(...call)
+      const implementation = service().handlers[method] ?? service().handlers[originalName]
+      ;(implementation as (...call: unknown[]) => void)(...call)
     }
     handlers[method] = handler as UntypedHandleCall
   }
@@ -61,9 +61,9 @@ export function addLateService(
 }
 
 /** Captures the service that the package would add to a server. It may add other services too. */
-function madeBy(make: AddToServer, path: string): Made {
-  const found: Made[] = []
-  make({
+function loadService(create: AddToServer, path: string): LoadedService {
+  const found: LoadedService[] = []
+  create({
     addService: (definition: ServiceDefinition, handlers: UntypedServiceImplementation) => {
       const [first] = Object.values(definition)
       if (first!.path.startsWith(path)) found.push({ definition, handlers })

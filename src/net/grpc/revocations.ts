@@ -9,7 +9,7 @@ import type { RevokedCertificate } from '../../placement/invitations.ts'
 import { RevokedSet, type CertificateId } from '../../security/certificate-id.ts'
 import { idOfPeer } from './verified-peer.ts'
 
-const HEAR_WHY_MS = 1_000
+const CLOSE_DELAY_MS = 1_000
 const LOG_EVERY_MS = 60_000
 
 /** Peers recognize the rejection by this exact text, so it must not change. */
@@ -22,7 +22,7 @@ export class Revocations {
   private readonly scheduler: Scheduler
   private readonly revoked = new RevokedSet<RevokedSerial>()
   /** The peer's certificate, by open connection. */
-  private readonly shown = new Map<TLSSocket, CertificateId | undefined>()
+  private readonly peerCertificates = new Map<TLSSocket, CertificateId | undefined>()
   private isLogged = false
 
   constructor(scheduler: Scheduler) {
@@ -48,8 +48,8 @@ export class Revocations {
   /** Tracks a connection whose peer has presented a trusted certificate. */
   watch(socket: TLSSocket): void {
     if (socket.destroyed) return
-    this.shown.set(socket, idOfPeer(socket.getPeerCertificate()))
-    socket.once('close', () => this.shown.delete(socket))
+    this.peerCertificates.set(socket, idOfPeer(socket.getPeerCertificate()))
+    socket.once('close', () => this.peerCertificates.delete(socket))
   }
 
   /** Rate-limits the logging of rejections, because a rejected peer retries continuously. */
@@ -62,10 +62,10 @@ export class Revocations {
 
   /** Revocation is permanent: adding an older list removes nothing. */
   add(certificates: readonly RevokedSerial[]): void {
-    if (this.revoked.add(certificates)) this.scheduler.after(HEAR_WHY_MS, () => this.hangUp())
+    if (this.revoked.add(certificates)) this.scheduler.after(CLOSE_DELAY_MS, () => this.closeRevoked())
   }
 
-  private hangUp(): void {
-    for (const [socket, id] of this.shown) if (this.covers(id)) socket.destroy()
+  private closeRevoked(): void {
+    for (const [socket, id] of this.peerCertificates) if (this.covers(id)) socket.destroy()
   }
 }

@@ -8,7 +8,7 @@ import type { handleBidiStreamingCall, Server } from '@grpc/grpc-js'
 import type * as reflection from '@grpc/reflection'
 import type * as health from 'grpc-health-check'
 import { wireReader } from '../wire/protobuf.ts'
-import { addLateService, type AddToServer } from './late-service.ts'
+import { addLazyService, type AddToServer } from './late-service.ts'
 
 const load = createRequire(import.meta.url)
 
@@ -33,7 +33,7 @@ export interface HealthSwitch {
 export function addHealthAndReflection(server: Server): HealthSwitch {
   for (const version of ['v1', 'v1alpha']) {
     const name = `grpc.reflection.${version}.ServerReflection`
-    addLateService(server, name, { ServerReflectionInfo: BOTH_STREAM }, addReflection)
+    addLazyService(server, name, { ServerReflectionInfo: BOTH_STREAM }, addReflection)
   }
   return addHealth(server)
 }
@@ -42,7 +42,7 @@ function addHealth(server: Server): HealthSwitch {
   let status: health.ServingStatus = 'NOT_SERVING'
   let implementation: health.HealthImplementation | undefined
   const methods = { Check: UNARY, Watch: SERVER_STREAM, List: UNARY }
-  addLateService(server, 'grpc.health.v1.Health', methods, (to) => {
+  addLazyService(server, 'grpc.health.v1.Health', methods, (to) => {
     const { HealthImplementation } = load('grpc-health-check') as typeof health
     implementation = new HealthImplementation({ '': status, [KV_SERVICE_NAME]: status })
     implementation.addToServer(to)
@@ -59,7 +59,7 @@ const addReflection: AddToServer = (server) => {
   const { ReflectionService } = load('@grpc/reflection') as typeof reflection
   // The package uses only the descriptors of a definition.
   const definition = { all: { fileDescriptorProtos: fileDescriptors() } } as never
-  new ReflectionService(definition).addToServer(patient(server as Server))
+  new ReflectionService(definition).addToServer(withBackpressure(server as Server))
 }
 
 /** The only field of a `FileDescriptorSet` is the list of its files. */
@@ -77,21 +77,21 @@ function fileDescriptors(): Uint8Array[] {
  * Adds backpressure to the reflection service, which would buffer responses without bound for a
  * client that never reads. The next request is read only after the previous response has been sent.
  */
-function patient(server: Server): Server {
+function withBackpressure(server: Server): Server {
   const addService: Server['addService'] = (service, handlers) => {
-    const patiently = Object.entries(handlers).map(([name, handler]) => {
-      const answer = handler as handleBidiStreamingCall<unknown, unknown>
-      const wrapped: typeof answer = (call) => {
+    const wrappedHandlers = Object.entries(handlers).map(([name, handler]) => {
+      const original = handler as handleBidiStreamingCall<unknown, unknown>
+      const wrapped: typeof original = (call) => {
         const write = call.write.bind(call) as (message: unknown, left: () => void) => boolean
         call.write = (message: unknown) => {
           call.pause()
           return write(message, () => call.resume())
         }
-        answer(call)
+        original(call)
       }
       return [name, wrapped]
     })
-    server.addService(service, Object.fromEntries(patiently) as typeof handlers)
+    server.addService(service, Object.fromEntries(wrappedHandlers) as typeof handlers)
   }
   return Object.assign(Object.create(server) as Server, { addService })
 }

@@ -48,7 +48,7 @@ function checked<In, DecodedIn extends In, Out, DecodedOut extends Out>(
     ...method(path, request, response, streams),
     // A response that the handler has already encoded, to measure its size, is passed through.
     responseSerialize: (message: unknown) =>
-      message instanceof EncodedAnswer ? message.bytes : encodeMessage(response, message as Out),
+      message instanceof EncodedResponse ? message.bytes : encodeMessage(response, message as Out),
     // Must not throw, because gRPC would respond without an error code. The handler reports the
     // error.
     requestDeserialize: (bytes) =>
@@ -82,7 +82,7 @@ function framesBothWays(path: string): MethodDefinition<Buffer, Buffer> {
 }
 
 /** A response that is already encoded. */
-export class EncodedAnswer {
+export class EncodedResponse {
   readonly bytes: Buffer
 
   constructor(bytes: Buffer) {

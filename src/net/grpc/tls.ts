@@ -59,7 +59,7 @@ export function peerCredentials(
  * Credentials that skip server verification, for a machine that has no CA yet. The caller must
  * authenticate the response by other means.
  */
-export function blindCredentials(): ChannelCredentials {
+export function unverifiedCredentials(): ChannelCredentials {
   return ChannelCredentials.createFromSecureContext(
     createSecureContext({ minVersion: 'TLSv1.3' }),
     { rejectUnauthorized: false, checkServerIdentity: () => undefined },

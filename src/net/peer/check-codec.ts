@@ -27,7 +27,7 @@ export interface Digest {
 }
 
 /** `working`: the digest is not ready; poll again. */
-export type DigestAnswer = Digest | { readonly kind: DigestObstacle | 'working' }
+export type DigestResponse = Digest | { readonly kind: DigestObstacle | 'working' }
 
 /** A range in which replicas differ. */
 export interface ReplicaDifference {
@@ -103,20 +103,20 @@ export function decodeDigestRequest(request: wire.DigestRequest): DigestRequest 
   }
 }
 
-export function encodeDigestAnswer(answer: DigestAnswer): wire.DigestResponse.$Properties {
-  if (answer.kind !== 'digest') return answer
-  const { end, first, last } = answer
+export function encodeDigestResponse(result: DigestResponse): wire.DigestResponse.$Properties {
+  if (result.kind !== 'digest') return result
+  const { end, first, last } = result
   return {
-    ...answer,
+    ...result,
     end: optionalPlace(end),
     first: optionalPlace(first),
     last: optionalPlace(last),
   }
 }
 
-export function decodeDigestAnswer(response: wire.DigestResponse): DigestAnswer {
+export function decodeDigestResponse(response: wire.DigestResponse): DigestResponse {
   const { kind, digest, versions, bytes } = response
-  if (kind !== 'digest') return { kind: kind as Exclude<DigestAnswer['kind'], 'digest'> }
+  if (kind !== 'digest') return { kind: kind as Exclude<DigestResponse['kind'], 'digest'> }
   const [end, first, last] = [response.end, response.first, response.last].map(decodePlace)
   return { kind, digest, versions, bytes, end, first, last }
 }
@@ -165,8 +165,8 @@ export function decodeAlarm(alarm: wire.ReplicaAlarm.$Properties): ReplicaAlarm 
   }
 }
 
-function kindOf(given: string | null | undefined): Pick<ReplicaAlarm, 'kind'> {
-  const kind = ALARM_KINDS.find((known) => known === given)
+function kindOf(name: string | null | undefined): Pick<ReplicaAlarm, 'kind'> {
+  const kind = ALARM_KINDS.find((known) => known === name)
   return kind === undefined ? {} : { kind }
 }
 

@@ -10,7 +10,7 @@ import { Metadata, type ChannelCredentials, type ClientDuplexStream } from '@grp
 import type { Clock, Scheduler } from '../../base/clock.ts'
 import { timestamp, type NodeId } from '../../base/ids.ts'
 import { dial } from '../grpc/channel.ts'
-import { decodeForwardAnswer, encodeForwardRequest, localRefusal } from './forward-codec.ts'
+import { decodeForwardResponse, encodeForwardRequest, localRejection } from './forward-codec.ts'
 import { ForwardQueue, type OutgoingRequest } from './forward-queue.ts'
 import { FrameBuilder } from '../grpc/frame-builder.ts'
 import { FrameSender } from '../grpc/frame-sender.ts'
@@ -18,9 +18,9 @@ import type { NetLog } from '../grpc/net-log.ts'
 import type { PeerAddresses } from './peer-addresses.ts'
 import type { Identity } from './peer-identity.ts'
 import { encodeMessage, wire } from '../wire/protobuf.ts'
-import { Redialler } from './redialler.ts'
+import { Redialer } from './redialler.ts'
 import { INTERNAL_SERVICE } from '../grpc/services.ts'
-import type { ForwardAnswer, ForwardRequest, NodeHandlers } from './transport.ts'
+import type { ForwardResponse, ForwardRequest, NodeHandlers } from './transport.ts'
 
 const WINDOW_BYTES = 4 << 20
 
@@ -41,7 +41,7 @@ export class ForwardClient {
   private readonly peer: NodeId
   private readonly options: ForwardClientOptions
   private readonly handlers: NodeHandlers
-  private readonly redialler: Redialler<Call>
+  private readonly redialer: Redialer<Call>
   private readonly frame = new FrameBuilder()
   /** Undefined while the peer is not connected. */
   private queue: ForwardQueue | undefined
@@ -56,7 +56,7 @@ export class ForwardClient {
     this.options = options
     this.handlers = handlers
     const { path, requestSerialize, responseDeserialize } = INTERNAL_SERVICE.Forward
-    this.redialler = new Redialler<Call>({
+    this.redialer = new Redialer<Call>({
       scheduler: options.scheduler,
       dial: () => dial(addresses.current, options.credentials, WINDOW_BYTES),
       open: (client) => {
@@ -66,7 +66,7 @@ export class ForwardClient {
           responseDeserialize,
           new Metadata(),
         )
-        this.introduce(call)
+        this.sendHello(call)
         return call
       },
       up: (call) => this.connected(call),
@@ -76,24 +76,24 @@ export class ForwardClient {
   }
 
   start(): void {
-    this.redialler.start()
+    this.redialer.start()
   }
 
   /** Redials immediately, because the peer may have a new address. */
-  hurry(): void {
-    this.redialler.hurry()
+  redialNow(): void {
+    this.redialer.redialNow()
   }
 
   /** Fails all open requests. No callback runs afterwards. */
   stop(): void {
-    this.redialler.stop()
+    this.redialer.stop()
     this.disconnected('the transport was closed', false)
   }
 
-  forward(request: ForwardRequest, done: (answer: ForwardAnswer) => void): void {
+  forward(request: ForwardRequest, done: (response: ForwardResponse) => void): void {
     if (this.queue !== undefined) this.queue.add(request, done)
     else {
-      const rejection = localRefusal('NO_QUORUM', `node ${this.peer} is not connected`, false)
+      const rejection = localRejection('NO_QUORUM', `node ${this.peer} is not connected`, false)
       // The caller does not expect a response before this call returns.
       this.options.scheduler.endOfTurn(() => done(rejection))
     }
@@ -113,7 +113,7 @@ export class ForwardClient {
    * Sends the first frame immediately: the peer accepts the stream once it has identified the
    * caller.
    */
-  private introduce(call: Call): void {
+  private sendHello(call: Call): void {
     const { clusterId, node, clockReading } = this.options
     const hello = { clusterId, node, clock: clockReading(), to: this.peer }
     call.write(encodeMessage(wire.ForwardFrame, hello))
@@ -125,7 +125,7 @@ export class ForwardClient {
     const queue: ForwardQueue = new ForwardQueue(
       this.peer,
       {
-        hasCapacity: () => sender.hasRoom,
+        hasCapacity: () => sender.hasCapacity,
         send: (requests, nowMs) => sender.send(this.encodeFrame(requests, nowMs)),
       },
       this.options,
@@ -146,7 +146,7 @@ export class ForwardClient {
   private received(frame: wire.ForwardReplyFrame): void {
     if (frame.clock !== 0) this.handlers.clockReading(timestamp(frame.clock))
     for (const reply of frame.replies) {
-      this.queue?.responded(reply.id ?? 0, decodeForwardAnswer(reply))
+      this.queue?.responded(reply.id ?? 0, decodeForwardResponse(reply))
     }
   }
 

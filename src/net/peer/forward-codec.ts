@@ -2,7 +2,7 @@
 import { errorCodeOfWire, ERROR_TABLE, type ErrorCode } from '../../base/errors.ts'
 import { nodeId, shardId } from '../../base/ids.ts'
 import type { wire } from '../wire/protobuf.ts'
-import type { ForwardAnswer, ForwardRequest } from './transport.ts'
+import type { ForwardResponse, ForwardRequest } from './transport.ts'
 
 /** The largest `timeout_ms` that the wire can carry. */
 const TIMEOUT_MS_MAX = 2 ** 32 - 1
@@ -43,32 +43,32 @@ function presentBytes(bytes: Uint8Array | null | undefined): Uint8Array | undefi
   return bytes === null || bytes === undefined || bytes.length === 0 ? undefined : bytes
 }
 
-export function encodeForwardAnswer(
+export function encodeForwardResponse(
   id: number,
-  answer: ForwardAnswer,
+  response: ForwardResponse,
 ): wire.ForwardReply.$Properties {
-  switch (answer.kind) {
+  switch (response.kind) {
     case 'reply':
-      return { id, reply: answer.reply, leaderTerm: answer.leaderTerm }
+      return { id, reply: response.reply, leaderTerm: response.leaderTerm }
     case 'read-reply':
-      return { id, readReply: answer.reply, leaderTerm: answer.leaderTerm }
+      return { id, readReply: response.reply, leaderTerm: response.leaderTerm }
     case 'error':
       return {
         id,
         error: {
-          code: answer.code,
-          name: errorCodeOfWire(answer.code),
-          message: answer.message,
-          retryAfterMs: Math.ceil(answer.retryAfterMs),
+          code: response.code,
+          name: errorCodeOfWire(response.code),
+          message: response.message,
+          retryAfterMs: Math.ceil(response.retryAfterMs),
         },
-        leader: answer.leader,
-        leaderTerm: answer.leaderTerm,
-        maybeLogged: answer.maybeLogged,
+        leader: response.leader,
+        leaderTerm: response.leaderTerm,
+        maybeLogged: response.maybeLogged,
       }
   }
 }
 
-export function decodeForwardAnswer(reply: wire.ForwardReply.$Properties): ForwardAnswer {
+export function decodeForwardResponse(reply: wire.ForwardReply.$Properties): ForwardResponse {
   const leaderTerm = reply.leaderTerm ?? 0
   if (reply.reply !== null && reply.reply !== undefined) {
     return { kind: 'reply', reply: reply.reply, leaderTerm }
@@ -90,11 +90,11 @@ export function decodeForwardAnswer(reply: wire.ForwardReply.$Properties): Forwa
 }
 
 /** An error response generated locally, because the peer could not respond. */
-export function localRefusal(
+export function localRejection(
   code: ErrorCode,
   message: string,
   maybeLogged: boolean,
-): ForwardAnswer {
+): ForwardResponse {
   return {
     kind: 'error',
     code: ERROR_TABLE[code].wire,

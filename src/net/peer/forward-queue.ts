@@ -11,8 +11,8 @@ import { HighChurnMap } from '../../base/busy-map.ts'
 import type { Clock, Scheduler } from '../../base/clock.ts'
 import type { ErrorCode } from '../../base/errors.ts'
 import type { NodeId } from '../../base/ids.ts'
-import { localRefusal } from './forward-codec.ts'
-import type { ForwardAnswer, ForwardRequest } from './transport.ts'
+import { localRejection } from './forward-codec.ts'
+import type { ForwardResponse, ForwardRequest } from './transport.ts'
 
 /** A frame is closed when its requests reach this size, in bytes. */
 const FRAME_BYTES = 1 << 18
@@ -45,7 +45,7 @@ export interface ForwardQueueOptions {
   readonly scheduler: Scheduler
 }
 
-type Done = (answer: ForwardAnswer) => void
+type Done = (response: ForwardResponse) => void
 
 interface OpenRequest extends OutgoingRequest {
   readonly done: Done
@@ -81,7 +81,7 @@ export class ForwardQueue {
   add(request: ForwardRequest, done: Done): void {
     const { clock, scheduler } = this.options
     if (this.unsentBytes >= UNSENT_BYTES_MAX || this.size >= OPEN_REQUESTS_MAX) {
-      const rejection = localRefusal(
+      const rejection = localRejection(
         'NO_QUORUM',
         `too many requests are queued for node ${this.peer}`,
         false,
@@ -115,11 +115,11 @@ export class ForwardQueue {
   }
 
   /** Handles the peer's response. A response to a request that has expired is ignored. */
-  responded(id: number, answer: ForwardAnswer): void {
+  responded(id: number, response: ForwardResponse): void {
     const open = this.inFlight.get(id)
     if (open === undefined) return
     this.inFlight.delete(id)
-    open.done(answer)
+    open.done(response)
   }
 
   /** Fails every request whose deadline is not after `nowMs`. */
@@ -141,10 +141,10 @@ export class ForwardQueue {
     if (withdrawn.length > 0) this.unsent = this.unsent.filter((open) => !isDue(open))
     for (const { bytes } of withdrawn) this.unsentBytes -= bytes
     for (const { request, done } of sent) {
-      done(localRefusal(code, message, request.command !== undefined))
+      done(localRejection(code, message, request.command !== undefined))
     }
     for (const { done } of withdrawn) {
-      done(localRefusal(code, `${message}; the request was not sent`, false))
+      done(localRejection(code, `${message}; the request was not sent`, false))
     }
   }
 }

@@ -7,20 +7,20 @@ import { Metadata, type ServerDuplexStream } from '@grpc/grpc-js'
 import type { Scheduler } from '../../base/clock.ts'
 import { nodeId, timestamp, type NodeId } from '../../base/ids.ts'
 import { runInScope, type RequestScope } from '../../base/request-scope.ts'
-import { ANSWER_BYTES_MAX, answerTooLarge } from '../wire/answer-size.ts'
-import { decodeForwardRequest, encodeForwardAnswer, localRefusal } from './forward-codec.ts'
+import { RESPONSE_BYTES_MAX, responseTooLarge } from '../wire/answer-size.ts'
+import { decodeForwardRequest, encodeForwardResponse, localRejection } from './forward-codec.ts'
 import { FrameQueue, MessageTooLarge } from '../grpc/frame-queue.ts'
 import type { NetLog } from '../grpc/net-log.ts'
-import { refuseStranger, type Identity } from './peer-identity.ts'
+import { rejectMisdirected, type Identity } from './peer-identity.ts'
 import { wire } from '../wire/protobuf.ts'
-import type { ForwardAnswer, NodeHandlers } from './transport.ts'
+import type { ForwardResponse, NodeHandlers } from './transport.ts'
 
 const FRAME_BYTES = 1 << 18
 /** Bytes of unsent responses at which the caller's requests are no longer read. */
 const UNSENT_BYTES_MAX = 32 << 20
 
 /** A reply carries at most one client response, plus the overhead of its own encoding. */
-const FORWARD_BYTES_MAX = ANSWER_BYTES_MAX + (4 << 20)
+const FORWARD_BYTES_MAX = RESPONSE_BYTES_MAX + (4 << 20)
 
 const FRAME_CLOCK = 1
 const FRAME_REPLIES = 2
@@ -37,7 +37,7 @@ export class ForwardServer {
   private readonly call: Call
   private readonly options: ForwardServerOptions
   private readonly handlers: NodeHandlers
-  private readonly answers: FrameQueue
+  private readonly responses: FrameQueue
   private from: NodeId | undefined
   private ended = false
 
@@ -45,7 +45,7 @@ export class ForwardServer {
     this.call = call
     this.options = options
     this.handlers = handlers
-    this.answers = new FrameQueue(call, {
+    this.responses = new FrameQueue(call, {
       scheduler: options.scheduler,
       frameBytes: FRAME_BYTES,
       finish: (frame) => frame.addUint64(FRAME_CLOCK, options.clockReading()),
@@ -68,17 +68,17 @@ export class ForwardServer {
       this.call.emit('error', new Error(reason))
       return
     }
-    const from = this.from ?? this.introduced(frame)
+    const from = this.from ?? this.acceptHello(frame)
     if (from === undefined) return
     if (frame.clock !== 0) this.handlers.clockReading(timestamp(frame.clock))
     for (const request of frame.requests) this.handle(from, request)
   }
 
-  private introduced(frame: wire.ForwardFrame): NodeId | undefined {
+  private acceptHello(frame: wire.ForwardFrame): NodeId | undefined {
     const { call, options } = this
-    const refusal = refuseStranger(options, frame, call.getPeer(), options.log)
-    if (refusal !== undefined) {
-      call.emit('error', refusal)
+    const rejection = rejectMisdirected(options, frame, call.getPeer(), options.log)
+    if (rejection !== undefined) {
+      call.emit('error', rejection)
       return undefined
     }
     this.from = nodeId(frame.node)
@@ -89,37 +89,37 @@ export class ForwardServer {
 
   private handle(from: NodeId, request: wire.ForwardRequest.$Properties): void {
     const id = request.id ?? 0
-    let isAnswered = false
-    const respond = (answer: ForwardAnswer): void => {
-      if (!this.ended && !isAnswered) this.answer(id, answer)
-      isAnswered = true
+    let hasResponded = false
+    const respond = (sendResponse: ForwardResponse): void => {
+      if (!this.ended && !hasResponded) this.sendResponse(id, sendResponse)
+      hasResponded = true
     }
     const scope: RequestScope = {
       commandSent: () => undefined,
       failed: (error) => {
         this.options.log({ kind: 'handler-failed', where: 'forwarded request', error })
         const message = `node ${this.options.node} failed on this request; see its log`
-        respond(localRefusal('INTERNAL', message, (request.command?.length ?? 0) > 0))
+        respond(localRejection('INTERNAL', message, (request.command?.length ?? 0) > 0))
       },
     }
     runInScope(scope, () => this.handlers.forward(from, decodeForwardRequest(request), respond))
   }
 
   /** One oversized response must not end the stream, which also carries other responses. */
-  private answer(id: number, answer: ForwardAnswer): void {
-    const message = encodeForwardAnswer(id, answer)
+  private sendResponse(id: number, sendResponse: ForwardResponse): void {
+    const message = encodeForwardResponse(id, sendResponse)
     try {
-      this.answers.add(FRAME_REPLIES, wire.ForwardReply, message, FORWARD_BYTES_MAX)
+      this.responses.add(FRAME_REPLIES, wire.ForwardReply, message, FORWARD_BYTES_MAX)
     } catch (error) {
       if (!(error instanceof MessageTooLarge)) throw error
-      const { code, message: text } = answerTooLarge(error.size)
-      const refusal = localRefusal(code, text, answer.kind === 'reply')
-      this.answers.add(FRAME_REPLIES, wire.ForwardReply, encodeForwardAnswer(id, refusal))
+      const { code, message: text } = responseTooLarge(error.size)
+      const rejection = localRejection(code, text, sendResponse.kind === 'reply')
+      this.responses.add(FRAME_REPLIES, wire.ForwardReply, encodeForwardResponse(id, rejection))
     }
   }
 
   private throttle(): void {
-    const stuck = this.answers.unsentBytes >= UNSENT_BYTES_MAX
+    const stuck = this.responses.unsentBytes >= UNSENT_BYTES_MAX
     if (stuck === this.call.isPaused()) return
     if (stuck) this.call.pause()
     else this.call.resume()
@@ -128,7 +128,7 @@ export class ForwardServer {
   private end(): void {
     if (this.ended) return
     this.ended = true
-    this.answers.stop()
+    this.responses.stop()
     this.call.end()
   }
 }

@@ -13,33 +13,33 @@ import type { Clock, Scheduler, Timer } from '../../base/clock.ts'
 import type { Contacts } from '../../base/contacts.ts'
 import type { NodeId, ShardId } from '../../base/ids.ts'
 import { dial } from '../grpc/channel.ts'
-import { localRefusal } from './forward-codec.ts'
+import { localRejection } from './forward-codec.ts'
 import { ForwardClient } from './forward-client.ts'
 import type { NetLog } from '../grpc/net-log.ts'
 import type { Revocations } from '../grpc/revocations.ts'
 import { exchangeContacts, probeNode } from './join-client.ts'
 import { addNodeServices } from './node-services.ts'
 import { PeerAddresses } from './peer-addresses.ts'
-import { PlacementClient } from './placement-client.ts'
+import { PeerRpcClient } from './placement-client.ts'
 import { RaftListener, RaftSender, type ListenCall } from './raft-streams.ts'
 import { RAFT_SERVICE } from '../grpc/services.ts'
 import type { DigestRequest } from '../../shard/range-digest.ts'
-import type { CheckReport, CheckRequest, DigestAnswer } from './check-codec.ts'
+import type { CheckReport, CheckRequest, DigestResponse } from './check-codec.ts'
 import { encodeSnapshotRequest, receiveSnapshot } from './snapshot-stream.ts'
 import type { Survivor } from './survivor-codec.ts'
 import { wire } from '../wire/protobuf.ts'
 import type {
   ClusterReports,
-  ForwardAnswer,
+  ForwardResponse,
   ForwardRequest,
-  HeartbeatAnswer,
+  StatusReportResponse,
   MapUpdate,
-  MembersAnswer,
+  MembersResponse,
   MembersRequest,
-  NodeBeat,
+  PeerHeartbeat,
   NodeHandlers,
-  NodeHeartbeat,
-  PlacementAnswer,
+  StatusReport,
+  PlacementResponse,
   RaftEnvelope,
   SnapshotRequest,
   SnapshotSource,
@@ -79,7 +79,7 @@ interface Peer {
   readonly addresses: PeerAddresses
   readonly listener: RaftListener
   readonly forward: ForwardClient
-  readonly placement: PlacementClient
+  readonly placement: PeerRpcClient
 }
 
 export class GrpcTransport implements Transport {
@@ -87,7 +87,7 @@ export class GrpcTransport implements Transport {
   private readonly handlers: NodeHandlers
   private readonly peers = new Map<NodeId, Peer>()
   private readonly senders = new Map<NodeId, RaftSender>()
-  private readonly bulk = new Set<Client>()
+  private readonly snapshotClients = new Set<Client>()
   /** Runs while a forwarded request is open. */
   private sweep: Timer | undefined
   private raftDropped = 0
@@ -119,8 +119,8 @@ export class GrpcTransport implements Transport {
     if (this.closed) return
     if (known !== undefined) {
       if (!known.addresses.learn(address)) return
-      known.listener.hurry()
-      known.forward.hurry()
+      known.listener.redialNow()
+      known.forward.redialNow()
       return
     }
     const addresses = new PeerAddresses(address)
@@ -128,7 +128,7 @@ export class GrpcTransport implements Transport {
       addresses,
       listener: new RaftListener(node, addresses, this.options, this.handlers),
       forward: new ForwardClient(node, addresses, this.options, this.handlers),
-      placement: new PlacementClient(node, addresses, this.options),
+      placement: new PeerRpcClient(node, addresses, this.options),
     }
     this.peers.set(node, peer)
     peer.listener.start()
@@ -144,26 +144,26 @@ export class GrpcTransport implements Transport {
     if (sender?.send(envelope) !== true) this.raftDropped++
   }
 
-  sendBeat(to: NodeId, beat: NodeBeat): void {
+  sendPeerHeartbeat(to: NodeId, heartbeat: PeerHeartbeat): void {
     const sender = this.senders.get(to)
-    if (sender?.sendBeat(beat) !== true) this.raftDropped++
+    if (sender?.sendPeerHeartbeat(heartbeat) !== true) this.raftDropped++
   }
 
-  forward(to: NodeId, request: ForwardRequest, done: (answer: ForwardAnswer) => void): void {
+  forward(to: NodeId, request: ForwardRequest, done: (response: ForwardResponse) => void): void {
     const peer = this.peers.get(to)
     if (peer !== undefined) {
       peer.forward.forward(request, done)
-      this.planSweep()
+      this.scheduleSweep()
     } else {
-      const answer = localRefusal('NO_QUORUM', `the address of node ${to} is not known`, false)
-      this.options.scheduler.endOfTurn(() => done(answer))
+      const response = localRejection('NO_QUORUM', `the address of node ${to} is not known`, false)
+      this.options.scheduler.endOfTurn(() => done(response))
     }
   }
 
   async fetchSnapshot(from: NodeId, request: SnapshotRequest): Promise<SnapshotSource> {
     const { clusterId, node, credentials, scheduler } = this.options
     const client = dial(this.peer(from).addresses.current, credentials, SNAPSHOT_WINDOW_BYTES)
-    this.bulk.add(client)
+    this.snapshotClients.add(client)
     const { path, requestSerialize, responseDeserialize } = RAFT_SERVICE.FetchSnapshot
     const call = client.makeServerStreamRequest(
       path,
@@ -173,21 +173,21 @@ export class GrpcTransport implements Transport {
       new Metadata(),
     )
     call.on('close', () => {
-      this.bulk.delete(client)
+      this.snapshotClients.delete(client)
       client.close()
     })
     return receiveSnapshot(call, scheduler)
   }
 
-  heartbeat(to: NodeId, heartbeat: NodeHeartbeat): Promise<HeartbeatAnswer> {
-    return this.peer(to).placement.heartbeat(heartbeat)
+  reportStatus(to: NodeId, report: StatusReport): Promise<StatusReportResponse> {
+    return this.peer(to).placement.reportStatus(report)
   }
 
-  proposePlacement(to: NodeId, command: Uint8Array): Promise<PlacementAnswer> {
+  proposePlacement(to: NodeId, command: Uint8Array): Promise<PlacementResponse> {
     return this.peer(to).placement.propose(command)
   }
 
-  changeMembers(to: NodeId, request: MembersRequest): Promise<MembersAnswer> {
+  changeMembers(to: NodeId, request: MembersRequest): Promise<MembersResponse> {
     return this.peer(to).placement.changeMembers(request)
   }
 
@@ -195,11 +195,11 @@ export class GrpcTransport implements Transport {
     return this.peer(to).placement.reports()
   }
 
-  work(to: NodeId): Promise<PlacementAnswer> {
+  work(to: NodeId): Promise<PlacementResponse> {
     return this.peer(to).placement.work()
   }
 
-  digest(to: NodeId, request: DigestRequest): Promise<DigestAnswer> {
+  digest(to: NodeId, request: DigestRequest): Promise<DigestResponse> {
     return this.peer(to).placement.digest(request)
   }
 
@@ -220,7 +220,7 @@ export class GrpcTransport implements Transport {
     return this.peer(from).placement.watchMap(since, onUpdate, cancelled)
   }
 
-  meet(address: string, contacts: Contacts): Promise<Contacts> {
+  exchangeContacts(address: string, contacts: Contacts): Promise<Contacts> {
     return exchangeContacts(address, this.options.clusterId, contacts, this.options)
   }
 
@@ -232,9 +232,9 @@ export class GrpcTransport implements Transport {
     if (this.closed) return
     this.closed = true
     this.sweep?.cancel()
-    for (const peer of this.peers.values()) this.hangUp(peer)
+    for (const peer of this.peers.values()) this.disconnect(peer)
     for (const sender of this.senders.values()) sender.end()
-    for (const client of this.bulk) client.close()
+    for (const client of this.snapshotClients) client.close()
     this.senders.clear()
   }
 
@@ -244,7 +244,7 @@ export class GrpcTransport implements Transport {
     return peer
   }
 
-  private hangUp({ listener, forward, placement }: Peer): void {
+  private disconnect({ listener, forward, placement }: Peer): void {
     listener.stop()
     forward.stop()
     placement.close()
@@ -252,7 +252,7 @@ export class GrpcTransport implements Transport {
 
   private listening(peer: NodeId, call: ListenCall): void {
     const { bootId, address } = call.request
-    this.peers.get(peer)?.listener.heardBootId(bootId)
+    this.peers.get(peer)?.listener.recordBootId(bootId)
     // A node that restarts at a new address announces it directly: without its vote, placement may
     // lack the quorum to record the address.
     if (address !== '' && this.peers.has(peer)) this.setPeer(peer, address)
@@ -274,12 +274,12 @@ export class GrpcTransport implements Transport {
     for (const peer of this.peers.values()) peer.forward.expire(nowMs)
   }
 
-  private planSweep(): void {
+  private scheduleSweep(): void {
     if (this.closed) return
     this.sweep ??= this.options.scheduler.after(SWEEP_MS, () => {
       this.sweep = undefined
       this.expire()
-      for (const { forward } of this.peers.values()) if (forward.hasOpen) this.planSweep()
+      for (const { forward } of this.peers.values()) if (forward.hasOpen) this.scheduleSweep()
     })
   }
 }

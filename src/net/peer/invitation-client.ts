@@ -3,7 +3,7 @@
  */
 import type { Clock } from '../../base/clock.ts'
 import { ADMIN_SERVICE } from '../grpc/services.ts'
-import { blindCredentials } from '../grpc/tls.ts'
+import { unverifiedCredentials } from '../grpc/tls.ts'
 import { wire } from '../wire/protobuf.ts'
 import { errorOfStatus } from '../wire/error-codec.ts'
 import { callOnce } from './join-client.ts'
@@ -29,9 +29,9 @@ export async function takeInvitation(
     secretHash: Buffer.from(secretHash, 'hex'),
     directory,
   })
-  const dialling = { clock, credentials: blindCredentials() }
+  const dialOptions = { clock, credentials: unverifiedCredentials() }
   try {
-    const { sealed } = await callOnce(address, ADMIN_SERVICE.TakeInvitation, request, dialling)
+    const { sealed } = await callOnce(address, ADMIN_SERVICE.TakeInvitation, request, dialOptions)
     return sealed
   } catch (error) {
     throw errorOfStatus(error as object) ?? error

@@ -10,27 +10,27 @@ import { PLACEMENT_SHARD, type NodeId } from '../../base/ids.ts'
 import { dial } from '../grpc/channel.ts'
 import { INTERNAL_SERVICE } from '../grpc/services.ts'
 import { wire } from '../wire/protobuf.ts'
-import { decodeContacts, decodeJoinAnswer, encodeContacts, encodeJoin } from './join-codec.ts'
+import { decodeContacts, decodeJoinResponse, encodeContacts, encodeJoin } from './join-codec.ts'
 import { failureOf } from './placement-client.ts'
-import type { JoinAnswer, JoinRequest } from './transport.ts'
+import type { JoinResponse, JoinRequest } from './transport.ts'
 
 /** Milliseconds; longer than placement waits for an election. */
 const CALL_TIMEOUT_MS = 5_000
 const WINDOW_BYTES = 1 << 20
 
-export interface Dialling {
+export interface DialOptions {
   readonly clock: Clock
   readonly credentials: ChannelCredentials
 }
 
 /** Rejects if no node responds at the address in time. */
-export async function askToJoin(
+export async function requestJoin(
   address: string,
   request: JoinRequest,
-  dialling: Dialling,
-): Promise<JoinAnswer> {
+  dialOptions: DialOptions,
+): Promise<JoinResponse> {
   const message = new wire.JoinRequest(encodeJoin(request))
-  return decodeJoinAnswer(await callOnce(address, INTERNAL_SERVICE.Join, message, dialling))
+  return decodeJoinResponse(await callOnce(address, INTERNAL_SERVICE.Join, message, dialOptions))
 }
 
 /** Rejects if no node of this cluster responds at the address in time. */
@@ -38,11 +38,11 @@ export async function exchangeContacts(
   address: string,
   clusterId: string,
   contacts: Contacts,
-  dialling: Dialling,
+  dialOptions: DialOptions,
 ): Promise<Contacts> {
   const message = new wire.MeetRequest({ clusterId, contacts: encodeContacts(contacts) })
-  const answer = await callOnce(address, INTERNAL_SERVICE.Meet, message, dialling)
-  return decodeContacts(answer.contacts)
+  const response = await callOnce(address, INTERNAL_SERVICE.Meet, message, dialOptions)
+  return decodeContacts(response.contacts)
 }
 
 /**
@@ -53,10 +53,10 @@ export async function probeNode(
   node: NodeId,
   address: string,
   clusterId: string,
-  dialling: Dialling,
+  dialOptions: DialOptions,
 ): Promise<void> {
   const message = new wire.SurvivorRequest({ clusterId, to: node, shard: PLACEMENT_SHARD })
-  await callOnce(address, INTERNAL_SERVICE.Survivor, message, dialling)
+  await callOnce(address, INTERNAL_SERVICE.Survivor, message, dialOptions)
 }
 
 /** Makes one call on a new connection. Rejects with the error from `failureOf`. */
@@ -64,12 +64,12 @@ export function callOnce<Request, Response>(
   address: string,
   { path, requestSerialize, responseDeserialize }: MethodDefinition<Request, Response>,
   request: Request,
-  { clock, credentials }: Dialling,
+  { clock, credentials }: DialOptions,
 ): Promise<Response> {
   const client = dial(address, credentials, WINDOW_BYTES)
   const deadline = clock.wallMicros() / 1000 + CALL_TIMEOUT_MS
   return new Promise((resolve, reject) => {
-    const answered = (error: ServiceError | null, response?: Response): void => {
+    const onResponse = (error: ServiceError | null, response?: Response): void => {
       client.close()
       if (error === null && response !== undefined) resolve(response)
       else reject(failureOf(error))
@@ -81,7 +81,7 @@ export function callOnce<Request, Response>(
       request,
       new Metadata(),
       { deadline },
-      answered,
+      onResponse,
     )
   })
 }

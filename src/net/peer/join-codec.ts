@@ -4,8 +4,8 @@
 import type { Contacts } from '../../base/contacts.ts'
 import { nodeId } from '../../base/ids.ts'
 import type { wire } from '../wire/protobuf.ts'
-import { decodeRange, decodeRefusal, encodeRange, encodeRefusal } from './placement-codec.ts'
-import type { JoinAnswer, JoinRequest } from './transport.ts'
+import { decodeRange, decodeRejection, encodeRange, encodeRejection } from './placement-codec.ts'
+import type { JoinResponse, JoinRequest } from './transport.ts'
 
 export function encodeJoin(request: JoinRequest): wire.JoinRequest.$Properties {
   const { addresses, labels, boot, speaks, ...plain } = request
@@ -32,15 +32,15 @@ export function decodeJoin(request: wire.JoinRequest): JoinRequest {
   }
 }
 
-export function encodeJoinAnswer(answer: JoinAnswer): wire.JoinResponse.$Properties {
-  if (answer.kind === 'refused') return encodeRefusal(answer.refusal)
-  const { clusterId, node, contacts } = answer
+export function encodeJoinResponse(response: JoinResponse): wire.JoinResponse.$Properties {
+  if (response.kind === 'refused') return encodeRejection(response.rejection)
+  const { clusterId, node, contacts } = response
   return { clusterId, node, contacts: encodeContacts(contacts) }
 }
 
-export function decodeJoinAnswer(response: wire.JoinResponse): JoinAnswer {
-  const refusal = decodeRefusal(response)
-  if (refusal !== undefined) return { kind: 'refused', refusal }
+export function decodeJoinResponse(response: wire.JoinResponse): JoinResponse {
+  const rejection = decodeRejection(response)
+  if (rejection !== undefined) return { kind: 'refused', rejection }
   const { clusterId, node, contacts } = response
   return { kind: 'member', clusterId, node: nodeId(node), contacts: decodeContacts(contacts) }
 }

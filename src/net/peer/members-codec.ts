@@ -1,7 +1,7 @@
 /** Wire encoding of the membership change steps that placement sends to a shard's leader. */
 import { nodeId, replicaId, shardId } from '../../base/ids.ts'
 import { wire } from '../wire/protobuf.ts'
-import type { MembersAnswer, MembersRequest } from './transport.ts'
+import type { MembersResponse, MembersRequest } from './transport.ts'
 
 const { MembersStep } = wire
 
@@ -42,7 +42,7 @@ export function decodeMembersRequest(
   )
 }
 
-export function decodeMembersAnswer(response: wire.ChangeMembersResponse): MembersAnswer {
+export function decodeMembersResponse(response: wire.ChangeMembersResponse): MembersResponse {
   const { notLeader, done, note, entries, entriesTotal } = response
   return { notLeader, done, note, entries, entriesTotal }
 }

@@ -18,16 +18,16 @@ import { unknownRequest } from '../../base/version.ts'
 import { nodeId, shardId, type NodeId } from '../../base/ids.ts'
 import { asRingKvError, encodeError, statusOfError } from '../wire/error-codec.ts'
 import { ForwardServer, type ForwardServerOptions } from './forward-server.ts'
-import { decodeContacts, decodeJoin, encodeContacts, encodeJoinAnswer } from './join-codec.ts'
-import { forNodesOnly, refuseStranger, type Introduction } from './peer-identity.ts'
+import { decodeContacts, decodeJoin, encodeContacts, encodeJoinResponse } from './join-codec.ts'
+import { forNodesOnly, rejectMisdirected, type Introduction } from './peer-identity.ts'
 import {
-  decodeHeartbeat,
-  encodeHeartbeatAnswer,
+  decodeStatusReport,
+  encodeStatusReportResponse,
   encodeMapUpdate,
-  encodePlacementAnswer,
+  encodePlacementResponse,
   encodeReports,
 } from './placement-codec.ts'
-import { decodeDigestRequest, encodeDigestAnswer, encodeReport } from './check-codec.ts'
+import { decodeDigestRequest, encodeDigestResponse, encodeReport } from './check-codec.ts'
 import type { Revocations } from '../grpc/revocations.ts'
 import type { wire } from '../wire/protobuf.ts'
 import type { ListenCall } from './raft-streams.ts'
@@ -60,15 +60,15 @@ function raftHandlers(services: NodeServices): Handlers<typeof RAFT_SERVICE> {
   return {
     Listen: (call: ListenCall) => {
       const { clusterId, node, to } = call.request
-      const refusal = refuseStranger(options, { clusterId, to }, call.getPeer(), options.log)
-      if (refusal !== undefined) call.emit('error', refusal)
+      const rejection = rejectMisdirected(options, { clusterId, to }, call.getPeer(), options.log)
+      if (rejection !== undefined) call.emit('error', rejection)
       else services.listening(nodeId(node), call)
     },
     FetchSnapshot: (call: SnapshotServerCall) => {
-      const refusal = refuseStranger(options, call.request, call.getPeer(), options.log)
+      const rejection = rejectMisdirected(options, call.request, call.getPeer(), options.log)
       call.on('error', () => undefined)
-      if (refusal !== undefined) {
-        call.emit('error', refusal)
+      if (rejection !== undefined) {
+        call.emit('error', rejection)
         return
       }
       handlers
@@ -95,41 +95,41 @@ function failed({ log }: ForwardServerOptions, where: string, callback: sendUnar
 
 function internalHandlers(services: NodeServices): Handlers<typeof INTERNAL_SERVICE> {
   const { options, handlers } = services
-  const stranger = (call: { getPeer(): string; readonly request: Introduction }) =>
-    refuseStranger(options, call.request, call.getPeer(), options.log) ?? null
+  const rejectionOf = (call: { getPeer(): string; readonly request: Introduction }) =>
+    rejectMisdirected(options, call.request, call.getPeer(), options.log) ?? null
   return {
     Forward: (call: ServerDuplexStream<Buffer, Buffer>) => {
       new ForwardServer(call, options, handlers)
     },
     WatchMap: (call: ServerWritableStream<wire.WatchMapRequest, wire.MapUpdate.$Properties>) => {
-      const refusal = stranger(call)
+      const rejection = rejectionOf(call)
       call.on('error', () => undefined)
-      if (refusal === null) watchMap(call, handlers)
-      else call.emit('error', refusal)
+      if (rejection === null) watchMap(call, handlers)
+      else call.emit('error', rejection)
     },
     Heartbeat: (
       call: Unary<wire.HeartbeatRequest, wire.HeartbeatResponse>,
       callback: sendUnaryData<wire.HeartbeatResponse.$Properties>,
     ) => {
-      const refusal = stranger(call)
-      if (refusal === null) {
-        const answer = handlers.heartbeat(decodeHeartbeat(call.request))
-        callback(null, encodeHeartbeatAnswer(answer))
-      } else callback(refusal)
+      const rejection = rejectionOf(call)
+      if (rejection === null) {
+        const response = handlers.statusReport(decodeStatusReport(call.request))
+        callback(null, encodeStatusReportResponse(response))
+      } else callback(rejection)
     },
     ProposePlacement: (
       call: Unary<wire.PlacementRequest, wire.PlacementResponse>,
       callback: sendUnaryData<wire.PlacementResponse.$Properties>,
     ) => {
-      const refusal = stranger(call)
-      if (refusal !== null) {
-        callback(refusal)
+      const rejection = rejectionOf(call)
+      if (rejection !== null) {
+        callback(rejection)
         return
       }
       handlers
         .proposePlacement(call.request.command)
         .then(
-          (answer) => callback(null, encodePlacementAnswer(answer)),
+          (response) => callback(null, encodePlacementResponse(response)),
           (error: unknown) => {
             const details = error instanceof Error ? error.message : String(error)
             callback({ code: status.UNAVAILABLE, details })
@@ -141,26 +141,26 @@ function internalHandlers(services: NodeServices): Handlers<typeof INTERNAL_SERV
       call: Unary<wire.ReportsRequest, wire.ReportsResponse>,
       callback: sendUnaryData<wire.ReportsResponse.$Properties>,
     ) => {
-      const refusal = stranger(call)
-      if (refusal === null) callback(null, encodeReports(handlers.reports()))
-      else callback(refusal)
+      const rejection = rejectionOf(call)
+      if (rejection === null) callback(null, encodeReports(handlers.reports()))
+      else callback(rejection)
     },
     Work: (
       call: Unary<wire.ReportsRequest, wire.PlacementResponse>,
       callback: sendUnaryData<wire.PlacementResponse.$Properties>,
     ) => {
-      const refusal = stranger(call)
-      if (refusal === null) callback(null, encodePlacementAnswer(handlers.work()))
-      else callback(refusal)
+      const rejection = rejectionOf(call)
+      if (rejection === null) callback(null, encodePlacementResponse(handlers.work()))
+      else callback(rejection)
     },
     ChangeMembers: (
       call: Unary<wire.ChangeMembersRequest, wire.ChangeMembersResponse>,
       callback: sendUnaryData<wire.ChangeMembersResponse.$Properties>,
     ) => {
-      const refusal = stranger(call)
-      const request = refusal === null ? decodeMembersRequest(call.request) : undefined
+      const rejection = rejectionOf(call)
+      const request = rejection === null ? decodeMembersRequest(call.request) : undefined
       if (request !== undefined) callback(null, { ...handlers.changeMembers(request) })
-      else callback(refusal ?? { code: status.UNIMPLEMENTED, details: unknownRequest('a step') })
+      else callback(rejection ?? { code: status.UNIMPLEMENTED, details: unknownRequest('a step') })
     },
     // No cluster check: a joining node may not know the cluster id yet.
     Join: (
@@ -169,7 +169,7 @@ function internalHandlers(services: NodeServices): Handlers<typeof INTERNAL_SERV
     ) => {
       handlers
         .join(decodeJoin(call.request))
-        .then((answer) => callback(null, encodeJoinAnswer(answer)))
+        .then((response) => callback(null, encodeJoinResponse(response)))
         .catch(failed(options, 'Join', callback))
     },
     Meet: (
@@ -177,38 +177,38 @@ function internalHandlers(services: NodeServices): Handlers<typeof INTERNAL_SERV
       callback: sendUnaryData<wire.MeetResponse.$Properties>,
     ) => {
       const { clusterId, contacts } = call.request
-      const refusal = refuseStranger(options, { clusterId, to: 0 }, call.getPeer(), options.log)
-      if (refusal === undefined) {
-        callback(null, { contacts: encodeContacts(handlers.meet(decodeContacts(contacts))) })
-      } else callback(refusal)
+      const rejection = rejectMisdirected(options, { clusterId, to: 0 }, call.getPeer(), options.log)
+      if (rejection === undefined) {
+        callback(null, { contacts: encodeContacts(handlers.exchangeContacts(decodeContacts(contacts))) })
+      } else callback(rejection)
     },
     DigestRange: (
       call: Unary<wire.DigestRequest, wire.DigestResponse>,
       callback: sendUnaryData<wire.DigestResponse.$Properties>,
     ) => {
-      const refusal = stranger(call)
-      if (refusal === null) {
-        callback(null, encodeDigestAnswer(handlers.digest(decodeDigestRequest(call.request))))
-      } else callback(refusal)
+      const rejection = rejectionOf(call)
+      if (rejection === null) {
+        callback(null, encodeDigestResponse(handlers.digest(decodeDigestRequest(call.request))))
+      } else callback(rejection)
     },
     CheckReplicas: (
       call: Unary<wire.CheckReplicasRequest, wire.CheckShardResponse>,
       callback: sendUnaryData<wire.CheckShardResponse.$Properties>,
     ) => {
-      const refusal = stranger(call)
-      if (refusal === null) {
+      const rejection = rejectionOf(call)
+      if (rejection === null) {
         const { shard, check } = call.request
         callback(null, encodeReport(handlers.checkReplicas({ shard: shardId(shard), check })))
-      } else callback(refusal)
+      } else callback(rejection)
     },
     Survivor: (
       call: Unary<wire.SurvivorRequest, wire.SurvivingReplica>,
       callback: sendUnaryData<wire.SurvivingReplica.$Properties>,
     ) => {
-      const refusal = stranger(call)
-      if (refusal === null) {
+      const rejection = rejectionOf(call)
+      if (rejection === null) {
         callback(null, encodeSurvivor(handlers.survivor(shardId(call.request.shard))))
-      } else callback(refusal)
+      } else callback(rejection)
     },
   }
 }
@@ -217,7 +217,7 @@ function internalHandlers(services: NodeServices): Handlers<typeof INTERNAL_SERV
  * Maximum number of map updates queued for a slow watcher. Beyond it the stream ends, and the
  * watcher resumes from the last update that it received.
  */
-const MAP_UPDATES_UNTAKEN_MAX = 10_000
+const MAP_UPDATES_QUEUED_MAX = 10_000
 
 function watchMap(
   call: ServerWritableStream<wire.WatchMapRequest, wire.MapUpdate.$Properties>,
@@ -231,7 +231,7 @@ function watchMap(
     call.request.since,
     (update) => {
       if (cancelled.signal.aborted) return
-      if (call.writableLength >= MAP_UPDATES_UNTAKEN_MAX) {
+      if (call.writableLength >= MAP_UPDATES_QUEUED_MAX) {
         cancelled.abort()
         call.emit('error', { code: status.RESOURCE_EXHAUSTED, details: 'the watcher is too slow' })
         return

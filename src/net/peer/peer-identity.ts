@@ -28,7 +28,7 @@ export interface Introduction {
  * Returns the status with which to reject a call meant for another cluster or node; undefined if
  * the call is accepted.
  */
-export function refuseStranger(
+export function rejectMisdirected(
   own: Identity,
   caller: Introduction,
   peer: string,
@@ -76,16 +76,16 @@ export function forNodesOnly<Service>(
       } else if (revocations.isLogDue()) {
         log({ kind: 'revoked-certificate', peer, serial: certificate!.serialNumber })
       }
-      const refusal = {
+      const rejection = {
         code: status.PERMISSION_DENIED,
         details:
           'only nodes may call this method: it requires a certificate from kvctl cert create-node',
         ...(isRevoked ? { code: status.FAILED_PRECONDITION, details: REVOKED } : {}),
       }
-      if (callback !== undefined) callback(refusal)
+      if (callback !== undefined) callback(rejection)
       else {
         call.on('error', () => undefined)
-        call.emit('error', refusal)
+        call.emit('error', rejection)
       }
     }
     return [name, guard]

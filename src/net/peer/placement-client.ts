@@ -17,34 +17,34 @@ import { dial } from '../grpc/channel.ts'
 import type { PeerAddresses } from './peer-addresses.ts'
 import type { Identity } from './peer-identity.ts'
 import {
-  decodeHeartbeatAnswer,
+  decodeStatusReportResponse,
   decodeMapUpdate,
-  decodePlacementAnswer,
+  decodePlacementResponse,
   decodeReports,
-  encodeHeartbeat,
+  encodeStatusReport,
 } from './placement-codec.ts'
-import { decodeMembersAnswer, encodeMembersRequest } from './members-codec.ts'
+import { decodeMembersResponse, encodeMembersRequest } from './members-codec.ts'
 import { wire } from '../wire/protobuf.ts'
 import { INTERNAL_SERVICE } from '../grpc/services.ts'
 import type { DigestRequest } from '../../shard/range-digest.ts'
 import {
-  decodeDigestAnswer,
+  decodeDigestResponse,
   decodeReport,
   encodeDigestRequest,
   type CheckReport,
   type CheckRequest,
-  type DigestAnswer,
+  type DigestResponse,
 } from './check-codec.ts'
 import { decodeSurvivor, type Survivor } from './survivor-codec.ts'
 import {
-  RefusedByPeer,
+  RejectedByPeer,
   type ClusterReports,
-  type HeartbeatAnswer,
+  type StatusReportResponse,
   type MapUpdate,
-  type MembersAnswer,
+  type MembersResponse,
   type MembersRequest,
-  type NodeHeartbeat,
-  type PlacementAnswer,
+  type StatusReport,
+  type PlacementResponse,
 } from './transport.ts'
 
 /** Timeout of one call, in milliseconds. */
@@ -56,39 +56,39 @@ const CONNECTION_FAILURES: ReadonlySet<status> = new Set([
   status.DEADLINE_EXCEEDED,
 ])
 
-export interface PlacementClientOptions extends Identity {
+export interface PeerRpcClientOptions extends Identity {
   readonly clock: Clock
   readonly credentials: ChannelCredentials
 }
 
-export class PlacementClient {
+export class PeerRpcClient {
   private readonly peer: NodeId
   private readonly addresses: PeerAddresses
-  private readonly options: PlacementClientOptions
+  private readonly options: PeerRpcClientOptions
   private client: Client | undefined
-  private dialled = ''
+  private dialedAddress = ''
 
-  constructor(peer: NodeId, addresses: PeerAddresses, options: PlacementClientOptions) {
+  constructor(peer: NodeId, addresses: PeerAddresses, options: PeerRpcClientOptions) {
     this.peer = peer
     this.addresses = addresses
     this.options = options
   }
 
   /** Rejects if the peer does not respond in time, or rejects the call. */
-  async heartbeat(heartbeat: NodeHeartbeat): Promise<HeartbeatAnswer> {
-    const fields = encodeHeartbeat(this.options.clusterId, heartbeat)
+  async reportStatus(reportStatus: StatusReport): Promise<StatusReportResponse> {
+    const fields = encodeStatusReport(this.options.clusterId, reportStatus)
     const request = new wire.HeartbeatRequest({ ...fields, to: this.peer })
-    return decodeHeartbeatAnswer(await this.call(INTERNAL_SERVICE.Heartbeat, request))
+    return decodeStatusReportResponse(await this.call(INTERNAL_SERVICE.Heartbeat, request))
   }
 
   /**
    * Rejects if the peer does not respond in time; the command may still have been appended to the
    * log.
    */
-  async propose(command: Uint8Array): Promise<PlacementAnswer> {
+  async propose(command: Uint8Array): Promise<PlacementResponse> {
     const { clusterId } = this.options
     const request = new wire.PlacementRequest({ clusterId, command, to: this.peer })
-    return decodePlacementAnswer(await this.call(INTERNAL_SERVICE.ProposePlacement, request))
+    return decodePlacementResponse(await this.call(INTERNAL_SERVICE.ProposePlacement, request))
   }
 
   /** Rejects if the peer does not respond in time. */
@@ -99,25 +99,25 @@ export class PlacementClient {
   }
 
   /** Rejects if the peer does not respond in time. */
-  async work(): Promise<PlacementAnswer> {
+  async work(): Promise<PlacementResponse> {
     const { clusterId } = this.options
     const request = new wire.ReportsRequest({ clusterId, to: this.peer })
-    return decodePlacementAnswer(await this.call(INTERNAL_SERVICE.Work, request))
+    return decodePlacementResponse(await this.call(INTERNAL_SERVICE.Work, request))
   }
 
   /** Rejects if the peer does not respond in time; the step may still have been executed. */
-  async changeMembers(request: MembersRequest): Promise<MembersAnswer> {
+  async changeMembers(request: MembersRequest): Promise<MembersResponse> {
     const fields = encodeMembersRequest(this.options.clusterId, request)
     const message = new wire.ChangeMembersRequest({ ...fields, to: this.peer })
-    return decodeMembersAnswer(await this.call(INTERNAL_SERVICE.ChangeMembers, message))
+    return decodeMembersResponse(await this.call(INTERNAL_SERVICE.ChangeMembers, message))
   }
 
   /** Rejects if the peer does not respond in time. */
-  async digest(digest: DigestRequest): Promise<DigestAnswer> {
+  async digest(digest: DigestRequest): Promise<DigestResponse> {
     const { clusterId } = this.options
     const fields = { ...encodeDigestRequest(digest), clusterId, to: this.peer }
     const request = new wire.DigestRequest(fields)
-    return decodeDigestAnswer(await this.call(INTERNAL_SERVICE.DigestRange, request))
+    return decodeDigestResponse(await this.call(INTERNAL_SERVICE.DigestRange, request))
   }
 
   /** Rejects if the peer does not respond in time. */
@@ -191,12 +191,12 @@ export class PlacementClient {
     const { path, requestSerialize, responseDeserialize } = method
     const deadline = this.options.clock.wallMicros() / 1000 + CALL_TIMEOUT_MS
     return new Promise((resolve, reject) => {
-      const answered = (error: ServiceError | null, response?: Response) => {
+      const onResponse = (error: ServiceError | null, response?: Response) => {
         if (error === null && response !== undefined) resolve(response)
         else {
           const failure = failureOf(error)
           // A connection keeps presenting the certificate that it was opened with, so redial.
-          const isRevoked = failure instanceof RefusedByPeer && failure.isRevoked
+          const isRevoked = failure instanceof RejectedByPeer && failure.isRevoked
           const isBroken = error !== null && CONNECTION_FAILURES.has(error.code)
           if (isBroken || isRevoked) this.reconnect()
           reject(failure)
@@ -209,15 +209,15 @@ export class PlacementClient {
         request,
         new Metadata(),
         { deadline },
-        answered,
+        onResponse,
       )
     })
   }
 
   private connection(): Client {
     const { current } = this.addresses
-    if (this.dialled !== current) this.reconnect()
-    this.dialled = current
+    if (this.dialedAddress !== current) this.reconnect()
+    this.dialedAddress = current
     this.client ??= dial(current, this.options.credentials, WINDOW_BYTES)
     return this.client
   }
@@ -238,5 +238,5 @@ export function failureOf(error: ServiceError | null): Error {
   // Nodes return this code to callers from another cluster, and to those whose certificate is
   // revoked (peer-identity.ts).
   if (error.code !== status.FAILED_PRECONDITION) return error
-  return new RefusedByPeer(error.details, { cause: error })
+  return new RejectedByPeer(error.details, { cause: error })
 }

@@ -10,24 +10,24 @@ import type { wire } from '../wire/protobuf.ts'
 import { decodeAlarm } from './check-codec.ts'
 import type {
   ClusterReports,
-  HeartbeatAnswer,
+  StatusReportResponse,
   MapUpdate,
-  NodeHeartbeat,
-  NodeRefusal,
-  PlacementAnswer,
-  Standing,
+  StatusReport,
+  NodeRejection,
+  PlacementResponse,
+  HealthFlags,
 } from './transport.ts'
 
-type WireRefusal = Pick<wire.HeartbeatResponse, 'refusal' | 'refusalCode'>
+type WireRejection = Pick<wire.HeartbeatResponse, 'refusal' | 'refusalCode'>
 
-export function encodeHeartbeat(
+export function encodeStatusReport(
   clusterId: string,
-  heartbeat: NodeHeartbeat,
+  statusReport: StatusReport,
 ): wire.HeartbeatRequest.$Properties {
-  const { labels, shards, standing, alarms, speaks, ...plain } = heartbeat
+  const { labels, shards, healthFlags, alarms, speaks, ...plain } = statusReport
   return {
     ...plain,
-    ...standing,
+    ...healthFlags,
     ...encodeRange(speaks),
     clusterId,
     labels: { ...labels },
@@ -36,7 +36,7 @@ export function encodeHeartbeat(
   }
 }
 
-export function decodeHeartbeat(request: wire.HeartbeatRequest): NodeHeartbeat {
+export function decodeStatusReport(request: wire.HeartbeatRequest): StatusReport {
   return {
     node: nodeId(request.node),
     identity: request.identity,
@@ -69,13 +69,13 @@ export function decodeHeartbeat(request: wire.HeartbeatRequest): NodeHeartbeat {
     full: request.full,
     diskReserveBytes: request.diskReserveBytes,
     memoryLimitBytes: request.memoryLimitBytes,
-    standing: decodeStanding(request),
+    healthFlags: decodeHealthFlags(request),
     alarms: request.alarms.map(decodeAlarm),
     mapVersion: request.mapVersion,
   }
 }
 
-export function decodeHeartbeatAnswer(response: wire.HeartbeatResponse): HeartbeatAnswer {
+export function decodeStatusReportResponse(response: wire.HeartbeatResponse): StatusReportResponse {
   return {
     notLeader: response.notLeader,
     leader: nodeId(response.leader),
@@ -84,28 +84,28 @@ export function decodeHeartbeatAnswer(response: wire.HeartbeatResponse): Heartbe
     identity: response.identity,
     wallMicros: response.wallMicros,
     mapVersion: response.mapVersion,
-    refusal: decodeRefusal(response),
+    rejection: decodeRejection(response),
   }
 }
 
-export function encodeHeartbeatAnswer(answer: HeartbeatAnswer): wire.HeartbeatResponse.$Properties {
-  const { refusal, ...plain } = answer
-  return { ...plain, ...encodeRefusal(refusal) }
+export function encodeStatusReportResponse(response: StatusReportResponse): wire.HeartbeatResponse.$Properties {
+  const { rejection, ...plain } = response
+  return { ...plain, ...encodeRejection(rejection) }
 }
 
 /** Encodes the rejection fields that several messages share. */
-export function encodeRefusal(refusal: NodeRefusal | undefined): WireRefusal {
-  return refusal === undefined
+export function encodeRejection(rejection: NodeRejection | undefined): WireRejection {
+  return rejection === undefined
     ? { refusal: '', refusalCode: 0 }
-    : { refusal: refusal.message, refusalCode: ERROR_TABLE[refusal.error].wire }
+    : { refusal: rejection.message, refusalCode: ERROR_TABLE[rejection.error].wire }
 }
 
-export function decodeRefusal({ refusal, refusalCode }: WireRefusal): NodeRefusal | undefined {
+export function decodeRejection({ refusal: rejection, refusalCode }: WireRejection): NodeRejection | undefined {
   if (refusalCode === 0) return undefined
-  return { error: errorCodeOfWire(refusalCode), message: refusal }
+  return { error: errorCodeOfWire(refusalCode), message: rejection }
 }
 
-export function decodePlacementAnswer(response: wire.PlacementResponse): PlacementAnswer {
+export function decodePlacementResponse(response: wire.PlacementResponse): PlacementResponse {
   return {
     reply: response.reply,
     notLeader: response.notLeader,
@@ -129,16 +129,16 @@ export function decodeMapUpdate(update: wire.MapUpdate): MapUpdate {
   }
 }
 
-export function encodePlacementAnswer(answer: PlacementAnswer): wire.PlacementResponse.$Properties {
-  return { reply: answer.reply, notLeader: answer.notLeader, leader: answer.leader }
+export function encodePlacementResponse(response: PlacementResponse): wire.PlacementResponse.$Properties {
+  return { reply: response.reply, notLeader: response.notLeader, leader: response.leader }
 }
 
 export function encodeReports(reports: ClusterReports): wire.ReportsResponse.$Properties {
   return {
     ...reports,
-    nodes: reports.nodes.map(({ standing, alarms, speaks, ...plain }) => ({
+    nodes: reports.nodes.map(({ healthFlags, alarms, speaks, ...plain }) => ({
       ...plain,
-      ...standing,
+      ...healthFlags,
       ...encodeRange(speaks),
       alarms: [...alarms],
     })),
@@ -162,7 +162,7 @@ export function decodeReports(response: wire.ReportsResponse): ClusterReports {
       uptimeSeconds: report.uptimeSeconds ?? 0,
       diskReserveBytes: report.diskReserveBytes ?? 0,
       memoryLimitBytes: report.memoryLimitBytes ?? 0,
-      standing: decodeStanding(report),
+      healthFlags: decodeHealthFlags(report),
       alarms: (report.alarms ?? []).map(decodeAlarm),
     })),
     refused: response.refused.map(({ node, address, reason }) => ({
@@ -195,12 +195,12 @@ export function decodeRange({ oldestVersion, newestVersion }: WireRange): Versio
   return rangeOf(oldestVersion ?? 0, newestVersion ?? 0)
 }
 
-export function decodeStanding(told: Pick<wire.RaftBeat.$Properties, keyof Standing>): Standing {
+export function decodeHealthFlags(flags: Pick<wire.RaftBeat.$Properties, keyof HealthFlags>): HealthFlags {
   return {
-    stopping: told.stopping ?? false,
-    diskFull: told.diskFull ?? false,
-    diskStalled: told.diskStalled ?? false,
-    resting: told.resting ?? false,
+    stopping: flags.stopping ?? false,
+    diskFull: flags.diskFull ?? false,
+    diskStalled: flags.diskStalled ?? false,
+    resting: flags.resting ?? false,
   }
 }
 

@@ -3,10 +3,10 @@
  * in memory, so each costs a few bytes per column and no object.
  */
 import type { ReplicaId, ShardId } from '../../base/ids.ts'
-import { decodeStanding } from './placement-codec.ts'
+import { decodeHealthFlags } from './placement-codec.ts'
 import type { wire } from '../wire/protobuf.ts'
 import { MalformedMessage } from './raft-codec.ts'
-import type { ClockStamp, HeartbeatColumns, LeadershipNews, NodeBeat } from './transport.ts'
+import type { ClockSample, HeartbeatColumns, LeaderAnnouncements, PeerHeartbeat } from './transport.ts'
 
 const EMPTY: HeartbeatColumns = {
   shards: [],
@@ -20,37 +20,37 @@ const EMPTY: HeartbeatColumns = {
   closedIndexes: [],
 }
 
-export function encodeBeat(beat: NodeBeat): wire.RaftBeat.$Properties {
-  const { bootId, standing, heartbeats, answers, news, clock, era, pause, close } = beat
+export function encodePeerHeartbeat(heartbeat: PeerHeartbeat): wire.RaftBeat.$Properties {
+  const { bootId, healthFlags, heartbeats, heartbeatResponses, announcements, clock, recoveryEpoch, pause, close } = heartbeat
   return {
     bootId,
-    era,
+    era: recoveryEpoch,
     pause,
     close,
-    ...standing,
+    ...healthFlags,
     heartbeats: encodeColumns(heartbeats),
-    answers: encodeColumns(answers),
-    news: news === undefined ? null : encodeNews(news),
+    answers: encodeColumns(heartbeatResponses),
+    news: announcements === undefined ? null : encodeAnnouncements(announcements),
     clock: clock ?? null,
   }
 }
 
 /** @throws MalformedMessage */
-export function decodeBeat(beat: wire.RaftBeat.$Properties): NodeBeat {
+export function decodePeerHeartbeat(heartbeat: wire.RaftBeat.$Properties): PeerHeartbeat {
   return {
-    bootId: beat.bootId ?? '',
-    standing: decodeStanding(beat),
-    heartbeats: decodeColumns(beat.heartbeats),
-    answers: decodeColumns(beat.answers),
-    news: decodeNews(beat.news),
-    clock: decodeClock(beat.clock),
-    era: beat.era ?? 0,
-    pause: beat.pause ?? 0,
-    close: beat.close ?? false,
+    bootId: heartbeat.bootId ?? '',
+    healthFlags: decodeHealthFlags(heartbeat),
+    heartbeats: decodeColumns(heartbeat.heartbeats),
+    heartbeatResponses: decodeColumns(heartbeat.answers),
+    announcements: decodeAnnouncements(heartbeat.news),
+    clock: decodeClock(heartbeat.clock),
+    recoveryEpoch: heartbeat.era ?? 0,
+    pause: heartbeat.pause ?? 0,
+    close: heartbeat.close ?? false,
   }
 }
 
-function decodeClock(clock: wire.RaftClock.$Properties | null | undefined): ClockStamp | undefined {
+function decodeClock(clock: wire.RaftClock.$Properties | null | undefined): ClockSample | undefined {
   if (clock === null || clock === undefined) return undefined
   return {
     wallMicros: clock.wallMicros ?? 0,
@@ -62,15 +62,15 @@ function decodeClock(clock: wire.RaftClock.$Properties | null | undefined): Cloc
   }
 }
 
-function encodeNews({ shards, terms, ...plain }: LeadershipNews): wire.LeadershipNews.$Properties {
+function encodeAnnouncements({ shards, terms, ...plain }: LeaderAnnouncements): wire.LeadershipNews.$Properties {
   return { ...plain, shards: [...shards], terms: [...terms] }
 }
 
-function decodeNews(
-  news: wire.LeadershipNews.$Properties | null | undefined,
-): LeadershipNews | undefined {
-  if (news === null || news === undefined) return undefined
-  const { shards, terms, upTo, heard, heardOf } = news
+function decodeAnnouncements(
+  announcements: wire.LeadershipNews.$Properties | null | undefined,
+): LeaderAnnouncements | undefined {
+  if (announcements === null || announcements === undefined) return undefined
+  const { shards, terms, upTo, heard, heardOf } = announcements
   if (shards?.length !== terms?.length) throw new MalformedMessage('columns of different lengths')
   return {
     shards: (shards ?? []) as ShardId[],

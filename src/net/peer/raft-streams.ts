@@ -17,11 +17,11 @@ import { DialFailures } from './dial-failures.ts'
 import type { PeerAddresses } from './peer-addresses.ts'
 import type { Identity } from './peer-identity.ts'
 import { wire } from '../wire/protobuf.ts'
-import { decodeBeat, encodeBeat } from './raft-beat-codec.ts'
+import { decodePeerHeartbeat, encodePeerHeartbeat } from './raft-beat-codec.ts'
 import { decodeRaft, encodeRaft } from './raft-codec.ts'
-import { Redialler } from './redialler.ts'
+import { Redialer } from './redialler.ts'
 import { RAFT_SERVICE } from '../grpc/services.ts'
-import type { NodeBeat, NodeHandlers, RaftEnvelope } from './transport.ts'
+import type { PeerHeartbeat, NodeHandlers, RaftEnvelope } from './transport.ts'
 
 /**
  * A frame is closed at this many bytes: large enough for throughput, small enough not to delay
@@ -36,7 +36,7 @@ const WINDOW_BYTES = 4 << 20
 const FRAME_MESSAGES = 1
 const FRAME_CLOCK = 2
 const FRAME_BOOT_ID = 3
-const FRAME_BEATS = 4
+const FRAME_HEARTBEATS = 4
 
 export interface RaftStreamOptions extends Identity {
   readonly bootId: string
@@ -81,9 +81,9 @@ export class RaftSender {
   }
 
   /** As `send`. */
-  sendBeat(beat: NodeBeat): boolean {
+  sendPeerHeartbeat(heartbeat: PeerHeartbeat): boolean {
     if (this.queue.unsentBytes >= UNSENT_BYTES_MAX) return false
-    this.queue.add(FRAME_BEATS, wire.RaftBeat, encodeBeat(beat))
+    this.queue.add(FRAME_HEARTBEATS, wire.RaftBeat, encodePeerHeartbeat(heartbeat))
     return true
   }
 
@@ -99,7 +99,7 @@ export class RaftSender {
  */
 export class RaftListener {
   readonly failures: DialFailures
-  private readonly redialler: Redialler<ClientReadableStream<Buffer>>
+  private readonly redialer: Redialer<ClientReadableStream<Buffer>>
   private readonly peer: NodeId
   private readonly handlers: NodeHandlers
   /** The last known boot id of the peer; empty = none. */
@@ -123,7 +123,7 @@ export class RaftListener {
       to: peer,
       address: options.address,
     })
-    this.redialler = new Redialler({
+    this.redialer = new Redialer({
       scheduler: options.scheduler,
       dial: () => dial(addresses.current, options.credentials, WINDOW_BYTES),
       open: (client) =>
@@ -152,23 +152,23 @@ export class RaftListener {
   }
 
   start(): void {
-    this.redialler.start()
+    this.redialer.start()
   }
 
   /** Redials immediately, because the peer may have a new address. */
-  hurry(): void {
-    this.redialler.hurry()
+  redialNow(): void {
+    this.redialer.redialNow()
   }
 
   stop(): void {
-    this.redialler.stop()
+    this.redialer.stop()
   }
 
   /**
    * Records the peer's boot id, which may arrive on a stream in either direction. A new id means
    * that the previous process has died.
    */
-  heardBootId(bootId: string): void {
+  recordBootId(bootId: string): void {
     if (bootId === '' || bootId === this.bootId) return
     const restarted = this.bootId !== ''
     this.bootId = bootId
@@ -176,10 +176,10 @@ export class RaftListener {
   }
 
   private received(frame: wire.RaftFrame): void {
-    this.heardBootId(frame.bootId)
+    this.recordBootId(frame.bootId)
     if (frame.clock !== 0) this.handlers.clockReading(timestamp(frame.clock))
     if (frame.messages.length > 0) this.handlers.raft(this.peer, frame.messages.map(decodeRaft))
-    for (const beat of frame.beats) this.handlers.beat(this.peer, decodeBeat(beat))
+    for (const heartbeat of frame.beats) this.handlers.peerHeartbeat(this.peer, decodePeerHeartbeat(heartbeat))
   }
 
   private lost(): void {

@@ -20,7 +20,7 @@ export interface PeerCall {
   on(event: 'status', run: (status: StatusObject) => void): unknown
 }
 
-export interface RediallerOptions<Call extends PeerCall> {
+export interface RedialerOptions<Call extends PeerCall> {
   readonly scheduler: Scheduler
   /** Creates a new connection. */
   readonly dial: () => Client
@@ -34,8 +34,8 @@ export interface RediallerOptions<Call extends PeerCall> {
   readonly down: (reason: string, wasUp: boolean) => void
 }
 
-export class Redialler<Call extends PeerCall> {
-  private readonly options: RediallerOptions<Call>
+export class Redialer<Call extends PeerCall> {
+  private readonly options: RedialerOptions<Call>
   private pauseMs = PAUSE_MS_MIN
   private timer: Timer | undefined
   private client: Client | undefined
@@ -43,7 +43,7 @@ export class Redialler<Call extends PeerCall> {
   private isUp = false
   private stopped = false
 
-  constructor(options: RediallerOptions<Call>) {
+  constructor(options: RedialerOptions<Call>) {
     this.options = options
   }
 
@@ -65,7 +65,7 @@ export class Redialler<Call extends PeerCall> {
   /** Ends the stream permanently. No callback runs afterwards. */
   stop(): void {
     this.stopped = true
-    this.hangUp()
+    this.disconnect()
   }
 
   /** Closes the stream as if it had broken, and redials. */
@@ -74,9 +74,9 @@ export class Redialler<Call extends PeerCall> {
   }
 
   /** Redials immediately, unless the stream is up. */
-  hurry(): void {
+  redialNow(): void {
     if (this.isUp || this.stopped) return
-    this.hangUp()
+    this.disconnect()
     this.start()
   }
 
@@ -103,14 +103,14 @@ export class Redialler<Call extends PeerCall> {
   private lost(call: Call, reason: string): void {
     if (this.call !== call) return
     const wasUp = this.isUp
-    this.hangUp()
+    this.disconnect()
     this.options.down(reason, wasUp)
     if (this.stopped) return
     this.timer = this.options.scheduler.after(this.pauseMs, () => this.start())
     this.pauseMs = Math.min(this.pauseMs * 2, PAUSE_MS_MAX)
   }
 
-  private hangUp(): void {
+  private disconnect(): void {
     const { call, client } = this
     this.call = undefined
     this.client = undefined

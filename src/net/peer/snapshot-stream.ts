@@ -102,7 +102,7 @@ export async function receiveSnapshot(
   const messages = call[Symbol.asyncIterator]() as AsyncIterator<wire.SnapshotChunk>
   const watchdog = new Watchdog(call, scheduler)
   const cancel = (): void => {
-    watchdog.rest()
+    watchdog.disarm()
     call.cancel()
   }
   try {
@@ -125,9 +125,9 @@ async function* verified(
   let pieces: Uint8Array[] = []
   let bytes = 0
   for (;;) {
-    watchdog.expect()
+    watchdog.arm()
     const next = await messages.next()
-    watchdog.rest()
+    watchdog.disarm()
     if (next.done === true) throw new SnapshotDamaged('the snapshot ended before its last chunk')
     const { rows, last, more, checksum: expected } = next.value
     if (rows.length > 0) checksum = crc32c(rows, checksum)
@@ -154,17 +154,17 @@ class Watchdog {
   constructor(call: ClientReadableStream<wire.SnapshotChunk>, scheduler: Scheduler) {
     this.call = call
     this.scheduler = scheduler
-    this.expect()
+    this.arm()
   }
 
-  expect(): void {
+  arm(): void {
     this.timer?.cancel()
     this.timer = this.scheduler.after(STALL_MS, () => {
       this.call.destroy(new SnapshotDamaged(`nothing was received for ${STALL_MS} ms`))
     })
   }
 
-  rest(): void {
+  disarm(): void {
     this.timer?.cancel()
     this.timer = undefined
   }

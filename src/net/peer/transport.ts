@@ -17,7 +17,7 @@ import type { Epoch } from '../../shard/descriptor.ts'
 import type { MembershipChange } from '../../shard/membership.ts'
 import type { DigestRequest } from '../../shard/range-digest.ts'
 import type { KeyspaceUse } from '../../shard/state/usage.ts'
-import type { CheckReport, CheckRequest, DigestAnswer, ReplicaAlarm } from './check-codec.ts'
+import type { CheckReport, CheckRequest, DigestResponse, ReplicaAlarm } from './check-codec.ts'
 import type { Survivor } from './survivor-codec.ts'
 
 export interface RaftEnvelope {
@@ -50,7 +50,7 @@ export interface HeartbeatColumns {
 /**
  * Reasons why a node should not lead a shard that another node can lead. Each node reports its own.
  */
-export interface Standing {
+export interface HealthFlags {
   /** The node is shutting down. */
   readonly stopping: boolean
   /** The free space on its data disk is below the reserve. */
@@ -65,7 +65,7 @@ export interface Standing {
  * Leader announcements: the sender's leaderships that the receiver has not acknowledged, and the
  * acknowledgment of the receiver's own announcements.
  */
-export interface LeadershipNews {
+export interface LeaderAnnouncements {
   /** The shards that the sender leads and serves; `terms` is a parallel array. */
   readonly shards: readonly ShardId[]
   readonly terms: readonly number[]
@@ -83,7 +83,7 @@ export interface LeadershipNews {
  * The clocks of a peer heartbeat's sender. As in NTP, the receiver derives the round-trip time and
  * the sender's clock offset from it.
  */
-export interface ClockStamp {
+export interface ClockSample {
   /** The sender's own wall clock, microseconds since 1970. */
   readonly wallMicros: number
   /** The sender's cluster time at the same moment; 0 = not known yet. */
@@ -99,15 +99,15 @@ export interface ClockStamp {
 }
 
 /** The message that a node sends to each peer periodically, even if they share no shards. */
-export interface NodeBeat {
+export interface PeerHeartbeat {
   /** Boot id of the sender's process. */
   readonly bootId: string
-  readonly standing: Standing
+  readonly healthFlags: HealthFlags
   readonly heartbeats: HeartbeatColumns
-  readonly answers: HeartbeatColumns
-  readonly news: LeadershipNews | undefined
+  readonly heartbeatResponses: HeartbeatColumns
+  readonly announcements: LeaderAnnouncements | undefined
   /** Present once per heartbeat interval. */
-  readonly clock?: ClockStamp | undefined
+  readonly clock?: ClockSample | undefined
   /** The next peer heartbeat follows within this many heartbeat intervals; 0 = unchanged. */
   readonly pause: number
   /**
@@ -116,7 +116,7 @@ export interface NodeBeat {
    */
   readonly close: boolean
   /** The placement group's recovery epoch, as far as the sender knows. */
-  readonly era: number
+  readonly recoveryEpoch: number
 }
 
 /**
@@ -146,7 +146,7 @@ export interface ForwardRequest {
 /**
  * `leaderTerm` is the term in which the responding node, or `leader`, leads the shard; 0 = unknown.
  */
-export type ForwardAnswer =
+export type ForwardResponse =
   | { readonly kind: 'reply'; readonly reply: Uint8Array; readonly leaderTerm: number }
   | { readonly kind: 'read-reply'; readonly reply: Uint8Array; readonly leaderTerm: number }
   | {
@@ -216,7 +216,7 @@ export interface ShardReport {
 }
 
 /** The status report that every node sends to the placement leader once a second. */
-export interface NodeHeartbeat {
+export interface StatusReport {
   readonly node: NodeId
   /**
    * Unique id of the node's data directory, so that a node that lost its data is not mistaken for
@@ -246,14 +246,14 @@ export interface NodeHeartbeat {
   readonly diskReserveBytes: number
   /** Memory that the process should not exceed; 0 = not reported. */
   readonly memoryLimitBytes: number
-  readonly standing: Standing
+  readonly healthFlags: HealthFlags
   /** The node's alarms, such as differences found by replica checks. */
   readonly alarms: readonly ReplicaAlarm[]
   /** Version of the node's copy of the map; 0 or missing = not reported. */
   readonly mapVersion?: number
 }
 
-export interface HeartbeatAnswer {
+export interface StatusReportResponse {
   readonly notLeader: boolean
   readonly leader: NodeId
   readonly wantFull: boolean
@@ -271,11 +271,11 @@ export interface HeartbeatAnswer {
   /** Version of the cluster's map; set only by the placement leader. */
   readonly mapVersion: number
   /** Why placement rejects the node; undefined = accepted. Set only by the placement leader. */
-  readonly refusal: NodeRefusal | undefined
+  readonly rejection: NodeRejection | undefined
 }
 
 /** Why a cluster rejects a node. */
-export interface NodeRefusal {
+export interface NodeRejection {
   readonly error: ErrorCode
   /** One human-readable line. */
   readonly message: string
@@ -298,14 +298,14 @@ export interface JoinRequest extends NodeProfile {
   readonly listening: boolean
 }
 
-export type JoinAnswer =
+export type JoinResponse =
   | {
       readonly kind: 'member'
       readonly clusterId: string
       readonly node: NodeId
       readonly contacts: Contacts
     }
-  | { readonly kind: 'refused'; readonly refusal: NodeRefusal }
+  | { readonly kind: 'refused'; readonly rejection: NodeRejection }
 
 /** The latest status reports at the placement leader, used to list nodes and shards. */
 export interface ClusterReports {
@@ -316,7 +316,7 @@ export interface ClusterReports {
   readonly nodes: readonly NodeReport[]
   readonly shards: readonly ShardSize[]
   /** Nodes that send status reports, but that placement rejects. */
-  readonly refused: readonly RefusedNode[]
+  readonly refused: readonly RejectedNode[]
   /** The replication factor; 0 = unknown. */
   readonly replicasWanted: number
   /** Growth of the keyspaces with recent writes. */
@@ -331,7 +331,7 @@ export interface KeyspaceGrowth {
 }
 
 export type NodeReport = Pick<
-  NodeHeartbeat,
+  StatusReport,
   | 'node'
   | 'bootCounter'
   | 'speaks'
@@ -341,18 +341,18 @@ export type NodeReport = Pick<
   | 'memoryBytes'
   | 'memoryLimitBytes'
   | 'uptimeSeconds'
-  | 'standing'
+  | 'healthFlags'
   | 'alarms'
 >
 
-export interface RefusedNode {
+export interface RejectedNode {
   readonly node: NodeId
   readonly address: string
   readonly reason: string
 }
 
 /** The peer rejected this node because of its cluster id or a revoked certificate. */
-export class RefusedByPeer extends Error {
+export class RejectedByPeer extends Error {
   override readonly name = 'RejectedByPeer'
 
   /** Whether the reason was this node's certificate rather than its cluster. */
@@ -374,7 +374,7 @@ export interface MapUpdate {
   }[]
 }
 
-export interface PlacementAnswer {
+export interface PlacementResponse {
   readonly reply: Uint8Array
   readonly notLeader: boolean
   readonly leader: NodeId
@@ -402,7 +402,7 @@ export interface MembersRequest {
  */
 export const TRANSFER_BEGUN = 'the new leader is not elected yet'
 
-export interface MembersAnswer {
+export interface MembersResponse {
   /** The node does not lead the shard, or is not serving yet. */
   readonly notLeader: boolean
   /** The step is done, or will complete without further action. */
@@ -422,27 +422,27 @@ export interface NodeHandlers {
   /** Receives the hybrid clock reading that accompanies every frame. */
   clockReading(reading: Timestamp): void
   raft(from: NodeId, envelopes: readonly RaftEnvelope[]): void
-  beat(from: NodeId, beat: NodeBeat): void
+  peerHeartbeat(from: NodeId, peerHeartbeat: PeerHeartbeat): void
   /** The stream from this peer broke or its boot id changed, so it may be dead. */
   peerLost(peer: NodeId): void
   /** Calls `respond` exactly once, synchronously or later. */
-  forward(from: NodeId, request: ForwardRequest, respond: (answer: ForwardAnswer) => void): void
+  forward(from: NodeId, request: ForwardRequest, respond: (response: ForwardResponse) => void): void
   snapshot(request: SnapshotRequest): Promise<SnapshotSource>
-  heartbeat(heartbeat: NodeHeartbeat): HeartbeatAnswer
+  statusReport(statusReport: StatusReport): StatusReportResponse
   /** Calls `push` for every change until `cancelled` is aborted. */
   watchMap(since: number, push: (update: MapUpdate) => void, cancelled: AbortSignal): void
-  proposePlacement(command: Uint8Array): Promise<PlacementAnswer>
+  proposePlacement(command: Uint8Array): Promise<PlacementResponse>
   reports(): ClusterReports
   /** Returns placement's running and finished tasks and operators. */
-  work(): PlacementAnswer
-  changeMembers(request: MembersRequest): MembersAnswer
+  work(): PlacementResponse
+  changeMembers(request: MembersRequest): MembersResponse
   /**
    * Registers a joining node, or returns the reason for rejecting it. The promise never rejects.
    */
-  join(request: JoinRequest): Promise<JoinAnswer>
+  join(request: JoinRequest): Promise<JoinResponse>
   /** Merges another node's address book, and returns this node's. */
-  meet(contacts: Contacts): Contacts
-  digest(request: DigestRequest): DigestAnswer
+  exchangeContacts(contacts: Contacts): Contacts
+  digest(request: DigestRequest): DigestResponse
   checkReplicas(request: CheckRequest): CheckReport
   /** Returns the state of the local replica; undefined = there is none. */
   survivor(shard: ShardId): Survivor | undefined
@@ -463,23 +463,23 @@ export interface Transport {
    */
   sendRaft(to: NodeId, envelope: RaftEnvelope): void
   /** Like `sendRaft`. The caller must not modify the heartbeat afterwards. */
-  sendBeat(to: NodeId, beat: NodeBeat): void
+  sendPeerHeartbeat(to: NodeId, heartbeat: PeerHeartbeat): void
   /**
    * Sends one request. `done` is called exactly once, within `timeoutMs`. If the stream breaks, the
    * response is a NO_QUORUM error, with `maybeLogged` set if the frame may have been sent.
    */
-  forward(to: NodeId, request: ForwardRequest, done: (answer: ForwardAnswer) => void): void
+  forward(to: NodeId, request: ForwardRequest, done: (response: ForwardResponse) => void): void
   fetchSnapshot(from: NodeId, request: SnapshotRequest): Promise<SnapshotSource>
-  heartbeat(to: NodeId, heartbeat: NodeHeartbeat): Promise<HeartbeatAnswer>
-  proposePlacement(to: NodeId, command: Uint8Array): Promise<PlacementAnswer>
+  reportStatus(to: NodeId, reportStatus: StatusReport): Promise<StatusReportResponse>
+  proposePlacement(to: NodeId, command: Uint8Array): Promise<PlacementResponse>
   /** Rejects if the node does not respond in time. */
   reports(to: NodeId): Promise<ClusterReports>
   /** Rejects if the node does not respond in time. */
-  work(to: NodeId): Promise<PlacementAnswer>
+  work(to: NodeId): Promise<PlacementResponse>
   /** Rejects if the node does not respond in time; the step may still have been executed. */
-  changeMembers(to: NodeId, request: MembersRequest): Promise<MembersAnswer>
+  changeMembers(to: NodeId, request: MembersRequest): Promise<MembersResponse>
   /** Requests a digest of a range of that node's replica. Rejects if the node does not respond. */
-  digest(to: NodeId, request: DigestRequest): Promise<DigestAnswer>
+  digest(to: NodeId, request: DigestRequest): Promise<DigestResponse>
   /** Starts or polls a consistency check on that node, which leads the shard. */
   checkReplicas(to: NodeId, request: CheckRequest): Promise<CheckReport>
   /**
@@ -501,7 +501,7 @@ export interface Transport {
    * Exchanges address books with any node of this cluster at `address`. Rejects if none responds in
    * time.
    */
-  meet(address: string, contacts: Contacts): Promise<Contacts>
+  exchangeContacts(address: string, contacts: Contacts): Promise<Contacts>
   /** Rejects unless this specific node responds at `address`. */
   probe(node: NodeId, address: string): Promise<void>
   /** Closes all streams, and fails the open requests. */

@@ -14,16 +14,16 @@ import { responseMarginMs } from '../../base/answer-margin.ts'
 import type { Clock } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
 import { runInScope } from '../../base/request-scope.ts'
-import { ANSWER_BYTES_MAX, shrunkAnswer } from '../wire/answer-size.ts'
+import { RESPONSE_BYTES_MAX, shrinkResponse } from '../wire/answer-size.ts'
 import { encodeError, statusOfError } from '../wire/error-codec.ts'
 import { ClientRequest, type RequestOwner } from './client-request.ts'
 import { REQUEST_BYTES, tooManyOpen, type Reader } from './open-requests.ts'
 import { encodeMessage, wire, type MessageType } from '../wire/protobuf.ts'
 import { sizeOfRequest, UndecodableRequest } from '../wire/request-check.ts'
 import type { Requester, RequestHandler, SessionHandler } from './request-handler.ts'
-import { shownBy, type Identity } from '../grpc/caller.ts'
+import { credentialsOf, type Identity } from '../grpc/caller.ts'
 import { cutOffCall } from '../grpc/grpc-internals.ts'
-import { EncodedAnswer, KV_SERVICE, type Handlers } from '../grpc/services.ts'
+import { EncodedResponse, KV_SERVICE, type Handlers } from '../grpc/services.ts'
 import { serveSession, type SessionServerOptions } from './session-server.ts'
 
 export interface KvServiceOptions extends SessionServerOptions {
@@ -33,8 +33,8 @@ export interface KvServiceOptions extends SessionServerOptions {
 type RequestBody = NonNullable<wire.Request['body']>
 type ResponseBody = Exclude<NonNullable<wire.Response['body']>, 'error'>
 type UnaryCall = ServerUnaryCall<unknown, unknown>
-type ScanCall = ServerWritableStream<wire.ScanRequest, EncodedAnswer>
-type WatchCall = ServerWritableStream<wire.WatchRequest, EncodedAnswer>
+type ScanCall = ServerWritableStream<wire.ScanRequest, EncodedResponse>
+type WatchCall = ServerWritableStream<wire.WatchRequest, EncodedResponse>
 
 /** Every call carries one request, so its id is constant. */
 const ONLY_ID = 1
@@ -115,14 +115,14 @@ function handle(
  * sessions do. Returns a function that releases the charge, or undefined if the budget is
  * exhausted.
  */
-function charged(request: unknown, { load, budget }: KvServiceOptions): (() => void) | undefined {
+function charge(request: unknown, { load, budget }: KvServiceOptions): (() => void) | undefined {
   const bytes = REQUEST_BYTES + sizeOfRequest(request)
   if (budget?.take(bytes) === false) return undefined
   load?.begun()
-  let isOver = false
+  let isReleased = false
   return () => {
-    if (isOver) return
-    isOver = true
+    if (isReleased) return
+    isReleased = true
     load?.done()
     budget?.release(bytes)
   }
@@ -135,10 +135,10 @@ class UnaryRequester implements Requester, Reader, RequestOwner {
   private readonly call: UnaryCall
   private readonly expected: ResponseBody
   private readonly callback: sendUnaryData<unknown>
-  private answered = false
+  private hasResponded = false
   private scope: ClientRequest | undefined
-  private over: (() => void) | undefined
-  private untaken: KvServiceOptions['untaken']
+  private release: (() => void) | undefined
+  private unsentResponses: KvServiceOptions['unsentResponses']
 
   constructor(call: UnaryCall, expected: ResponseBody, callback: sendUnaryData<unknown>) {
     this.call = call
@@ -151,20 +151,20 @@ class UnaryRequester implements Requester, Reader, RequestOwner {
   }
 
   get connected(): boolean {
-    return !this.answered && !this.call.cancelled
+    return !this.hasResponded && !this.call.cancelled
   }
 
   start(handler: RequestHandler, body: RequestBody, options: KvServiceOptions): void {
-    this.identity = options.identify?.(shownBy(this.call))
-    this.untaken = options.untaken
-    this.over = charged(this.call.request, options)
-    if (this.over === undefined) {
+    this.identity = options.identify?.(credentialsOf(this.call))
+    this.unsentResponses = options.unsentResponses
+    this.release = charge(this.call.request, options)
+    if (this.release === undefined) {
       this.respond(ONLY_ID, { error: encodeError(tooManyOpen()) })
       return
     }
     const leftMs = timeLeft(this.call, options.clock)
     if (leftMs !== undefined && leftMs <= 0) {
-      this.respond(ONLY_ID, { error: encodeError(cameTooLate()) })
+      this.respond(ONLY_ID, { error: encodeError(arrivedTooLate()) })
       return
     }
     const request = requestOf(body, this.call.request, timeoutOf(leftMs))
@@ -181,18 +181,18 @@ class UnaryRequester implements Requester, Reader, RequestOwner {
   }
 
   private send(response: wire.Response.$Properties): void {
-    if (this.answered) return
+    if (this.hasResponded) return
     // Encode first, because it may throw; the error then replaces this response.
-    const encoded = encodeAnswer(this.expected, response)
-    this.answered = true
-    this.over?.()
-    if (!(encoded instanceof EncodedAnswer)) {
+    const encoded = encodeResponse(this.expected, response)
+    this.hasResponded = true
+    this.release?.()
+    if (!(encoded instanceof EncodedResponse)) {
       this.callback(statusOfError(encoded))
       return
     }
     // gRPC also emits `cancelled` after the last byte has been sent.
-    this.call.once('cancelled', () => this.untaken?.setUsage(this, 0))
-    this.untaken?.setUsage(this, encoded.bytes.length)
+    this.call.once('cancelled', () => this.unsentResponses?.setUsage(this, 0))
+    this.unsentResponses?.setUsage(this, encoded.bytes.length)
     this.callback(null, encoded)
   }
 
@@ -207,12 +207,12 @@ class UnaryRequester implements Requester, Reader, RequestOwner {
  */
 interface Step<Request, Response> {
   readonly body: 'scan' | 'watch'
-  goOn(request: Request, answer: Response): boolean
+  advance(request: Request, body: Response): boolean
 }
 
 const scanStep: Step<wire.ScanRequest, wire.ScanResponse.$Properties> = {
   body: 'scan',
-  goOn: (request, { cursor }) => {
+  advance: (request, { cursor }) => {
     request.cursor = cursor ?? NO_BYTES
     return request.cursor.length > 0
   },
@@ -220,7 +220,7 @@ const scanStep: Step<wire.ScanRequest, wire.ScanResponse.$Properties> = {
 
 const watchStep: Step<wire.WatchRequest, wire.WatchResponse.$Properties> = {
   body: 'watch',
-  goOn: (request, { token }) => {
+  advance: (request, { token }) => {
     request.token = token ?? NO_BYTES
     return true
   },
@@ -236,14 +236,14 @@ class StreamRequester<Request, Response> implements Requester, Reader, RequestOw
   readonly client = ''
   readonly actor = ''
   identity: Identity | undefined
-  private readonly call: ServerWritableStream<Request, EncodedAnswer>
+  private readonly call: ServerWritableStream<Request, EncodedResponse>
   private readonly step: Step<Request, Response>
   private next: (() => void) | undefined
   private scope: ClientRequest | undefined
-  private over: () => void = () => undefined
-  private untaken: KvServiceOptions['untaken']
+  private release: () => void = () => undefined
+  private unsentResponses: KvServiceOptions['unsentResponses']
 
-  constructor(call: ServerWritableStream<Request, EncodedAnswer>, step: Step<Request, Response>) {
+  constructor(call: ServerWritableStream<Request, EncodedResponse>, step: Step<Request, Response>) {
     this.call = call
     this.step = step
   }
@@ -258,7 +258,7 @@ class StreamRequester<Request, Response> implements Requester, Reader, RequestOw
 
   start(handler: RequestHandler, options: KvServiceOptions): void {
     const { request } = this.call
-    this.identity = options.identify?.(shownBy(this.call))
+    this.identity = options.identify?.(credentialsOf(this.call))
     const leftMs = timeLeft(this.call, options.clock)
     // One deadline margin for the whole stream, so that it ends with an error trailer regardless of
     // how many responses came before.
@@ -273,18 +273,18 @@ class StreamRequester<Request, Response> implements Requester, Reader, RequestOw
       else handle(handler, this, requestOf(this.step.body, request, timeoutMs), scope)
       first = false
     }
-    this.untaken = options.untaken
-    const over = charged(request, options)
-    if (over === undefined) {
+    this.unsentResponses = options.unsentResponses
+    const release = charge(request, options)
+    if (release === undefined) {
       this.fail(encodeError(tooManyOpen()))
       return
     }
-    this.over = () => {
-      over()
-      this.untaken?.setUsage(this, 0)
+    this.release = () => {
+      release()
+      this.unsentResponses?.setUsage(this, 0)
     }
-    this.call.on('error', () => this.over())
-    this.call.on('cancelled', () => this.over())
+    this.call.on('error', () => this.release())
+    this.call.on('cancelled', () => this.release())
     this.next()
   }
 
@@ -298,21 +298,21 @@ class StreamRequester<Request, Response> implements Requester, Reader, RequestOw
 
   private send(response: wire.Response.$Properties): void {
     if (!this.connected || this.call.writableEnded) return
-    const answer = response[this.step.body] as Response | null | undefined
-    const encoded = encodeAnswer(this.step.body, response)
-    if (!(encoded instanceof EncodedAnswer)) {
+    const body = response[this.step.body] as Response | null | undefined
+    const encoded = encodeResponse(this.step.body, response)
+    if (!(encoded instanceof EncodedResponse)) {
       this.fail(encoded)
       return
     }
-    const goesOn = this.step.goOn(this.call.request, answer!)
+    const hasMore = this.step.advance(this.call.request, body!)
     // The callback runs when the response has been sent, so at most one is buffered for a slow
     // reader.
-    this.untaken?.setUsage(this, encoded.bytes.length)
-    this.call.write(encoded, () => this.taken(goesOn))
+    this.unsentResponses?.setUsage(this, encoded.bytes.length)
+    this.call.write(encoded, () => this.onSent(hasMore))
   }
 
   cutOff(): void {
-    this.over()
+    this.release()
     cutOffCall(this.call)
   }
 
@@ -320,12 +320,12 @@ class StreamRequester<Request, Response> implements Requester, Reader, RequestOw
     this.call.emit('error', statusOfError(error))
   }
 
-  private taken(goesOn: boolean): void {
-    this.untaken?.setUsage(this, 0)
+  private onSent(hasMore: boolean): void {
+    this.unsentResponses?.setUsage(this, 0)
     if (!this.connected) return
-    if (goesOn) this.next?.()
+    if (hasMore) this.next?.()
     else {
-      this.over()
+      this.release()
       this.call.end(new Metadata())
     }
   }
@@ -335,19 +335,19 @@ class StreamRequester<Request, Response> implements Requester, Reader, RequestOw
  * Returns the encoded body, or the error to send instead. An oversized response fails only this
  * call.
  */
-function encodeAnswer(
+function encodeResponse(
   body: ResponseBody,
   response: wire.Response.$Properties,
   isShrunk = false,
-): EncodedAnswer | wire.Error.$Properties {
+): EncodedResponse | wire.Error.$Properties {
   const message = response[body]
   if (message === null || message === undefined) return response.error ?? unexpected()
-  const bytes = encodeMessage(ANSWERS[body] as MessageType<unknown, unknown>, message)
-  if (bytes.length <= ANSWER_BYTES_MAX || isShrunk) return new EncodedAnswer(bytes)
-  return encodeAnswer(body, shrunkAnswer(response, bytes.length), true)
+  const bytes = encodeMessage(RESPONSE_TYPES[body] as MessageType<unknown, unknown>, message)
+  if (bytes.length <= RESPONSE_BYTES_MAX || isShrunk) return new EncodedResponse(bytes)
+  return encodeResponse(body, shrinkResponse(response, bytes.length), true)
 }
 
-const ANSWERS: Readonly<Record<ResponseBody, unknown>> = {
+const RESPONSE_TYPES: Readonly<Record<ResponseBody, unknown>> = {
   get: wire.GetResponse,
   batchGet: wire.BatchGetResponse,
   scan: wire.ScanResponse,
@@ -363,7 +363,7 @@ const ANSWERS: Readonly<Record<ResponseBody, unknown>> = {
 }
 
 /** The caller has stopped waiting, so a new write must not be executed. */
-function cameTooLate(): RingKvError {
+function arrivedTooLate(): RingKvError {
   return new RingKvError('DEADLINE', 'the deadline had passed when the request arrived')
 }
 

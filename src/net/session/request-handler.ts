@@ -48,17 +48,17 @@ export interface SessionRequester extends Requester {
   /** Sends routes with the next frame. */
   pushRoutes(routes: wire.Routes.$Properties): void
   /** Notifies the client that this node is shutting down, so that it switches to another. */
-  sayLeaving(): void
+  notifyLeaving(): void
   /**
    * Notifies the client whether this node is partitioned from most others, so that it uses another
    * node meanwhile.
    */
-  sayCutOff(isCutOff: boolean): void
+  notifyCutOff(isCutOff: boolean): void
   /**
    * Ends the session, because the client's permissions have changed or its credentials have
    * expired.
    */
-  dismiss(): void
+  forceReauthentication(): void
 }
 
 export interface SessionHandler extends RequestHandler {

@@ -15,7 +15,7 @@ import { Metadata, status, type ChannelCredentials, type ClientDuplexStream } fr
 import type { Scheduler, Timer } from '../../base/clock.ts'
 import { ERROR_TABLE, RingKvError } from '../../base/errors.ts'
 import { dial, REQUEST_BYTES_MAX } from '../grpc/channel.ts'
-import { showToken } from '../grpc/caller.ts'
+import { withBearerToken } from '../grpc/caller.ts'
 import { clusterOfNode } from '../grpc/cluster-id.ts'
 import type { Connection } from '../grpc/connection.ts'
 import { FrameQueue } from '../grpc/frame-queue.ts'
@@ -30,9 +30,9 @@ import { KV_SERVICE } from '../grpc/services.ts'
  */
 export interface SessionReceiver {
   /** Byte strings in `response` are views into its frame. */
-  answered(response: wire.Response.$Properties): void
+  onResponse(response: wire.Response.$Properties): void
   /** The session ended first. The request may or may not have reached the node. */
-  broken(): void
+  onBroken(): void
 }
 
 /** Session events other than responses. They are never emitted synchronously while dialing. */
@@ -65,7 +65,7 @@ export interface TokenSource {
   /** Subscribes to token renewals. Returns a function that unsubscribes. */
   onRenewed(listener: (token: string) => void): () => void
   /** A node has rejected the token. Returns whether a new one is being fetched. */
-  refused(): boolean
+  onRejected(): boolean
 }
 
 /** Decides whether a node belongs to the client's cluster. */
@@ -163,7 +163,7 @@ class GrpcSession implements ClientSession {
       path,
       requestSerialize,
       responseDeserialize,
-      showToken(new Metadata(), this.token),
+      withBearerToken(new Metadata(), this.token),
     )
     this.requests = new FrameQueue(this.call, {
       scheduler: options.scheduler,
@@ -270,10 +270,10 @@ class GrpcSession implements ClientSession {
           return
         }
         isRejected = true
-        if (this.options.login?.refused() === true) response.error = loggingIn(response.error)
+        if (this.options.login?.onRejected() === true) response.error = loggingIn(response.error)
       }
       this.waiting.delete(id)
-      receiver.answered(response)
+      receiver.onResponse(response)
     }
   }
 
@@ -302,7 +302,7 @@ class GrpcSession implements ClientSession {
   private breakWaiting(): void {
     const receivers = [...this.waiting.values()]
     this.waiting.clear()
-    for (const receiver of receivers) receiver.broken()
+    for (const receiver of receivers) receiver.onBroken()
   }
 }
 

@@ -22,11 +22,11 @@ import { unknownRequest } from '../../base/version.ts'
 import type { EvictingBudget } from '../../base/shared-room.ts'
 import { runInScope } from '../../base/request-scope.ts'
 import { REQUEST_BYTES_MAX } from '../grpc/channel.ts'
-import { ANSWER_BYTES_MAX, shrunkAnswer } from '../wire/answer-size.ts'
+import { RESPONSE_BYTES_MAX, shrinkResponse } from '../wire/answer-size.ts'
 import { asRingKvError, encodeError } from '../wire/error-codec.ts'
 import { cutOffCall } from '../grpc/grpc-internals.ts'
 import { FrameQueue, MessageTooLarge } from '../grpc/frame-queue.ts'
-import { shownBy, type Identify, type Identity } from '../grpc/caller.ts'
+import { credentialsOf, type Identify, type Identity } from '../grpc/caller.ts'
 import type { NetLog } from '../grpc/net-log.ts'
 import { decodeClientId } from '../wire/operation-id-codec.ts'
 import { readUint64, wire, wireReader, type WireReader } from '../wire/protobuf.ts'
@@ -52,14 +52,14 @@ export interface SessionLimits {
   /**
    * A client that reads none of its pending responses for this many milliseconds is disconnected.
    */
-  readonly untakenMs: number
+  readonly slowReaderMs: number
 }
 
 export const DEFAULT_SESSION_LIMITS: SessionLimits = {
   openRequests: 16_384,
   openBytes: 64 << 20,
   unsentBytes: 16 << 20,
-  untakenMs: 30_000,
+  slowReaderMs: 30_000,
 }
 
 export interface SessionServerOptions {
@@ -75,7 +75,7 @@ export interface SessionServerOptions {
   /** Authenticates a caller. Undefined = the cluster is insecure. */
   readonly identify?: Identify | undefined
   /** Limits the total bytes of responses that clients have not read. Default: no limit. */
-  readonly untaken?: EvictingBudget<Reader>
+  readonly unsentResponses?: EvictingBudget<Reader>
 }
 
 /** A frame is closed once it reaches this many bytes. */
@@ -127,18 +127,18 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
   private readonly handler: SessionHandler
   private readonly options: SessionServerOptions
   private readonly limits: SessionLimits
-  private readonly answers: FrameQueue
+  private readonly responses: FrameQueue
   /** Requests without a response yet, by id. */
   private readonly open = new HighChurnMap<number, ClientRequest>()
   private openBytes = 0
-  private greeted = false
+  private hasHello = false
   private draining = false
   /** True while further requests wait for the next turn. */
-  private yields = false
+  private isYielding = false
   private leaving = false
   private isCutOff = false
   /** The slow-reader timeout; runs while responses are pending. */
-  private patience: Timer | undefined
+  private slowReaderTimer: Timer | undefined
 
   constructor(call: Call, handler: SessionHandler, options: SessionServerOptions) {
     this.call = call
@@ -146,8 +146,8 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
     this.options = options
     this.limits = options.limits ?? DEFAULT_SESSION_LIMITS
     this.peer = call.getPeer()
-    this.identity = options.identify?.(shownBy(call))
-    this.answers = new FrameQueue(call, {
+    this.identity = options.identify?.(credentialsOf(call))
+    this.responses = new FrameQueue(call, {
       scheduler: options.scheduler,
       frameBytes: FRAME_BYTES,
       finish: (frame) => {
@@ -178,7 +178,7 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
     this.openBytes -= size
     this.options.load?.done()
     this.options.budget?.release(REQUEST_BYTES + size)
-    this.answer(id, request.checked(response), request)
+    this.sendResponse(id, request.checked(response), request)
   }
 
   requestFailed(request: ClientRequest, error: wire.Error.$Properties): void {
@@ -190,28 +190,28 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
 
   pushRoutes(routes: wire.Routes.$Properties): void {
     if (!this.connected) return
-    this.answers.add(SERVER_FRAME_ROUTES, wire.Routes, routes)
+    this.responses.add(SERVER_FRAME_ROUTES, wire.Routes, routes)
   }
 
-  sayLeaving(): void {
+  notifyLeaving(): void {
     if (!this.connected || this.leaving) return
     this.leaving = true
-    this.answers.addEmptyFrame()
+    this.responses.addEmptyFrame()
   }
 
-  sayCutOff(isCutOff: boolean): void {
+  notifyCutOff(isCutOff: boolean): void {
     if (!this.connected || this.isCutOff === isCutOff) return
     this.isCutOff = isCutOff
-    this.answers.addEmptyFrame()
+    this.responses.addEmptyFrame()
   }
 
-  dismiss(): void {
+  forceReauthentication(): void {
     this.endUnavailable('your permissions have changed, or your credentials have expired')
   }
 
   private endUnavailable(reason: string): void {
     if (!this.connected) return
-    this.answers.flush()
+    this.responses.flush()
     const details = `${reason}: connect again`
     this.call.emit('error', { code: status.UNAVAILABLE, details })
     this.disconnect()
@@ -220,12 +220,12 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
   private received(whole: Buffer): void {
     if (!this.connected || this.draining) return
     try {
-      const frame = this.greeted ? whole : this.greet(whole)
+      const frame = this.hasHello ? whole : this.readHello(whole)
       const reader = wireReader(frame)
-      let taken = 0
-      for (; taken < REQUESTS_PER_TURN && reader.pos < reader.len; taken++) this.field(reader)
+      let handled = 0
+      for (; handled < REQUESTS_PER_TURN && reader.pos < reader.len; handled++) this.field(reader)
       // Also yield at the end of a frame: handling the next one would delay these responses.
-      if (taken >= REQUESTS_PER_TURN / 2) this.putOff(frame.subarray(reader.pos))
+      if (handled >= REQUESTS_PER_TURN / 2) this.deferRemainder(frame.subarray(reader.pos))
     } catch (error) {
       const reason = textOf(error)
       this.options.log({ kind: 'malformed-frame', peer: this.peer, reason })
@@ -239,14 +239,14 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
    * Yields to the event loop. The remainder of a frame is itself a valid frame, so it is pushed
    * back into the stream ahead of later ones.
    */
-  private putOff(rest: Buffer): void {
+  private deferRemainder(remainder: Buffer): void {
     const { scheduler } = this.options
-    this.yields = true
+    this.isYielding = true
     this.call.pause()
-    if (rest.length > 0) this.call.unshift(rest)
+    if (remainder.length > 0) this.call.unshift(remainder)
     scheduler.afterTurn(() => {
       scheduler.endOfTurn(() => {
-        this.yields = false
+        this.isYielding = false
         this.pauseOrResume()
       })
     })
@@ -254,7 +254,7 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
 
   /** Backpressure: reads requests only while the client reads its responses. */
   private pauseOrResume(): void {
-    const waits = this.yields || this.answers.unsentBytes >= this.limits.unsentBytes
+    const waits = this.isYielding || this.responses.unsentBytes >= this.limits.unsentBytes
     if (!this.connected || waits === this.call.isPaused()) return
     if (waits) this.call.pause()
     else this.call.resume()
@@ -276,7 +276,7 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
    * Opens the session, and returns its first frame without the hello. Protobuf allows that field
    * anywhere in the frame, and in several parts that are merged.
    */
-  private greet(frame: Buffer): Buffer {
+  private readHello(frame: Buffer): Buffer {
     const reader = wireReader(frame)
     const parts: Uint8Array[] = []
     const others: Buffer[] = []
@@ -296,7 +296,7 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
     this.client = decodeClientId(hello.client)
     this.actor = actorOf(hello.actor)
     this.wantsRoutes = hello.wantRoutes
-    this.greeted = true
+    this.hasHello = true
     this.handler.opened(this)
     return Buffer.concat([...others, frame.subarray(from)])
   }
@@ -340,23 +340,23 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
     const { id } = request
     if (id === 0 || this.open.has(id)) {
       const why = id === 0 ? 'a request needs an id' : `request id ${id} is already in use`
-      this.refuse(NO_ID, invalid(`${why}; the request was not processed`))
+      this.reject(NO_ID, invalid(`${why}; the request was not processed`))
       return
     }
     const problem = unknownEnumInBody(request as wire.Request & Readonly<Record<string, unknown>>)
     if (problem !== undefined) {
-      this.refuse(id, problem)
+      this.reject(id, problem)
       return
     }
     if (
       this.open.size >= this.limits.openRequests ||
       this.openBytes + size > this.limits.openBytes
     ) {
-      this.refuse(id, this.overloaded())
+      this.reject(id, this.overloaded())
       return
     }
     if (this.options.budget?.take(REQUEST_BYTES + size) === false) {
-      this.refuse(id, tooManyOpen())
+      this.reject(id, tooManyOpen())
       return
     }
     const scope = new ClientRequest(this, this.options.log, request, size)
@@ -380,7 +380,7 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
     if (!known) {
       this.options.log({ kind: 'malformed-frame', peer: this.peer, reason: problem.message })
     }
-    this.refuse(known ? id : NO_ID, problem)
+    this.reject(known ? id : NO_ID, problem)
   }
 
   private overloaded(): RingKvError {
@@ -392,32 +392,32 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
     )
   }
 
-  private refuse(id: number, error: RingKvError): void {
-    this.answer(id, { error: encodeError(error) })
+  private reject(id: number, error: RingKvError): void {
+    this.sendResponse(id, { error: encodeError(error) })
   }
 
-  private answer(id: number, response: wire.Response.$Properties, request?: ClientRequest): void {
+  private sendResponse(id: number, response: wire.Response.$Properties, request?: ClientRequest): void {
     if (!this.connected) return
     response.id = id
     try {
-      this.answers.add(SERVER_FRAME_RESPONSES, wire.Response, response, ANSWER_BYTES_MAX)
+      this.responses.add(SERVER_FRAME_RESPONSES, wire.Response, response, RESPONSE_BYTES_MAX)
     } catch (error) {
       if (error instanceof MessageTooLarge) {
-        const shrunk = { ...shrunkAnswer(response, error.size), id }
-        this.answers.add(SERVER_FRAME_RESPONSES, wire.Response, shrunk)
+        const shrunk = { ...shrinkResponse(response, error.size), id }
+        this.responses.add(SERVER_FRAME_RESPONSES, wire.Response, shrunk)
         return
       }
       this.options.log({ kind: 'handler-failed', where: 'encoding a response', error })
       const failed = { id, error: request?.errorFor(error) ?? encodeError(asRingKvError(error)) }
-      this.answers.add(SERVER_FRAME_RESPONSES, wire.Response, failed)
+      this.responses.add(SERVER_FRAME_RESPONSES, wire.Response, failed)
     }
   }
 
   /** Runs after each flush. Ends a draining call once its last response has been sent. */
   private flushed(): void {
-    const { unsentBytes, untakenBytes } = this.answers
-    this.options.untaken?.setUsage(this, untakenBytes)
-    if (untakenBytes > 0) this.patience ??= this.waitForReader()
+    const { unsentBytes, pendingBytes } = this.responses
+    this.options.unsentResponses?.setUsage(this, pendingBytes)
+    if (pendingBytes > 0) this.slowReaderTimer ??= this.waitForReader()
     if (!this.connected) return
     this.pauseOrResume()
     if (this.draining && unsentBytes === 0 && this.open.size === 0) {
@@ -427,12 +427,12 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
   }
 
   private waitForReader(): Timer {
-    const { takenFrames } = this.answers
-    return this.options.scheduler.after(this.limits.untakenMs, () => {
-      this.patience = undefined
-      if (this.answers.untakenBytes === 0) return
-      if (this.answers.takenFrames === takenFrames) this.cutOff()
-      else this.patience = this.waitForReader()
+    const { acceptedFrames } = this.responses
+    return this.options.scheduler.after(this.limits.slowReaderMs, () => {
+      this.slowReaderTimer = undefined
+      if (this.responses.pendingBytes === 0) return
+      if (this.responses.acceptedFrames === acceptedFrames) this.cutOff()
+      else this.slowReaderTimer = this.waitForReader()
     })
   }
 
@@ -447,11 +447,11 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
   /** The client has half-closed the stream; it still receives every response. */
   private drain(): void {
     this.draining = true
-    this.answers.plan()
+    this.responses.scheduleFlush()
   }
 
   private abort(error: RingKvError): void {
-    this.answers.flush()
+    this.responses.flush()
     this.call.emit('error', { code: status.INVALID_ARGUMENT, details: error.message })
     this.disconnect()
   }
@@ -459,10 +459,10 @@ class ServerSession implements SessionRequester, Reader, RequestOwner {
   private disconnect(): void {
     if (!this.connected) return
     this.connected = false
-    this.patience?.cancel()
-    this.answers.stop()
-    this.options.untaken?.setUsage(this, 0)
-    if (this.greeted) this.handler.closed(this)
+    this.slowReaderTimer?.cancel()
+    this.responses.stop()
+    this.options.unsentResponses?.setUsage(this, 0)
+    if (this.hasHello) this.handler.closed(this)
   }
 }
 

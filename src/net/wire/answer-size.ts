@@ -9,19 +9,19 @@ import { encodeError } from './error-codec.ts'
 import type { wire } from './protobuf.ts'
 
 /** Maximum bytes of one response, to a client or between nodes. */
-export const ANSWER_BYTES_MAX = 16 << 20
+export const RESPONSE_BYTES_MAX = 16 << 20
 
 /** `size` is absent if it is not known. */
-export function answerTooLarge(size?: number): RingKvError {
+export function responseTooLarge(size?: number): RingKvError {
   const has = size === undefined ? 'has' : `has ${size} bytes,`
   return new RingKvError(
     'ANSWER_TOO_LARGE',
-    `the response ${has} more than the limit of ${ANSWER_BYTES_MAX} bytes: request less at once`,
+    `the response ${has} more than the limit of ${RESPONSE_BYTES_MAX} bytes: request less at once`,
   )
 }
 
 /** The response to send instead of `response`, which is too large at `size` bytes. */
-export function shrunkAnswer(
+export function shrinkResponse(
   response: wire.Response.$Properties,
   size: number,
 ): wire.Response.$Properties {
@@ -44,5 +44,5 @@ export function shrunkAnswer(
     return { batchPut: { results } }
   }
   if (error != null) return { error: { ...error, conflicts: [] } }
-  return { error: encodeError(answerTooLarge(size)) }
+  return { error: encodeError(responseTooLarge(size)) }
 }

@@ -23,12 +23,12 @@ type ConflictsRead = Extract<Read, { readonly kind: 'conflicts' }>
 const CONFLICTS_DEFAULT = 20
 const CONFLICTS_MAX = 1000
 
-export function encodeRefusedWrites(
-  refused: readonly RejectedWrite[],
+export function encodeRejectedWrites(
+  rejected: readonly RejectedWrite[],
   keyspaceName: KeyspaceNames,
 ): wire.Conflict.$Properties[] {
-  const bounds = sideBoundsOf(refused.length)
-  return refused.map(({ keyspace, key, conflict, newest }) => ({
+  const bounds = sideBoundsOf(rejected.length)
+  return rejected.map(({ keyspace, key, conflict, newest }) => ({
     ...encodeExplanation(truncateExplanation(conflict, bounds)),
     keyspace: keyspaceName(keyspace),
     key: keyBytes(key),

@@ -8,7 +8,7 @@ import { ERROR_TABLE, errorCodeOfWire, RingKvError } from '../../base/errors.ts'
 import type { OperationId } from '../../base/ids.ts'
 import { truncated, wellFormed } from '../../base/text.ts'
 import type { RejectedWrite } from '../../txn/types.ts'
-import { encodeRefusedWrites, type KeyspaceNames } from './conflict-codec.ts'
+import { encodeRejectedWrites, type KeyspaceNames } from './conflict-codec.ts'
 import { encodeOperationId } from './operation-id-codec.ts'
 import { encodeMessage, wire } from './protobuf.ts'
 import { statusDetails } from './status-details.ts'
@@ -54,7 +54,7 @@ export function encodeError(
     name: error.code,
     // A protobuf string must be valid UTF-8, or the client cannot decode the whole frame.
     message: wellFormed(error.message),
-    conflicts: conflicts === undefined ? null : encodeRefusedWrites(conflicts, keyspaceName),
+    conflicts: conflicts === undefined ? null : encodeRejectedWrites(conflicts, keyspaceName),
     retryAfterMs: retryAfterMs === undefined ? 0 : Math.ceil(retryAfterMs),
     id: operation === undefined ? null : encodeOperationId(operation),
   }

@@ -101,7 +101,7 @@ function checkOf(type: string): Check | undefined {
     const one =
       sort === 'enum' ? enumCheck(of!) : sort === 'message' ? messageCheck(of!) : undefined
     if (one === undefined) continue
-    parts.push((message) => behind(name, each(message[property], one)))
+    parts.push((message) => withPath(name, each(message[property], one)))
   }
   const check: Check | undefined =
     parts.length === 0
@@ -133,7 +133,7 @@ function checksOfBodies(): ReadonlyMap<string, Check> {
 type ValueCheck = (value: unknown) => string | undefined
 
 /** Prepends a path step. Paths are built only for invalid requests. */
-function behind(step: string, problem: string | undefined): string | undefined {
+function withPath(step: string, problem: string | undefined): string | undefined {
   return problem === undefined ? undefined : step + problem
 }
 
@@ -150,7 +150,7 @@ function messageCheck(type: string): ValueCheck | undefined {
   const check = checkOf(type)
   if (check === undefined) return undefined
   return (value) =>
-    value === null || value === undefined ? undefined : behind('.', check(value as Fields))
+    value === null || value === undefined ? undefined : withPath('.', check(value as Fields))
 }
 
 function enumCheck(name: string): ValueCheck {

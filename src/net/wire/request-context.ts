@@ -41,7 +41,7 @@ export function keyspaceOf(context: RequestContext, name: string | null | undefi
   const known = name === '' || name === null || name === undefined ? DEFAULT_KEYSPACE_NAME : name
   const keyspace = context.keyspace(known)
   if (keyspace === undefined) {
-    throw new UnheardKeyspace(known, unknownKeyspace(context, known).message)
+    throw new KeyspaceNotInMap(known, unknownKeyspace(context, known).message)
   }
   return keyspace
 }
@@ -50,7 +50,7 @@ export function keyspaceOf(context: RequestContext, name: string | null | undefi
  * This node knows no keyspace of this name. It may just have been created through another node,
  * even if an earlier keyspace of this name was dropped.
  */
-export class UnheardKeyspace extends RingKvError {
+export class KeyspaceNotInMap extends RingKvError {
   readonly keyspace: string
 
   constructor(name: string, message: string) {

@@ -304,7 +304,7 @@ export interface TransactOutcome {
 
 export function encodeTransactOutcome(
   outcome: TransactOutcome,
-  minted?: OperationId,
+  generatedId?: OperationId,
 ): wire.TransactResponse.$Properties {
   return {
     succeeded: outcome.succeeded,
@@ -314,6 +314,6 @@ export function encodeTransactOutcome(
     timestamp: outcome.timestamp,
     resultsForgotten: outcome.resultsForgotten ?? false,
     resultsTooLarge: outcome.resultsTooLarge ?? false,
-    id: minted === undefined ? null : encodeOperationId(minted),
+    id: generatedId === undefined ? null : encodeOperationId(generatedId),
   }
 }

@@ -134,13 +134,13 @@ export function encodePolicy(policy: Policy): wire.ConflictPolicy {
 /** `generatedId` is the id that the gateway generated because the request had none. */
 export function encodeWriteResult(
   result: WriteResult,
-  minted?: OperationId,
+  generatedId?: OperationId,
 ): wire.WriteResponse.$Properties {
   return {
     outcome: encodeOutcome(result.outcome),
     timestamp: result.timestamp,
     value: result.value === undefined ? null : encodeValue(result.value),
-    id: minted === undefined ? null : encodeOperationId(minted),
+    id: generatedId === undefined ? null : encodeOperationId(generatedId),
   }
 }
 

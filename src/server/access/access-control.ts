@@ -4,7 +4,7 @@
  * replicated with the cluster view. An insecure cluster allows every request.
  */
 import { RingKvError } from '../../base/errors.ts'
-import type { Identify, Identity, Shown } from '../../net/grpc/caller.ts'
+import type { Identify, Identity, CallerCredentials } from '../../net/grpc/caller.ts'
 import { REVOKED } from '../../net/grpc/revocations.ts'
 import type { Requester } from '../../net/session/request-handler.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
@@ -85,7 +85,7 @@ export class AccessControl {
    * Authenticates a caller. Invalid credentials yield an anonymous identity whose first request is
    * rejected.
    */
-  readonly identify: Identify = (shown: Shown): Identity => {
+  readonly identify: Identify = (shown: CallerCredentials): Identity => {
     const { certificate, untilMs, token, certificateId } = shown
     if (token !== '') return this.bearer(token)
     if (this.isRevoked(certificateId)) return nobody(new RingKvError('UNAUTHENTICATED', REVOKED))

@@ -52,13 +52,13 @@ export function clusterProblems({ self, refusal, knowsMap, reports }: Answering)
     )
   }
   for (const report of reports.nodes) {
-    const { node, standing } = report
+    const { node, healthFlags } = report
     const mib = (bytes: number): string => `${Math.round(bytes / 2 ** 20)} MiB`
-    if (standing.diskFull) {
+    if (healthFlags.diskFull) {
       const free = `${mib(report.diskFreeBytes)} free, the reserve is ${mib(report.diskReserveBytes)}`
       add('disk-full', node, `the disk of node ${node} is nearly full (${free})`)
     }
-    if (standing.diskStalled)
+    if (healthFlags.diskStalled)
       add('disk-stalled', node, `the disk of node ${node} is stalled: writes are not completing`)
     if (report.memoryLimitBytes > 0 && report.memoryBytes > report.memoryLimitBytes) {
       const sizes = `${mib(report.memoryBytes)} of memory, its limit is ${mib(report.memoryLimitBytes)}`
@@ -67,7 +67,7 @@ export function clusterProblems({ self, refusal, knowsMap, reports }: Answering)
     for (const alarm of report.alarms) {
       add(alarm.kind ?? 'replicas-differ', alarm.node, alarm.text)
     }
-    if (standing.stopping) add('stopping', node, `node ${node} is stopping`)
+    if (healthFlags.stopping) add('stopping', node, `node ${node} is stopping`)
   }
   for (const { node, address, reason } of reports.refused) {
     add('stranger', node, `node ${node} at ${address} is rejected by the cluster: ${reason}`)

@@ -4,7 +4,7 @@
  */
 import type { sendUnaryData, ServerUnaryCall } from '@grpc/grpc-js'
 import { errorCodeOfWire, RingKvError, type ErrorCode } from '../../base/errors.ts'
-import { shownBy, type Identity } from '../../net/grpc/caller.ts'
+import { credentialsOf, type Identity } from '../../net/grpc/caller.ts'
 import type { ADMIN_SERVICE, Handlers } from '../../net/grpc/services.ts'
 import {
   asRingKvError,
@@ -60,7 +60,7 @@ function guardedBy(node: Node, name: Name, handler: Handler, audit: Audit | unde
   const { access } = node.requests
   const { changes } = ADMIN_RIGHTS[name]
   return (call, callback) => {
-    const identity = access.isSecure ? access.identify(shownBy(call)) : undefined
+    const identity = access.isSecure ? access.identify(credentialsOf(call)) : undefined
     const user = identity?.user ?? ''
     const refuse = (problem: RingKvError): void => {
       const { name: kind, message } = problem

@@ -1,7 +1,7 @@
 /** The Admin RPCs that move one replica of a shard or transfer its leadership. */
 import { RingKvError } from '../../base/errors.ts'
 import { nodeId, shardId, type NodeId, type ShardId } from '../../base/ids.ts'
-import { TRANSFER_BEGUN, type MembersAnswer } from '../../net/peer/transport.ts'
+import { TRANSFER_BEGUN, type MembersResponse } from '../../net/peer/transport.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import { ReplicaHosts } from '../../placement/decide/hosts.ts'
 import type { RemovalInput } from '../../placement/decide/removal.ts'
@@ -113,7 +113,7 @@ async function askLeader(
   shard: ShardId,
   descriptor: Descriptor,
   heir: NodeId,
-): Promise<MembersAnswer | 'lost' | undefined> {
+): Promise<MembersResponse | 'lost' | undefined> {
   const leader = node.requests.router.leaderOf(shard)?.node
   if (leader === undefined) return undefined
   const { replica } = replicaOn(descriptor, heir)!

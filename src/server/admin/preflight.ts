@@ -112,8 +112,8 @@ function observationsOf(reports: ClusterReports, view: ClusterView): Observation
       }),
     ),
     nodes: new Map(
-      reports.nodes.map(({ node, standing }) => {
-        return [node, { disk: standing.diskFull ? 'full' : 'good', shouldNotLead: false }]
+      reports.nodes.map(({ node, healthFlags }) => {
+        return [node, { disk: healthFlags.diskFull ? 'full' : 'good', shouldNotLead: false }]
       }),
     ),
   }

@@ -8,7 +8,7 @@
 import type { Clock, Scheduler } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
 import type { ShardId } from '../../base/ids.ts'
-import type { DigestAnswer } from '../../net/peer/check-codec.ts'
+import type { DigestResponse } from '../../net/peer/check-codec.ts'
 import {
   digestObstacle,
   headsBetween,
@@ -46,7 +46,7 @@ const FORGOTTEN_MS = 10_000
 
 interface Job {
   askedMs: number
-  answer: DigestAnswer | undefined
+  answer: DigestResponse | undefined
 }
 
 export interface RangeDigestsOptions {
@@ -67,7 +67,7 @@ export class RangeDigests {
   }
 
   /** Starts the job or polls it. A finished digest is returned once and then discarded. */
-  answer(request: DigestRequest): DigestAnswer {
+  answer(request: DigestRequest): DigestResponse {
     const name = JSON.stringify(request)
     const askedMs = this.options.clock.monotonicMs()
     for (const [other, job] of this.jobs) if (this.isForgotten(job)) this.jobs.delete(other)
@@ -128,7 +128,7 @@ export class RangeDigests {
     request: DigestRequest,
     reader: EngineReader,
     meta: MetaRow,
-  ): Promise<DigestAnswer> {
+  ): Promise<DigestResponse> {
     const { keyspace, end, cutBytes } = request
     const digest = new RangeDigest(request, meta)
     let bytes = 0
@@ -164,7 +164,7 @@ export class RangeDigests {
   }
 }
 
-const WORKING: DigestAnswer = { kind: 'working' }
+const WORKING: DigestResponse = { kind: 'working' }
 
 async function metaOf(
   reader: Pick<EngineReader, 'get'>,

@@ -15,7 +15,7 @@ import { quoted } from '../../base/printable.ts'
 import type {
   CheckReport,
   CheckRequest,
-  DigestAnswer,
+  DigestResponse,
   ReplicaAlarm,
   ReplicaDifference,
 } from '../../net/peer/check-codec.ts'
@@ -170,7 +170,7 @@ export class ReplicaChecks {
     else this.alarming.delete(report.shard)
   }
 
-  private async digest(node: NodeId, request: DigestRequest): Promise<DigestAnswer> {
+  private async digest(node: NodeId, request: DigestRequest): Promise<DigestResponse> {
     const { self, digests, transport } = this.options
     return node === self ? digests.answer(request) : transport.digest(node, request)
   }

@@ -19,7 +19,7 @@ import type {
   CheckedState,
   CheckReport,
   Digest,
-  DigestAnswer,
+  DigestResponse,
   ReplicaDifference,
 } from '../../net/peer/check-codec.ts'
 import type { Descriptor } from '../../shard/descriptor.ts'
@@ -57,7 +57,7 @@ export interface ShardCheckOptions {
   /** Cluster time in microseconds. */
   readonly now: () => number
   readonly settings: () => ShardSettings
-  readonly digest: (node: NodeId, request: DigestRequest) => Promise<DigestAnswer>
+  readonly digest: (node: NodeId, request: DigestRequest) => Promise<DigestResponse>
   /** Whether this replica instance is still the leader of its shard. */
   readonly leads: (replica: KvReplica) => boolean
   /** Called for each range in which the replicas differ. */
@@ -221,7 +221,7 @@ export class ShardCheck {
   }
 
   /** Polls `node` until it has a result. Returns undefined if the node is unresponsive. */
-  private async ask(node: NodeId, request: DigestRequest): Promise<DigestAnswer | undefined> {
+  private async ask(node: NodeId, request: DigestRequest): Promise<DigestResponse | undefined> {
     const { clock, scheduler, digest } = this.options
     let heardMs = clock.monotonicMs()
     for (;;) {

@@ -15,9 +15,9 @@ import {
 } from '../../base/ids.ts'
 import type {
   ClusterReports,
-  HeartbeatAnswer,
-  NodeHeartbeat,
-  NodeRefusal,
+  StatusReportResponse,
+  StatusReport,
+  NodeRejection,
 } from '../../net/peer/transport.ts'
 import { isRegistered, type RegisterNode } from '../../placement/apply-nodes.ts'
 import { rangeProblem, type Release } from '../../base/release.ts'
@@ -55,8 +55,8 @@ interface ShardUsage {
 
 /** The placement leader's response to a status report. */
 export type PlacementVerdict = Pick<
-  HeartbeatAnswer,
-  'notLeader' | 'leader' | 'wantFull' | 'refusal'
+  StatusReportResponse,
+  'notLeader' | 'leader' | 'wantFull' | 'rejection'
 >
 
 export interface PlacementControllerOptions extends Omit<ReachabilityOptions, 'clock'> {
@@ -93,7 +93,7 @@ export class PlacementController {
   private term = 0
   /** Nodes from which this leader has received a full shard list. */
   private readonly complete = new Set<NodeId>()
-  private readonly reports = new Map<NodeId, NodeHeartbeat>()
+  private readonly reports = new Map<NodeId, StatusReport>()
   private reportsOfShards = 0
   private readonly shardBytes = new Map<ShardId, number>()
   private readonly shardLoads = new Map<ShardId, ShardLoadReport>()
@@ -150,10 +150,10 @@ export class PlacementController {
     const nodes = [...this.reports.values()].map((heartbeat) => {
       const { node, bootCounter, speaks, diskFreeBytes, diskTotalBytes } = heartbeat
       const { diskReserveBytes, memoryBytes, memoryLimitBytes } = heartbeat
-      const { uptimeSeconds, standing } = heartbeat
+      const { uptimeSeconds, healthFlags } = heartbeat
       const alarms = [...heartbeat.alarms, ...this.reachability.alarmsOf(node)]
       return {
-        ...{ node, bootCounter, speaks, uptimeSeconds, standing, alarms },
+        ...{ node, bootCounter, speaks, uptimeSeconds, healthFlags, alarms },
         ...{ diskFreeBytes, diskTotalBytes, diskReserveBytes, memoryBytes, memoryLimitBytes },
       }
     })
@@ -176,7 +176,7 @@ export class PlacementController {
     return [...(waiting === undefined ? [] : [waiting]), ...this.decisions.waiting]
   }
 
-  heartbeat(heartbeat: NodeHeartbeat): PlacementVerdict {
+  heartbeat(heartbeat: StatusReport): PlacementVerdict {
     const { monotonic, suspends } = this.options
     const replica = this.options.replica()
     const noNode = nodeId(0)
@@ -184,7 +184,7 @@ export class PlacementController {
     // not respond.
     if (!replica.serving || !replica.node.hasRecentQuorum(monotonic.monotonicMs(), suspends.lastStepMs)) {
       const leader = replica.leaderNode ?? noNode
-      return { notLeader: true, leader, wantFull: false, refusal: undefined }
+      return { notLeader: true, leader, wantFull: false, rejection: undefined }
     }
     this.noteTerm()
     const { node, address } = heartbeat
@@ -194,7 +194,7 @@ export class PlacementController {
       const isRemoved = replica.machine.view.node(node)?.intent === 'removed'
       const refused = { node, address, reason: refusal.message }
       this.refused.add(refused, monotonic.monotonicMs(), isRemoved)
-      return { notLeader: false, leader: noNode, wantFull: false, refusal }
+      return { notLeader: false, leader: noNode, wantFull: false, rejection: refusal }
     }
     this.refused.remove(node, address)
     if (node !== replica.leaderNode) {
@@ -212,14 +212,14 @@ export class PlacementController {
     // tick.
     if (replica.machine.view.access === undefined) this.access.tick(replica)
     const wantFull = !this.complete.has(node)
-    return { notLeader: false, leader: noNode, wantFull, refusal: undefined }
+    return { notLeader: false, leader: noNode, wantFull, rejection: undefined }
   }
 
   /**
    * Why the cluster rejects the node; undefined if it is accepted, or if that cannot be decided
    * yet.
    */
-  private refusalOf(heartbeat: NodeHeartbeat): NodeRefusal | undefined {
+  private refusalOf(heartbeat: StatusReport): NodeRejection | undefined {
     const { machine } = this.options.replica()
     if (machine.cluster === undefined) return undefined
     const { node, address } = heartbeat
@@ -244,7 +244,7 @@ export class PlacementController {
   }
 
   /** If the node reports a new address, returns another node that may still be using it. */
-  private holderOfAddress({ node, address }: NodeHeartbeat) {
+  private holderOfAddress({ node, address }: StatusReport) {
     const { view } = this.options.replica().machine
     if (view.node(node)?.addresses.rpc === address) return undefined
     const nowMs = this.options.monotonic.monotonicMs()
@@ -254,7 +254,7 @@ export class PlacementController {
     return this.addresses.holder(node, others)
   }
 
-  private registrationOf(heartbeat: NodeHeartbeat): RegisterNode {
+  private registrationOf(heartbeat: StatusReport): RegisterNode {
     const { node, identity, address, httpAddress, labels, capacity, version, speaks } = heartbeat
     const boot = { counter: heartbeat.bootCounter, id: heartbeat.bootId }
     const addresses = { rpc: address, http: httpAddress }
@@ -385,7 +385,7 @@ export class PlacementController {
     })
   }
 
-  private register(heartbeat: NodeHeartbeat): void {
+  private register(heartbeat: StatusReport): void {
     const replica = this.options.replica()
     const { node, address } = heartbeat
     if (replica.machine.cluster === undefined || this.registering.has(node)) return
@@ -406,7 +406,7 @@ export class PlacementController {
     })
   }
 
-  private takeSizes({ shards }: NodeHeartbeat): void {
+  private takeSizes({ shards }: StatusReport): void {
     const nowMs = this.options.monotonic.monotonicMs()
     for (const report of shards) {
       const { shard, leading, term, approximateBytes, usage } = report
@@ -424,7 +424,7 @@ export class PlacementController {
     }
   }
 
-  private takeHints(heartbeat: NodeHeartbeat): void {
+  private takeHints(heartbeat: StatusReport): void {
     const news: LeaderHint[] = []
     for (const { shard, leading, term } of heartbeat.shards) {
       if (!leading) continue

@@ -6,7 +6,7 @@
 import type { Clock } from '../../base/clock.ts'
 import type { HybridClock } from '../../base/hybrid-clock.ts'
 import { token, type NodeId, type ShardId, type Token } from '../../base/ids.ts'
-import type { NodeHeartbeat, ShardReport as WireShardReport } from '../../net/peer/transport.ts'
+import type { StatusReport, ShardReport as WireShardReport } from '../../net/peer/transport.ts'
 import { PlacementScheduler, type ScheduleResult } from '../../placement/decide/deciding.ts'
 import {
   brokenReplicas,
@@ -34,7 +34,7 @@ const CALM_MS = 10_000
 export interface Reports {
   /** A counter that increases whenever a report about a shard arrives. */
   readonly version: () => number
-  readonly nodes: ReadonlyMap<NodeId, NodeHeartbeat>
+  readonly nodes: ReadonlyMap<NodeId, StatusReport>
   readonly leaders: ReadonlyMap<ShardId, LeaderHint>
   /** Replica size of each shard, in bytes. */
   readonly bytes: ReadonlyMap<ShardId, number>
@@ -162,9 +162,9 @@ export class Decisions {
     const { reports } = this.options
     const maintenance = machine.maintenance(this.options.clock.peek())
     const nodes = new Map<NodeId, NodeReport>()
-    for (const [node, { standing }] of reports.nodes) {
-      const disk = standing.diskFull ? 'full' : 'good'
-      nodes.set(node, { disk, shouldNotLead: !isWell(standing) })
+    for (const [node, { healthFlags }] of reports.nodes) {
+      const disk = healthFlags.diskFull ? 'full' : 'good'
+      nodes.set(node, { disk, shouldNotLead: !isWell(healthFlags) })
     }
     const alarms = [...reports.nodes].map(([node, told]) => [node, told.alarms] as const)
     const broken = brokenReplicas(machine.view, alarms)

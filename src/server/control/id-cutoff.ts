@@ -7,7 +7,7 @@
 import type { HybridClock } from '../../base/hybrid-clock.ts'
 import { timestamp } from '../../base/ids.ts'
 import { EXPIRY_MICROS_MAX } from '../../base/operation-ids.ts'
-import type { NodeHeartbeat } from '../../net/peer/transport.ts'
+import type { StatusReport } from '../../net/peer/transport.ts'
 import { gateProblem } from '../../placement/gates.ts'
 import type { ClusterView } from '../../placement/view.ts'
 import type { PlacementReplica } from './placement-replica.ts'
@@ -15,7 +15,7 @@ import type { PlacementReplica } from './placement-replica.ts'
 /** Added to the longest lifetime of an id, for clock skew and for the propagation of the map. */
 const MARGIN_MICROS = 30_000_000
 
-type Report = Pick<NodeHeartbeat, 'node' | 'mapVersion'>
+type Report = Pick<StatusReport, 'node' | 'mapVersion'>
 
 export class IdCutoff {
   private readonly clock: HybridClock

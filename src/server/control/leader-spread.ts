@@ -4,7 +4,7 @@
  * response is retried in a later round.
  */
 import type { NodeId, ShardId } from '../../base/ids.ts'
-import type { MembersAnswer, MembersRequest } from '../../net/peer/transport.ts'
+import type { MembersResponse, MembersRequest } from '../../net/peer/transport.ts'
 import { ReplicaHosts } from '../../placement/decide/hosts.ts'
 import { leaderMoves } from '../../placement/decide/leaders.ts'
 import type { Observations } from '../../placement/decide/observations.ts'
@@ -19,7 +19,7 @@ const EVERY_MS = 5_000
 const ASKED_MS = 60_000
 
 /** Sends a request to the node that leads a shard. Rejects if the node does not respond. */
-export type AskLeader = (node: NodeId, request: MembersRequest) => Promise<MembersAnswer>
+export type AskLeader = (node: NodeId, request: MembersRequest) => Promise<MembersResponse>
 
 export class LeaderSpread {
   private readonly ask: AskLeader

@@ -8,7 +8,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { assert } from '../../base/assert.ts'
 import { RingKvError } from '../../base/errors.ts'
 import { PLACEMENT_SHARD, type NodeId, type ReplicaId } from '../../base/ids.ts'
-import type { MembersAnswer, MembersRequest } from '../../net/peer/transport.ts'
+import type { MembersResponse, MembersRequest } from '../../net/peer/transport.ts'
 import { decodeConfChange, type Entry, type RawNode, type Snapshot } from '../../raft/index.ts'
 import {
   decodeCommand,
@@ -129,7 +129,7 @@ export class PlacementReplica implements Replica, ReplicatedState {
   }
 
   /** Executes one step of a membership change of the placement group. Only the leader does. */
-  changeMembers(request: MembersRequest): MembersAnswer {
+  changeMembers(request: MembersRequest): MembersResponse {
     return this.serving ? this.members.take(request) : NOT_LED
   }
 

@@ -9,7 +9,7 @@
 import type { Clock } from '../../base/clock.ts'
 import { PLACEMENT_SHARD, type NodeId } from '../../base/ids.ts'
 import type { ReplicaAlarm } from '../../net/peer/check-codec.ts'
-import type { NodeHeartbeat } from '../../net/peer/transport.ts'
+import type { StatusReport } from '../../net/peer/transport.ts'
 
 const PROBE_INTERVAL_MS = 2_000
 /** Consecutive failed probes that raise an alarm. */
@@ -25,7 +25,7 @@ export interface ReachabilityOptions {
   readonly probe: (node: NodeId, address: string) => Promise<unknown>
 }
 
-type Report = Pick<NodeHeartbeat, 'node' | 'address' | 'bootId' | 'standing'>
+type Report = Pick<StatusReport, 'node' | 'address' | 'bootId' | 'healthFlags'>
 
 interface Target {
   readonly address: string
@@ -52,7 +52,7 @@ export class Reachability {
    * Handles another node's status report, and calls `reachable` if that node can take part in
    * replication: immediately, or when a probe succeeds.
    */
-  reported({ node, address, bootId, standing }: Report, reachable: () => void): void {
+  reported({ node, address, bootId, healthFlags }: Report, reachable: () => void): void {
     const { clock, isConnected } = this.options
     const nowMs = clock.monotonicMs()
     let target = this.targets.get(node)
@@ -66,7 +66,7 @@ export class Reachability {
     const connected = isConnected(node)
     if (connected || target.isVerified) reachable()
     // A node that is stopping accepts no new connections.
-    if ((connected && target.isVerified) || standing.stopping) return
+    if ((connected && target.isVerified) || healthFlags.stopping) return
     if (nowMs >= target.nextProbeMs) void this.probe(node, target, reachable)
   }
 

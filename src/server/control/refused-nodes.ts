@@ -3,7 +3,7 @@
  * rejection is logged when it first occurs or its reason changes, and is rate-limited after that.
  */
 import type { NodeId } from '../../base/ids.ts'
-import type { RefusedNode } from '../../net/peer/transport.ts'
+import type { RejectedNode } from '../../net/peer/transport.ts'
 
 const SAID_AGAIN_MS = 600_000
 /** A rejected node is dropped from the list after this long without a report. */
@@ -12,7 +12,7 @@ const FORGOTTEN_MS = 10_000
 const LEAVES_WITHIN_MS = 10_000
 const NODES_MAX = 100
 
-interface Known extends RefusedNode {
+interface Known extends RejectedNode {
   readonly heardMs: number
   readonly saidMs: number
   /** The node is listed only if it reports after this time. */
@@ -21,9 +21,9 @@ interface Known extends RefusedNode {
 
 export class RefusedNodes {
   private readonly nodes = new Map<string, Known>()
-  private readonly said: (refused: RefusedNode) => void
+  private readonly said: (refused: RejectedNode) => void
 
-  constructor(said: (refused: RefusedNode) => void) {
+  constructor(said: (refused: RejectedNode) => void) {
     this.said = said
   }
 
@@ -32,7 +32,7 @@ export class RefusedNodes {
    * @param isRemoved whether the node was removed; the rejection is then the normal signal for it
    *   to shut down
    */
-  add(refused: RefusedNode, nowMs: number, isRemoved = false): void {
+  add(refused: RejectedNode, nowMs: number, isRemoved = false): void {
     const key = keyOf(refused)
     const known = this.nodes.get(key)
     if (known === undefined && this.nodes.size >= NODES_MAX) {
@@ -51,7 +51,7 @@ export class RefusedNodes {
     if (this.nodes.size > 0) this.nodes.delete(keyOf({ node, address }))
   }
 
-  list(nowMs: number): RefusedNode[] {
+  list(nowMs: number): RejectedNode[] {
     this.forgetSilent(nowMs)
     return [...this.nodes.values()]
       .filter(({ heardMs, excusedMs }) => heardMs > excusedMs)
@@ -65,6 +65,6 @@ export class RefusedNodes {
   }
 }
 
-function keyOf({ node, address }: Pick<RefusedNode, 'node' | 'address'>): string {
+function keyOf({ node, address }: Pick<RejectedNode, 'node' | 'address'>): string {
   return `${node} ${address}`
 }

@@ -6,7 +6,7 @@
  */
 import type { HybridClock } from '../../base/hybrid-clock.ts'
 import { PLACEMENT_SHARD, type NodeId, type ShardId } from '../../base/ids.ts'
-import type { MembersAnswer, MembersRequest } from '../../net/peer/transport.ts'
+import type { MembersResponse, MembersRequest } from '../../net/peer/transport.ts'
 import { mayHoldReplicas } from '../../placement/nodes.ts'
 import {
   mayCancel,
@@ -31,7 +31,7 @@ export interface ReplaceOperatorsOptions {
   readonly clock: HybridClock
   readonly leaderOf: (shard: ShardId) => NodeId | undefined
   /** Sends a step to the shard's leader. Rejects if the node does not respond. */
-  readonly ask: (node: NodeId, request: MembersRequest) => Promise<MembersAnswer>
+  readonly ask: (node: NodeId, request: MembersRequest) => Promise<MembersResponse>
 }
 
 export class ReplaceOperators {
@@ -91,7 +91,7 @@ export class ReplaceOperators {
     void this.ask(descriptor, { kind: 'remove-learner', replica: learner.replica })
   }
 
-  private answered(replica: PlacementReplica, operator: Operator, answer: MembersAnswer): void {
+  private answered(replica: PlacementReplica, operator: Operator, answer: MembersResponse): void {
     const { done, note, entries, entriesTotal } = answer
     const progress = { done: entries, total: entriesTotal }
     if (done) this.report(replica, operator, { result: 'finished', note: '' })
@@ -103,7 +103,7 @@ export class ReplaceOperators {
   private async ask(
     { shard, epoch }: Descriptor,
     step: MembersRequest['step'],
-  ): Promise<MembersAnswer | undefined> {
+  ): Promise<MembersResponse | undefined> {
     const leader = this.options.leaderOf(shard)
     if (leader === undefined || this.asking.has(shard)) return undefined
     this.asking.add(shard)

@@ -9,7 +9,7 @@ import { unknownRequest } from '../../base/version.ts'
 import { bindToScope } from '../../base/request-scope.ts'
 import type { wire } from '../../net/wire/protobuf.ts'
 import type { Identity } from '../../net/grpc/caller.ts'
-import { UnheardKeyspace } from '../../net/wire/request-context.ts'
+import { KeyspaceNotInMap } from '../../net/wire/request-context.ts'
 import type {
   Requester,
   SessionHandler,
@@ -84,7 +84,7 @@ export class Gateway implements SessionHandler {
    */
   leave(): void {
     this.leaving = true
-    for (const session of this.sessions) session.sayLeaving()
+    for (const session of this.sessions) session.notifyLeaving()
     this.watches.leave()
   }
 
@@ -92,7 +92,7 @@ export class Gateway implements SessionHandler {
   setCutOff(isCutOff: boolean): void {
     if (isCutOff === this.isCutOff) return
     this.isCutOff = isCutOff
-    for (const session of this.sessions) session.sayCutOff(isCutOff)
+    for (const session of this.sessions) session.notifyCutOff(isCutOff)
   }
 
   /** Ends the sessions and watches of users whose permissions have changed or were revoked. */
@@ -107,7 +107,7 @@ export class Gateway implements SessionHandler {
   }
 
   private dismiss(stands: (identity: Identity | undefined) => boolean): void {
-    for (const session of [...this.sessions]) if (!stands(session.identity)) session.dismiss()
+    for (const session of [...this.sessions]) if (!stands(session.identity)) session.forceReauthentication()
     this.watches.dismiss(({ identity }) => stands(identity))
   }
 
@@ -123,8 +123,8 @@ export class Gateway implements SessionHandler {
 
   opened(session: SessionRequester): void {
     this.sessions.add(session)
-    if (this.leaving) session.sayLeaving()
-    if (this.isCutOff) session.sayCutOff(true)
+    if (this.leaving) session.notifyLeaving()
+    if (this.isCutOff) session.notifyCutOff(true)
     if (session.wantsRoutes && this.isUser(session)) this.routes.add(session)
   }
 
@@ -156,7 +156,7 @@ export class Gateway implements SessionHandler {
     try {
       this.dispatch(from, request)
     } catch (error) {
-      if (error instanceof UnheardKeyspace) this.awaitKeyspace(from, request, error.keyspace)
+      if (error instanceof KeyspaceNotInMap) this.awaitKeyspace(from, request, error.keyspace)
       else this.context.respondError(from, request.id, error)
     }
   }

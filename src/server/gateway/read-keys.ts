@@ -4,7 +4,7 @@
  */
 import { RingKvError } from '../../base/errors.ts'
 import { timestamp, type Key, type Timestamp, type Token } from '../../base/ids.ts'
-import { ANSWER_BYTES_MAX, answerTooLarge } from '../../net/wire/answer-size.ts'
+import { RESPONSE_BYTES_MAX, responseTooLarge } from '../../net/wire/answer-size.ts'
 import type { PointRead } from '../../net/wire/read-codec.ts'
 import type { ReadReply, ReadRow } from '../../shard/messages/request.ts'
 import { rowBytes } from '../calls/row-bytes.ts'
@@ -114,8 +114,8 @@ class KeysRead {
     { rows, readAt }: Extract<ReadReply, { kind: 'rows' }>,
   ): void {
     for (const row of rows) this.bytes += rowBytes(row)
-    if (this.bytes > ANSWER_BYTES_MAX) {
-      this.fail(answerTooLarge(this.bytes))
+    if (this.bytes > RESPONSE_BYTES_MAX) {
+      this.fail(responseTooLarge(this.bytes))
       return
     }
     positions.forEach((position, i) => {

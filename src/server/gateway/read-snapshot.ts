@@ -8,7 +8,7 @@
  */
 import type { RingKvError } from '../../base/errors.ts'
 import { timestamp, type Timestamp } from '../../base/ids.ts'
-import { ANSWER_BYTES_MAX, answerTooLarge } from '../../net/wire/answer-size.ts'
+import { RESPONSE_BYTES_MAX, responseTooLarge } from '../../net/wire/answer-size.ts'
 import type { PointRead } from '../../net/wire/read-codec.ts'
 import type { ReadRow } from '../../shard/messages/request.ts'
 import { rowsBytes } from '../calls/row-bytes.ts'
@@ -61,5 +61,5 @@ function withRows(
   const rows = [...first]
   positions.forEach((position, i) => (rows[position] = replacements[i]!))
   const bytes = rowsBytes(rows)
-  return bytes > ANSWER_BYTES_MAX ? { error: answerTooLarge(bytes) } : { rows, readAt }
+  return bytes > RESPONSE_BYTES_MAX ? { error: responseTooLarge(bytes) } : { rows, readAt }
 }

@@ -8,7 +8,7 @@
  */
 import type { RingKvError } from '../../base/errors.ts'
 import type { Timestamp, Token } from '../../base/ids.ts'
-import { ANSWER_BYTES_MAX, answerTooLarge } from '../../net/wire/answer-size.ts'
+import { RESPONSE_BYTES_MAX, responseTooLarge } from '../../net/wire/answer-size.ts'
 import type { TransactOutcome } from '../../net/wire/transaction-codec.ts'
 import type { Participant } from '../../txn/types.ts'
 import type { WriteOutcome } from '../../versions/version.ts'
@@ -66,7 +66,7 @@ export class TransactionCall {
   /** Responds with success. Results that exceed the response size limit are omitted. */
   happened(outcome: TransactOutcome): void {
     const isTooLarge =
-      outcome.resultsTooLarge === true || resultsBytes(outcome.results) > ANSWER_BYTES_MAX
+      outcome.resultsTooLarge === true || resultsBytes(outcome.results) > RESPONSE_BYTES_MAX
     if (!isTooLarge) {
       this.caller.succeed(outcome)
       return
@@ -74,7 +74,7 @@ export class TransactionCall {
     // A read-only branch has no effect, so without its rows there is no success to report.
     if (this.operationsOf(outcome).some(isWrite)) {
       this.caller.succeed({ ...outcome, results: [], resultsTooLarge: true })
-    } else this.caller.fail(answerTooLarge())
+    } else this.caller.fail(responseTooLarge())
   }
 
   refused(error: RingKvError): void {

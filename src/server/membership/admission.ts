@@ -12,7 +12,7 @@ import { nodeId } from '../../base/ids.ts'
 import type { Release } from '../../base/release.ts'
 import { PROTOCOL, VERSION } from '../../base/version.ts'
 import type { Config, NodeConfig } from '../../config/config.ts'
-import { RefusedByPeer, type JoinAnswer, type JoinRequest } from '../../net/peer/transport.ts'
+import { RejectedByPeer, type JoinResponse, type JoinRequest } from '../../net/peer/transport.ts'
 import type { DataDirectory, NodeMembership } from '../../storage/data-directory.ts'
 import type { NodeLog } from '../context/environment.ts'
 import { ADDRESS_UNREACHABLE, finalForNewcomer } from './refusals.ts'
@@ -35,7 +35,7 @@ export interface AdmissionOptions {
   /** Generates 128 random bits, as 32 hexadecimal digits. */
   readonly newClusterId: () => string
   /** Sends a join request to an address; rejects if no node responds there. */
-  readonly ask: (address: string, request: JoinRequest) => Promise<JoinAnswer>
+  readonly ask: (address: string, request: JoinRequest) => Promise<JoinResponse>
   /**
    * Listens on the node's address during the join, and resolves to a function that stops listening.
    * If it is omitted, members do not verify the address.
@@ -51,7 +51,7 @@ export class StartCancelled extends Error {
   override readonly name = 'StartCancelled'
 }
 
-type Member = Extract<JoinAnswer, { kind: 'member' }>
+type Member = Extract<JoinResponse, { kind: 'member' }>
 
 /** Starts when a member first fails to dial this node. */
 interface AddressDeadline {
@@ -181,20 +181,20 @@ async function askOne(
   address: string,
   deadline?: AddressDeadline,
 ): Promise<Member | string | undefined> {
-  let answer: JoinAnswer
+  let answer: JoinResponse
   try {
     answer = await options.ask(address, requestOf(options))
   } catch (error) {
     // A TLS rejection is not fatal: the certificate can be replaced while this node retries.
-    return error instanceof RefusedByPeer ? error.message : undefined
+    return error instanceof RejectedByPeer ? error.message : undefined
   }
   if (answer.kind === 'member') return answer
-  if (answer.refusal.error === ADDRESS_UNREACHABLE && deadline !== undefined) {
+  if (answer.rejection.error === ADDRESS_UNREACHABLE && deadline !== undefined) {
     deadline.timer ??= options.scheduler.after(UNREACHABLE_MS_MAX, () => (deadline.isOver = true))
   }
-  const failure = finalForNewcomer(answer.refusal, deadline?.isOver ?? false)
+  const failure = finalForNewcomer(answer.rejection, deadline?.isOver ?? false)
   if (failure !== undefined) throw failure
-  return answer.refusal.message
+  return answer.rejection.message
 }
 
 function requestOf({ config, directory, bootId, release, listen }: AdmissionOptions): JoinRequest {

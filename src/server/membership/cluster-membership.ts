@@ -5,7 +5,7 @@
  * a placement replica, it also serves the placement RPCs.
  */
 import { nodeId, type NodeId } from '../../base/ids.ts'
-import type { HeartbeatAnswer } from '../../net/peer/transport.ts'
+import type { StatusReportResponse } from '../../net/peer/transport.ts'
 import type { LeaderHint } from '../cluster/leader-table.ts'
 import { MapFeed, MapPublisher } from '../cluster/map-feed.ts'
 import { PlacementSearch } from '../cluster/placement-search.ts'
@@ -152,11 +152,11 @@ export class ClusterMembership {
     this.publisher.hinted(hints)
   }
 
-  private placementResponded(response: HeartbeatAnswer, ageMs: number): void {
+  private placementResponded(response: StatusReportResponse, ageMs: number): void {
     this.feed.leaderHas(response.mapVersion)
     const isCurrent = this.context.cluster.view.version >= response.mapVersion
     if (isCurrent) this.dependencies.maintenance.gc.holdsKnown(ageMs, response.wallMicros)
-    if (response.refusal === undefined) this.mapFreshness.heard(isCurrent, ageMs)
+    if (response.rejection === undefined) this.mapFreshness.heard(isCurrent, ageMs)
   }
 
   private createMapFreshness(): MapTrust {
@@ -251,7 +251,7 @@ export class ClusterMembership {
       identity,
       scheduler,
       ask: (node) =>
-        transport.heartbeat(node, { ...registration.describe(), shards: [], full: false }),
+        transport.reportStatus(node, { ...registration.describe(), shards: [], full: false }),
       free: () => void this.dependencies.store.foundPlacement().catch(fatal),
       foreign: () => fatal(registration.foreignDirectory()),
       waitingFor: (missing) => {

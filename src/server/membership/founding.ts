@@ -14,7 +14,7 @@
  */
 import type { Scheduler, Timer } from '../../base/clock.ts'
 import type { NodeId } from '../../base/ids.ts'
-import type { HeartbeatAnswer } from '../../net/peer/transport.ts'
+import type { StatusReportResponse } from '../../net/peer/transport.ts'
 
 const ASK_AGAIN_MS = 100
 /** Interval between log messages that list the members still missing. */
@@ -30,7 +30,7 @@ export interface FoundingOptions {
   readonly identity: string
   readonly scheduler: Scheduler
   /** Sends a status report to another member. */
-  readonly ask: (founder: NodeId) => Promise<HeartbeatAnswer>
+  readonly ask: (founder: NodeId) => Promise<StatusReportResponse>
   /** Called once, when no member knows this node id with another data directory. */
   readonly free: () => void
   /** Called once, if the cluster knows this node id with another data directory. */

@@ -9,7 +9,7 @@ import { RingKvError, type ErrorCode } from '../../base/errors.ts'
 import type { NodeId } from '../../base/ids.ts'
 import { rangeProblem } from '../../base/release.ts'
 import { PROTOCOL, protocolProblem } from '../../base/version.ts'
-import type { JoinAnswer, JoinRequest, Transport } from '../../net/peer/transport.ts'
+import type { JoinResponse, JoinRequest, Transport } from '../../net/peer/transport.ts'
 import type { ClusterState } from '../cluster/cluster-state.ts'
 import type { Peers } from '../peers/peers.ts'
 import type { PlacementDoor } from './placement-door.ts'
@@ -23,7 +23,7 @@ export interface NewcomersOptions {
   readonly clusterId: string
   readonly cluster: ClusterState
   readonly placement: Pick<PlacementDoor, 'propose'>
-  readonly transport: Pick<Transport, 'meet'>
+  readonly transport: Pick<Transport, 'exchangeContacts'>
   readonly scheduler: Scheduler
   readonly peers: Pick<Peers, 'clock' | 'addressBook' | 'isReachable'>
 }
@@ -36,7 +36,7 @@ export class Newcomers {
   }
 
   /** Never rejects. Idempotent: a repeated request gets the same node id. */
-  async answer(request: JoinRequest): Promise<JoinAnswer> {
+  async answer(request: JoinRequest): Promise<JoinResponse> {
     const { clusterId, peers } = this.options
     const problem = this.problemOf(request)
     if (problem !== undefined) return problem
@@ -94,7 +94,7 @@ export class Newcomers {
         resolve(`no response within ${PROBE_TIMEOUT_MS} ms`)
       })
       const dial = async (): Promise<string | undefined> => {
-        const { nodes } = await transport.meet(address, NO_CONTACTS)
+        const { nodes } = await transport.exchangeContacts(address, NO_CONTACTS)
         return nodes.length === 0 ? undefined : 'another node of this cluster responds there'
       }
       void dial()
@@ -104,7 +104,7 @@ export class Newcomers {
     })
   }
 
-  private async register(request: JoinRequest): Promise<NodeId | JoinAnswer> {
+  private async register(request: JoinRequest): Promise<NodeId | JoinResponse> {
     const { identity, boot, speaks, addresses, labels, capacity, version, node } = request
     const { peers, placement } = this.options
     const profile = { addresses, labels, capacity, version }
@@ -124,6 +124,6 @@ export class Newcomers {
   }
 }
 
-function refused(error: ErrorCode, message: string): JoinAnswer {
-  return { kind: 'refused', refusal: { error, message } }
+function refused(error: ErrorCode, message: string): JoinResponse {
+  return { kind: 'refused', rejection: { error, message } }
 }

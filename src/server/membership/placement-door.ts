@@ -6,7 +6,7 @@
 import type { Clock, Scheduler } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
 import type { NodeId } from '../../base/ids.ts'
-import { RefusedByPeer, type ClusterReports, type Transport } from '../../net/peer/transport.ts'
+import { RejectedByPeer, type ClusterReports, type Transport } from '../../net/peer/transport.ts'
 import {
   decodeReply,
   encodeCommand,
@@ -110,7 +110,7 @@ export class PlacementDoor {
     const answer = await transport
       .proposePlacement(leader, encodeCommand(command))
       .catch((error: unknown) => {
-        throw error instanceof RefusedByPeer ? noLeader() : noResponse(leader)
+        throw error instanceof RejectedByPeer ? noLeader() : noResponse(leader)
       })
     return answer.notLeader ? undefined : decodeReply(answer.reply)
   }

@@ -12,10 +12,10 @@ import { unknownRequest, VERSION } from '../../base/version.ts'
 import type { NodeConfig } from '../../config/config.ts'
 import type {
   ClusterReports,
-  HeartbeatAnswer,
+  StatusReportResponse,
   MapUpdate,
-  NodeHeartbeat,
-  PlacementAnswer,
+  StatusReport,
+  PlacementResponse,
   Transport,
 } from '../../net/peer/transport.ts'
 import type { Secrets } from '../../security/secrets.ts'
@@ -116,7 +116,7 @@ export class PlacementMember {
   }
 
   /** Placement's pending, running and recently finished tasks and operators, for listings. */
-  work(): PlacementAnswer {
+  work(): PlacementResponse {
     const { store, peers, self } = this.options
     const { placement } = store
     if (placement?.serving !== true) return notLeader(placement)
@@ -139,7 +139,7 @@ export class PlacementMember {
     return { reply: encodeWork(work), notLeader: false, leader: self }
   }
 
-  heartbeat(report: NodeHeartbeat): HeartbeatAnswer {
+  heartbeat(report: StatusReport): StatusReportResponse {
     const { store, cluster, peers, lastLeader } = this.options
     const { placement } = store
     const verdict = this.controller?.heartbeat(report) ?? {
@@ -180,7 +180,7 @@ export class PlacementMember {
     }
   }
 
-  async propose(command: Uint8Array): Promise<PlacementAnswer> {
+  async propose(command: Uint8Array): Promise<PlacementResponse> {
     const { store, self } = this.options
     const { placement } = store
     const reply = placement?.serving === true ? await this.answer(placement, command) : undefined
@@ -189,7 +189,7 @@ export class PlacementMember {
   }
 }
 
-function notLeader(placement: PlacementReplica | undefined): PlacementAnswer {
+function notLeader(placement: PlacementReplica | undefined): PlacementResponse {
   return { reply: NO_BYTES, notLeader: true, leader: placement?.leaderNode ?? nodeId(0) }
 }
 
@@ -231,5 +231,5 @@ const NO_VERDICT: PlacementVerdict = {
   notLeader: true,
   leader: nodeId(0),
   wantFull: false,
-  refusal: undefined,
+  rejection: undefined,
 }

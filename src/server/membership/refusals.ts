@@ -3,7 +3,7 @@
  * code for each kind (docs/reference/errors.md); after any other, the node retries.
  */
 import { FatalError, type ErrorCode, type FatalKind } from '../../base/errors.ts'
-import type { NodeRefusal } from '../../net/peer/transport.ts'
+import type { NodeRejection } from '../../net/peer/transport.ts'
 
 /**
  * A member cannot dial the joining node. This may be temporary, as while a DNS record propagates.
@@ -27,7 +27,7 @@ const FINAL_TO_NEWCOMERS: typeof FINAL = {
 }
 
 /** The fatal error for a member, or undefined if the rejection may be temporary. */
-export function finalForMember(refusal: NodeRefusal): FatalError | undefined {
+export function finalForMember(refusal: NodeRejection): FatalError | undefined {
   return failure(FINAL[refusal.error], refusal)
 }
 
@@ -36,7 +36,7 @@ export function finalForMember(refusal: NodeRefusal): FatalError | undefined {
  * @param isAddressOverdue whether its address has had enough time to become reachable
  */
 export function finalForNewcomer(
-  refusal: NodeRefusal,
+  refusal: NodeRejection,
   isAddressOverdue: boolean,
 ): FatalError | undefined {
   if (refusal.error === ADDRESS_UNREACHABLE && isAddressOverdue) {
@@ -45,6 +45,6 @@ export function finalForNewcomer(
   return failure(FINAL_TO_NEWCOMERS[refusal.error], refusal)
 }
 
-function failure(kind: FatalKind | undefined, { message }: NodeRefusal): FatalError | undefined {
+function failure(kind: FatalKind | undefined, { message }: NodeRejection): FatalError | undefined {
   return kind && new FatalError(kind, `the cluster rejects this node: ${message}`)
 }

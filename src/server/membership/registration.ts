@@ -8,7 +8,7 @@ import type { NodeId } from '../../base/ids.ts'
 import type { Release } from '../../base/release.ts'
 import { PROTOCOL, VERSION } from '../../base/version.ts'
 import type { Config } from '../../config/config.ts'
-import type { NodeHeartbeat, NodeRefusal } from '../../net/peer/transport.ts'
+import type { StatusReport, NodeRejection } from '../../net/peer/transport.ts'
 import type { PeerHeartbeats } from '../peers/peer-heartbeats.ts'
 import type { NodeLog, Resources } from '../context/environment.ts'
 import { finalForMember } from './refusals.ts'
@@ -26,7 +26,7 @@ export interface RegistrationOptions {
   readonly clock: Clock
   readonly peerHeartbeats: Pick<PeerHeartbeats, 'localHealth'>
   readonly resources: () => Resources
-  readonly alarms: () => NodeHeartbeat['alarms']
+  readonly alarms: () => StatusReport['alarms']
   readonly mapVersion: () => number
   readonly log: NodeLog
   readonly fatal: (error: FatalError) => void
@@ -43,7 +43,7 @@ export class Registration {
   }
 
   /** The node-level part of a status report. */
-  describe(): Omit<NodeHeartbeat, 'shards' | 'full'> {
+  describe(): Omit<StatusReport, 'shards' | 'full'> {
     const { self, config, identity, bootId, bootCounter, clock } = this.options
     const { peerHeartbeats, resources, alarms, release } = this.options
     return {
@@ -62,7 +62,7 @@ export class Registration {
       ...resources(),
       diskReserveBytes: config.diskReserve,
       memoryLimitBytes: config.memory,
-      standing: peerHeartbeats.localHealth,
+      healthFlags: peerHeartbeats.localHealth,
       alarms: alarms(),
       mapVersion: this.options.mapVersion(),
     }
@@ -79,7 +79,7 @@ export class Registration {
    * Records the cluster's response. A temporary rejection is logged when its reason changes, and
    * then every ten minutes. A permanent one ends the process.
    */
-  answered(refusal: NodeRefusal | undefined): void {
+  answered(refusal: NodeRejection | undefined): void {
     const { log, clock, fatal } = this.options
     const nowMs = clock.monotonicMs()
     const before = this.known

@@ -10,10 +10,10 @@ import type { Clock, Scheduler, Timer } from '../../base/clock.ts'
 import type { NodeId, ShardId } from '../../base/ids.ts'
 import { SuspendDetector } from '../../base/suspend-detector.ts'
 import {
-  RefusedByPeer,
-  type HeartbeatAnswer,
-  type NodeHeartbeat,
-  type NodeRefusal,
+  RejectedByPeer,
+  type StatusReportResponse,
+  type StatusReport,
+  type NodeRejection,
   type ShardReport,
   type Transport,
 } from '../../net/peer/transport.ts'
@@ -36,13 +36,13 @@ export interface HeartbeatsOptions {
   readonly self: NodeId
   readonly clock: Clock
   readonly scheduler: Scheduler
-  readonly transport: Pick<Transport, 'heartbeat'>
+  readonly transport: Pick<Transport, 'reportStatus'>
   /** The next node to try in the search for the placement leader; undefined if none is known. */
   readonly nextCandidate: () => NodeId | undefined
   /** The placement leader according to the local placement replica. */
   readonly knownLeader: () => NodeId | undefined
   /** Handles a report whose target is this node itself. */
-  readonly ownAnswer: (heartbeat: NodeHeartbeat) => HeartbeatAnswer
+  readonly ownAnswer: (heartbeat: StatusReport) => StatusReportResponse
   readonly replicas: () => Iterable<KvReplica>
   /** The replicas that may have changed since the last call. */
   readonly changedReplicas: () => Iterable<KvReplica>
@@ -56,13 +56,13 @@ export interface HeartbeatsOptions {
   readonly sizes: Pick<ShardSizes, 'note' | 'look' | 'takeNews' | 'bytesOf' | 'middleOf'>
   readonly loads: Pick<ShardLoads, 'busy' | 'measure'>
   /** The node-level part of a status report. */
-  readonly describe: () => Omit<NodeHeartbeat, 'shards' | 'full'>
+  readonly describe: () => Omit<StatusReport, 'shards' | 'full'>
   /** Called with the placement leader's response. */
-  readonly heard: (answer: HeartbeatAnswer, roundTripMs: number) => void
+  readonly heard: (answer: StatusReportResponse, roundTripMs: number) => void
   /**
    * Called with the reason why the cluster rejects this node, or with undefined if it accepts it.
    */
-  readonly refused: (refusal: NodeRefusal | undefined) => void
+  readonly refused: (refusal: NodeRejection | undefined) => void
 }
 
 /** The destination of one report. */
@@ -157,7 +157,7 @@ export class Heartbeats {
     const holdsBack = isGuess && this.reported.size > GUESSING_REPORTS_MAX
     // Changes must arrive in order, so a report that could overtake another one carries none.
     const hasShards = !holdsBack && !isDetour && !this.inFlight.has(target)
-    const heartbeat: NodeHeartbeat = {
+    const heartbeat: StatusReport = {
       ...options.describe(),
       shards: hasShards ? this.changes() : [],
       full: this.full && hasShards,
@@ -169,15 +169,15 @@ export class Heartbeats {
     }
     this.wait(INTERVAL_MS)
     const sentAtMs = this.elapsedMs()
-    let answer: HeartbeatAnswer | undefined
+    let answer: StatusReportResponse | undefined
     try {
       answer =
         target === options.self
           ? options.ownAnswer(heartbeat)
-          : await options.transport.heartbeat(target, heartbeat)
+          : await options.transport.reportStatus(target, heartbeat)
     } catch (error) {
       // The reason omits the node id, because all nodes of a foreign cluster give the same one.
-      if (error instanceof RefusedByPeer) {
+      if (error instanceof RejectedByPeer) {
         const { message: reason, isRevoked } = error
         const message = isRevoked ? reason : `a peer rejected the connection: ${reason}`
         options.refused({ error: 'UNAUTHENTICATED', message })
@@ -194,7 +194,7 @@ export class Heartbeats {
     }
     if (answer?.notLeader === false && number > this.accepted) {
       this.accepted = number
-      options.refused(answer.refusal)
+      options.refused(answer.rejection)
       options.heard(answer, this.elapsedMs() - sentAtMs)
     }
     const isAwaited = this.confirmed === 0 || this.full || this.hasNews || !options.isFounded()
@@ -221,7 +221,7 @@ export class Heartbeats {
   /** @param response undefined if the call failed */
   private noteLeader(
     { target, trusted, isDetour }: Target,
-    answer: HeartbeatAnswer | undefined,
+    answer: StatusReportResponse | undefined,
   ): void {
     if (answer?.notLeader === false) {
       this.leader = this.confirmed = target

@@ -114,8 +114,8 @@ export class Hibernation<Group extends HibernatingGroup> {
     const peer = replica.nodeOf(node.leader)
     if (peer === undefined) return
     // A heartbeat response of round 0 tells the leader that this follower is awake.
-    const { answers } = this.options.peerHeartbeats.outbox.to(peer)
-    answers.add(replica.shard, replica.replica, node.leader, node.term, 0, 0, false)
+    const { heartbeatResponses } = this.options.peerHeartbeats.outbox.to(peer)
+    heartbeatResponses.add(replica.shard, replica.replica, node.leader, node.term, 0, 0, false)
   }
 
   hibernate(group: Group): void {

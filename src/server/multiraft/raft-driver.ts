@@ -14,7 +14,7 @@ import { assert } from '../../base/assert.ts'
 import { FatalError } from '../../base/errors.ts'
 import type { Clock, Scheduler } from '../../base/clock.ts'
 import { PLACEMENT_SHARD, type NodeId, type ReplicaId, type ShardId } from '../../base/ids.ts'
-import type { RaftEnvelope, Standing, Transport } from '../../net/peer/transport.ts'
+import type { RaftEnvelope, HealthFlags, Transport } from '../../net/peer/transport.ts'
 import { APPEND_THREAD, APPLY_THREAD, type Message } from '../../raft/messages.ts'
 import type { Engine } from '../../storage/engine.ts'
 import type { Ticker } from '../context/ticker.ts'
@@ -215,7 +215,7 @@ export class RaftDriver implements Delivery {
    * Updates this node's health flags, adding the driver's own disk stall detection. The replicas of
    * an unhealthy node campaign only where no other replica does.
    */
-  setHealth(reasons: Omit<Standing, 'diskStalled'>): void {
+  setHealth(reasons: Omit<HealthFlags, 'diskStalled'>): void {
     const { peerHeartbeats } = this.options
     const flags = { ...reasons, diskStalled: this.disk.isStalled }
     if (isSameStanding(flags, peerHeartbeats.localHealth)) return

@@ -7,7 +7,7 @@
  */
 import type { Clock } from '../../base/clock.ts'
 import { PLACEMENT_SHARD, type NodeId, type ReplicaId, type ShardId } from '../../base/ids.ts'
-import type { HeartbeatColumns, NodeBeat, RaftEnvelope } from '../../net/peer/transport.ts'
+import type { HeartbeatColumns, PeerHeartbeat, RaftEnvelope } from '../../net/peer/transport.ts'
 import { message, type HeartbeatSink, type Message, type MessageType } from '../../raft/index.ts'
 import type { BeatOutbox } from '../peers/beat-outbox.ts'
 import type { PeerHeartbeats, RaftPayload } from '../peers/peer-heartbeats.ts'
@@ -96,14 +96,14 @@ export class RaftHeartbeats<Group extends HibernatingGroup> implements Heartbeat
     }
   }
 
-  receive(from: NodeId, { heartbeats, answers }: NodeBeat, hasRestarted: boolean): void {
+  receive(from: NodeId, { heartbeats, heartbeatResponses }: PeerHeartbeat, hasRestarted: boolean): void {
     this.hibernation.failures.heard(from, hasRestarted)
     const nowMs = this.options.clock.monotonicMs()
     for (let at = 0; at < heartbeats.shards.length; at++) {
       this.receiveHeartbeat(from, heartbeats, at, nowMs)
     }
-    for (let at = 0; at < answers.shards.length; at++) {
-      this.receiveResponse(from, answers, at, nowMs)
+    for (let at = 0; at < heartbeatResponses.shards.length; at++) {
+      this.receiveResponse(from, heartbeatResponses, at, nowMs)
     }
   }
 
@@ -111,7 +111,7 @@ export class RaftHeartbeats<Group extends HibernatingGroup> implements Heartbeat
   addResponse({ replica }: Group, { to, term, context }: Message): void {
     const peer = replica.nodeOf(to)
     if (peer === undefined) return
-    this.outbox.to(peer).answers.add(replica.shard, replica.replica, to, term, 0, context, false)
+    this.outbox.to(peer).heartbeatResponses.add(replica.shard, replica.replica, to, term, 0, context, false)
   }
 
   /** Queues the heartbeats of a ReadIndex round that reads of this group have started, if any. */
@@ -172,7 +172,7 @@ export class RaftHeartbeats<Group extends HibernatingGroup> implements Heartbeat
     if (isAccepted) {
       const { shard, replica } = group.replica
       const round = columns.rounds[at]!
-      this.outbox.to(from).answers.add(shard, replica, leader, node.term, 0, round, hibernates)
+      this.outbox.to(from).heartbeatResponses.add(shard, replica, leader, node.term, 0, round, hibernates)
     } else node.step(messageOf('MsgHeartbeat', columns, at), nowMs)
     if (node.hasReady()) this.options.ready(group)
   }

@@ -27,15 +27,15 @@ export function nodeHandlers(node: Subsystems): NodeHandlers {
       node.peers.clock.mergeNear(reading, node.cluster.limits.clockMaxAheadMicros)
     },
     raft: (from, envelopes) => node.driver.receive(from, envelopes),
-    beat: (from, heartbeat) => {
+    peerHeartbeat: (from, heartbeat) => {
       node.peers.heartbeats.receive(from, heartbeat)
-      node.store.eraHeard(heartbeat.era)
+      node.store.eraHeard(heartbeat.recoveryEpoch)
       node.fitness.standingHeard()
     },
     peerLost: (peer) => node.requests.router.peerLost(peer),
     forward: (_from, request, respond) => node.requests.forwarded.answer(request, respond),
     snapshot: (request) => node.store.snapshots.send(request),
-    heartbeat: (report) => node.membership.placementService.heartbeat(report),
+    statusReport: (report) => node.membership.placementService.heartbeat(report),
     watchMap: (since, push, cancelled) => {
       return node.membership.placementService.watchMap(since, push, cancelled)
     },
@@ -44,7 +44,7 @@ export function nodeHandlers(node: Subsystems): NodeHandlers {
     work: () => node.membership.placementService.work(),
     changeMembers: (request) => node.store.changeMembers(request),
     join: (request) => node.membership.joins.answer(request),
-    meet: (contacts) => {
+    exchangeContacts: (contacts) => {
       node.peers.addressBook.learn(contacts)
       return node.peers.addressBook.contacts
     },

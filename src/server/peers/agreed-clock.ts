@@ -22,7 +22,7 @@
  */
 import type { Clock } from '../../base/clock.ts'
 import type { NodeId } from '../../base/ids.ts'
-import type { ClockStamp } from '../../net/peer/transport.ts'
+import type { ClockSample } from '../../net/peer/transport.ts'
 
 export interface AgreedClockOptions {
   readonly clock: Clock
@@ -177,7 +177,7 @@ export class AgreedClock implements Clock {
   }
 
   /** The clock sample to attach to the next heartbeat to `node`. */
-  stampFor(node: NodeId): ClockStamp {
+  stampFor(node: NodeId): ClockSample {
     const { clock } = this.options
     const nowMs = clock.monotonicMs()
     const wallMicros = clock.wallMicros()
@@ -195,7 +195,7 @@ export class AgreedClock implements Clock {
   }
 
   /** Records the clock sample of a peer heartbeat. */
-  heard(node: NodeId, stamp: ClockStamp): void {
+  heard(node: NodeId, stamp: ClockSample): void {
     this.noteStep()
     const nowMs = this.monotonicMs()
     const nowMicros = nowMs * 1000

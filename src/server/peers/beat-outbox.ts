@@ -4,10 +4,10 @@
  */
 import type { NodeId, ReplicaId, ShardId } from '../../base/ids.ts'
 import type {
-  ClockStamp,
+  ClockSample,
   HeartbeatColumns,
-  LeadershipNews,
-  Standing,
+  LeaderAnnouncements,
+  HealthFlags,
   Transport,
 } from '../../net/peer/transport.ts'
 import { WELL } from './peer-standings.ts'
@@ -50,26 +50,26 @@ class Columns implements HeartbeatColumns {
 
 interface OpenBeat {
   readonly bootId: string
-  readonly standing: Standing
+  readonly healthFlags: HealthFlags
   readonly heartbeats: Columns
-  readonly answers: Columns
-  news: LeadershipNews | undefined
-  clock: ClockStamp | undefined
-  readonly era: number
+  readonly heartbeatResponses: Columns
+  announcements: LeaderAnnouncements | undefined
+  clock: ClockSample | undefined
+  readonly recoveryEpoch: number
   pause: number
   close: boolean
 }
 
 export class BeatOutbox {
   /** This node's health flags, sent with every heartbeat. */
-  standing: Standing = WELL
-  private readonly transport: Pick<Transport, 'sendBeat'>
+  standing: HealthFlags = WELL
+  private readonly transport: Pick<Transport, 'sendPeerHeartbeat'>
   private readonly bootId: string
   private readonly era: () => number
   private readonly open = new Map<NodeId, OpenBeat>()
 
   /** @param recoveryEpoch returns the recovery epoch of the placement group */
-  constructor(transport: Pick<Transport, 'sendBeat'>, bootId: string, era: () => number) {
+  constructor(transport: Pick<Transport, 'sendPeerHeartbeat'>, bootId: string, era: () => number) {
     this.transport = transport
     this.bootId = bootId
     this.era = era
@@ -82,12 +82,12 @@ export class BeatOutbox {
       const { bootId, standing } = this
       beat = {
         bootId,
-        standing,
+        healthFlags: standing,
         heartbeats: new Columns(),
-        answers: new Columns(),
-        news: undefined,
+        heartbeatResponses: new Columns(),
+        announcements: undefined,
         clock: undefined,
-        era: this.era(),
+        recoveryEpoch: this.era(),
         pause: 0,
         close: false,
       }
@@ -98,7 +98,7 @@ export class BeatOutbox {
 
   flush(): void {
     if (this.open.size === 0) return
-    for (const [peer, beat] of this.open) this.transport.sendBeat(peer, beat)
+    for (const [peer, beat] of this.open) this.transport.sendPeerHeartbeat(peer, beat)
     this.open.clear()
   }
 }

@@ -9,7 +9,7 @@
  * all of them.
  */
 import type { NodeId, ShardId } from '../../base/ids.ts'
-import type { LeadershipNews, NodeBeat } from '../../net/peer/transport.ts'
+import type { LeaderAnnouncements, PeerHeartbeat } from '../../net/peer/transport.ts'
 
 /** Maximum number of shards per heartbeat. The rest follows once these are acknowledged. */
 const SHARDS_MAX = 4_096
@@ -71,7 +71,7 @@ export class LeaderNews {
   }
 
   /** The announcements and the acknowledgment for the next heartbeat to `node`. */
-  to(node: NodeId): LeadershipNews | undefined {
+  to(node: NodeId): LeaderAnnouncements | undefined {
     const peer = this.peers.get(node)
     if (peer === undefined) return undefined
     const { bootId, owed } = peer
@@ -84,14 +84,14 @@ export class LeaderNews {
   }
 
   /** Handles a peer heartbeat. Returns whether it needs an acknowledgment. */
-  received(from: NodeId, { bootId, news }: Pick<NodeBeat, 'bootId' | 'news'>): boolean {
+  received(from: NodeId, { bootId, announcements }: Pick<PeerHeartbeat, 'bootId' | 'announcements'>): boolean {
     let peer = this.peers.get(from)
     if (peer?.bootId !== bootId) {
       peer = { bootId, heard: 0, owed: 0 }
       this.peers.set(from, peer)
     }
-    if (news === undefined) return false
-    const { shards, terms, upTo, heard, heardOf } = news
+    if (announcements === undefined) return false
+    const { shards, terms, upTo, heard, heardOf } = announcements
     if (heardOf === this.options.bootId) peer.heard = Math.max(peer.heard, heard)
     if (upTo === 0) return false
     peer.owed = Math.max(peer.owed, upTo)

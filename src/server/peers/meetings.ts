@@ -6,7 +6,7 @@
 import type { Contacts } from '../../base/contacts.ts'
 import { FatalError } from '../../base/errors.ts'
 import type { NodeId } from '../../base/ids.ts'
-import { RefusedByPeer, type Transport } from '../../net/peer/transport.ts'
+import { RejectedByPeer, type Transport } from '../../net/peer/transport.ts'
 import type { ContactBook } from './contact-book.ts'
 
 /** Seconds between two exchanges while a majority is reachable. */
@@ -28,7 +28,7 @@ export interface MeetingsOptions {
    */
   readonly stored: Contacts
   readonly book: ContactBook
-  readonly transport: Pick<Transport, 'meet'>
+  readonly transport: Pick<Transport, 'exchangeContacts'>
   readonly peers: { readonly nodes: ReadonlySet<NodeId>; isReachable(peer: NodeId): boolean }
   readonly fatal: (error: FatalError) => void
 }
@@ -67,10 +67,10 @@ export class Meetings {
     const { book, transport, hints, fatal } = this.options
     this.isAsking = true
     try {
-      book.learn(await transport.meet(address, book.contacts))
+      book.learn(await transport.exchangeContacts(address, book.contacts))
     } catch (error) {
       // Either no node is there, or a node of another cluster has taken over the address.
-      const isForeign = error instanceof RefusedByPeer && !error.isRevoked
+      const isForeign = error instanceof RejectedByPeer && !error.isRevoked
       if (isAlone && hints.includes(address) && isForeign) {
         const advice = 'correct the join setting, or use another data directory'
         fatal(new FatalError('cluster-foreign', `${address}: ${error.message}; ${advice}`))

@@ -11,7 +11,7 @@
  * Idle peers get a heartbeat only every few intervals, so that a large or idle cluster stays cheap.
  */
 import type { NodeId } from '../../base/ids.ts'
-import type { NodeBeat, Standing, Transport } from '../../net/peer/transport.ts'
+import type { PeerHeartbeat, HealthFlags, Transport } from '../../net/peer/transport.ts'
 import type { Ticker } from '../context/ticker.ts'
 import type { AgreedClock } from './agreed-clock.ts'
 import { BeatOutbox } from './beat-outbox.ts'
@@ -36,11 +36,11 @@ export interface RaftPayload {
   /** Adds this interval's Raft heartbeats to the outbox. */
   addHeartbeats(): void
   /** @param hasRestarted whether the sender's boot id differs from that of its last heartbeat */
-  receive(from: NodeId, heartbeat: NodeBeat, hasRestarted: boolean): void
+  receive(from: NodeId, heartbeat: PeerHeartbeat, hasRestarted: boolean): void
 }
 
 export interface PeerHeartbeatsOptions {
-  readonly transport: Pick<Transport, 'sendBeat'>
+  readonly transport: Pick<Transport, 'sendPeerHeartbeat'>
   readonly ticker: Pick<Ticker, 'catchUp' | 'hurry' | 'relax'>
   readonly bootId: string
   readonly peers: ReadonlySet<NodeId>
@@ -92,12 +92,12 @@ export class PeerHeartbeats {
   }
 
   /** The health flags that this node reports. */
-  get localHealth(): Standing {
+  get localHealth(): HealthFlags {
     return this.outbox.standing
   }
 
   /** Changes this node's health flags, and sends them to all peers at once. */
-  setLocalHealth(flags: Standing): void {
+  setLocalHealth(flags: HealthFlags): void {
     this.outbox.flush()
     this.outbox.standing = flags
     for (const peer of this.options.peers) this.outbox.to(peer)
@@ -124,14 +124,14 @@ export class PeerHeartbeats {
     this.outbox.flush()
   }
 
-  receive(from: NodeId, heartbeat: NodeBeat): void {
+  receive(from: NodeId, heartbeat: PeerHeartbeat): void {
     if (this.isStopped) return
     const { ticker, clockSync, announcements } = this.options
     const { failureDetector, raft } = this
     const { clock, pause, close } = heartbeat
     ticker.catchUp()
     if (clock !== undefined) clockSync.heard(from, clock)
-    this.health.heard(from, heartbeat.standing)
+    this.health.heard(from, heartbeat.healthFlags)
     const hasRestarted = failureDetector.beat(from, heartbeat.bootId)
     if (clock !== undefined) failureDetector.echoed(from, clock.echoMicros)
     if (pause > 0) {
@@ -141,7 +141,7 @@ export class PeerHeartbeats {
       if (close) ticker.hurry()
     }
     raft.receive(from, heartbeat, hasRestarted)
-    if (announcements.received(from, heartbeat)) this.outbox.to(from).news = announcements.to(from)
+    if (announcements.received(from, heartbeat)) this.outbox.to(from).announcements = announcements.to(from)
     const hasRaftHeartbeats = heartbeat.heartbeats.shards.length > 0
     if (hasRaftHeartbeats && this.isIdle && !raft.leadsPlacement) this.alignWithPlacement()
     this.outbox.flush()
@@ -186,7 +186,7 @@ export class PeerHeartbeats {
     const { announcements, peers } = this.options
     for (const peer of peers) {
       const pending = this.failureDetector.isAlive(peer) ? announcements.to(peer) : undefined
-      if (pending !== undefined) this.outbox.to(peer).news = pending
+      if (pending !== undefined) this.outbox.to(peer).announcements = pending
     }
   }
 

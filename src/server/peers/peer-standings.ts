@@ -3,21 +3,21 @@
  * not lead shards.
  */
 import type { NodeId } from '../../base/ids.ts'
-import type { Standing } from '../../net/peer/transport.ts'
+import type { HealthFlags } from '../../net/peer/transport.ts'
 
 /** The flags of a node that may lead. */
-export const WELL: Standing = {
+export const WELL: HealthFlags = {
   stopping: false,
   diskFull: false,
   diskStalled: false,
   resting: false,
 }
 
-export function isWell({ stopping, diskFull, diskStalled, resting }: Standing): boolean {
+export function isWell({ stopping, diskFull, diskStalled, resting }: HealthFlags): boolean {
   return !stopping && !diskFull && !diskStalled && !resting
 }
 
-export function isSameStanding(a: Standing, b: Standing): boolean {
+export function isSameStanding(a: HealthFlags, b: HealthFlags): boolean {
   return (
     a.stopping === b.stopping &&
     a.diskFull === b.diskFull &&
@@ -28,10 +28,10 @@ export function isSameStanding(a: Standing, b: Standing): boolean {
 
 export class PeerStandings {
   /** The peers that have at least one flag set. */
-  private readonly unwell = new Map<NodeId, Standing>()
+  private readonly unwell = new Map<NodeId, HealthFlags>()
   private worse = false
 
-  heard(peer: NodeId, standing: Standing): void {
+  heard(peer: NodeId, standing: HealthFlags): void {
     if (isWell(standing)) {
       if (this.unwell.size > 0) this.unwell.delete(peer)
       return
@@ -41,7 +41,7 @@ export class PeerStandings {
   }
 
   /** The peer's last reported flags. A peer that has reported none counts as healthy. */
-  of(peer: NodeId): Standing {
+  of(peer: NodeId): HealthFlags {
     return this.unwell.get(peer) ?? WELL
   }
 

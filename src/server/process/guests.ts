@@ -22,7 +22,7 @@ export interface Guests {
   readonly guard: ConnectionGuard
   readonly limiter: ConnectionLimiter
   readonly limits: SessionLimits
-  readonly untaken: EvictingBudget<Reader>
+  readonly unsentResponses: EvictingBudget<Reader>
 }
 
 export function guestsOf(
@@ -63,8 +63,8 @@ export function guestsOf(
       openRequests: config.sessionMaxRequests,
       openBytes: config.sessionMaxBytes,
       unsentBytes: config.sessionMaxBytes / 4,
-      untakenMs: config.slowReaderTimeout,
+      slowReaderMs: config.slowReaderTimeout,
     },
-    untaken: new EvictingBudget(bytesMax, (reader) => reader.cutOff()),
+    unsentResponses: new EvictingBudget(bytesMax, (reader) => reader.cutOff()),
   }
 }

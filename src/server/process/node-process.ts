@@ -19,7 +19,7 @@ import type { NetEvent, NetLog } from '../../net/grpc/net-log.ts'
 import { addHealthAndReflection } from '../../net/grpc/server-extras.ts'
 import { ADMIN_SERVICE, KV_SERVICE } from '../../net/grpc/services.ts'
 import { takeInvitation } from '../../net/peer/invitation-client.ts'
-import { askToJoin } from '../../net/peer/join-client.ts'
+import { requestJoin } from '../../net/peer/join-client.ts'
 import { joinListener } from '../../net/peer/join-listener.ts'
 import { GrpcTransport } from '../../net/peer/grpc-transport.ts'
 import { kvService } from '../../net/session/kv-service.ts'
@@ -118,7 +118,7 @@ export async function startNode(
       scheduler: systemScheduler,
       newClusterId: () => randomHex(16),
       ask: (address, request) =>
-        askToJoin(address, request, { clock: systemClock, credentials: opened.dialling }),
+        requestJoin(address, request, { clock: systemClock, credentials: opened.dialling }),
       listen: async () => {
         const server = joinListener()
         await bind(server, protectedConfig.listen, opened.serving)
@@ -375,7 +375,7 @@ function surroundings(
 }
 
 /** The limits and counters that all client requests share. */
-interface ClientLoad extends Pick<Guests, 'limits' | 'untaken'> {
+interface ClientLoad extends Pick<Guests, 'limits' | 'unsentResponses'> {
   readonly audit: Audit | undefined
   readonly load: OpenRequests
   readonly budget: ByteBudget

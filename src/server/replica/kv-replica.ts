@@ -14,7 +14,7 @@ import {
   type ShardId,
   type Timestamp,
 } from '../../base/ids.ts'
-import type { MembersAnswer, MembersRequest } from '../../net/peer/transport.ts'
+import type { MembersResponse, MembersRequest } from '../../net/peer/transport.ts'
 import {
   decodeConfChange,
   NONE,
@@ -48,7 +48,7 @@ interface Leadership {
 }
 
 /** The response to a membership request on a replica that is not the serving leader. */
-export const NOT_LED: MembersAnswer = {
+export const NOT_LED: MembersResponse = {
   notLeader: true,
   done: false,
   note: '',
@@ -189,7 +189,7 @@ export class KvReplica implements Replica, ReplicatedState, LedReplica {
   }
 
   /** Executes one step of a membership change. Only the leader accepts it. */
-  changeMembers(request: MembersRequest): MembersAnswer {
+  changeMembers(request: MembersRequest): MembersResponse {
     const { leader } = this
     return leader?.serving === true ? leader.changeMembers(request) : NOT_LED
   }

@@ -8,7 +8,7 @@
  */
 import { assert } from '../../base/assert.ts'
 import { timestamp } from '../../base/ids.ts'
-import type { MembersAnswer, MembersRequest } from '../../net/peer/transport.ts'
+import type { MembersResponse, MembersRequest } from '../../net/peer/transport.ts'
 import type { ReadState } from '../../raft/index.ts'
 import type { ReleasedLocks } from '../../shard/evaluation/entry-context.ts'
 import type { Batch } from '../../shard/messages/command.ts'
@@ -103,7 +103,7 @@ export class ShardLeader {
   }
 
   /** Executes one step of a membership change. */
-  changeMembers(request: MembersRequest): MembersAnswer {
+  changeMembers(request: MembersRequest): MembersResponse {
     this.noteRequest()
     return this.members.take(request)
   }

@@ -10,7 +10,7 @@
 import type { NodeId, ReplicaId } from '../../base/ids.ts'
 import {
   TRANSFER_BEGUN,
-  type MembersAnswer,
+  type MembersResponse,
   type MembersRequest,
 } from '../../net/peer/transport.ts'
 import type { ProgressView } from '../../raft/index.ts'
@@ -76,7 +76,7 @@ export class MemberChanges {
   }
 
   /** Executes one step. The caller must have checked that this leader is serving. */
-  take({ epoch, step }: MembersRequest): MembersAnswer {
+  take({ epoch, step }: MembersRequest): MembersResponse {
     const { descriptor, node, isBeingSplit } = this.group
     this.group.wake()
     if (!sameEpoch(epoch, descriptor.epoch))
@@ -108,7 +108,7 @@ export class MemberChanges {
    * Transfers leadership to `id`. An administrator's choice stays pinned for as long as that
    * replica leads.
    */
-  private giveLead(id: ReplicaId, forBalance: boolean): MembersAnswer {
+  private giveLead(id: ReplicaId, forBalance: boolean): MembersResponse {
     const { descriptor, node } = this.group
     if (id === node.id) {
       this.isWanted ||= !forBalance
@@ -128,7 +128,7 @@ export class MemberChanges {
     return waits(TRANSFER_BEGUN)
   }
 
-  private catchUp(id: ReplicaId): MembersAnswer {
+  private catchUp(id: ReplicaId): MembersResponse {
     const { node } = this.group
     const progress = node.progress.get(id)
     if (progress === undefined) return waits(`replica ${id} is not a member`)
@@ -229,6 +229,6 @@ export function changingShard(
   }
 }
 
-function waits(note: string): MembersAnswer {
+function waits(note: string): MembersResponse {
   return { notLeader: false, done: false, note, entries: 0, entriesTotal: 0 }
 }

@@ -23,7 +23,7 @@
  */
 import type { Timestamp } from '../../base/ids.ts'
 import { currentScope, runInScope } from '../../base/request-scope.ts'
-import { ANSWER_BYTES_MAX, answerTooLarge } from '../../net/wire/answer-size.ts'
+import { RESPONSE_BYTES_MAX, responseTooLarge } from '../../net/wire/answer-size.ts'
 import type { KeyspaceRules } from '../../shard/messages/command.ts'
 import type { Read, ReadReply, ReadRow } from '../../shard/messages/request.ts'
 import type { ReadElsewhere, ReadTooOld } from '../../shard/reads/reads.ts'
@@ -42,7 +42,7 @@ type ConfirmRead = Extract<Read, { kind: 'confirm' }>
 type ConflictsRead = Extract<Read, { kind: 'conflicts' }>
 
 /** Maximum bytes that one multi-key read may load from the engine, to protect the node's memory. */
-const LOOKED_UP_BYTES_MAX = 2 * ANSWER_BYTES_MAX
+const LOOKED_UP_BYTES_MAX = 2 * RESPONSE_BYTES_MAX
 const TOO_MUCH_TO_READ = `the values of these keys exceed ${LOOKED_UP_BYTES_MAX} bytes in total: request fewer keys at once`
 
 /** The reasons why the state machine cannot return a result. */
@@ -163,8 +163,8 @@ export class ShardRead {
     // thousands of times.
     const isRows = outcome.kind === 'read' && outcome.reply.kind === 'rows'
     const bytes = isRows ? rowsBytes(outcome.reply.rows) : 0
-    if (bytes <= ANSWER_BYTES_MAX) call.readAnswered(outcome)
-    else call.readAnswered(refused('ANSWER_TOO_LARGE', answerTooLarge(bytes).message))
+    if (bytes <= RESPONSE_BYTES_MAX) call.readAnswered(outcome)
+    else call.readAnswered(refused('ANSWER_TOO_LARGE', responseTooLarge(bytes).message))
   }
 
   sendElsewhere(): void {

@@ -19,7 +19,7 @@ import { ERROR_TABLE, errorCodeOfWire } from '../../base/errors.ts'
 import { PLACEMENT_SHARD, token, type NodeId, type ShardId } from '../../base/ids.ts'
 import type { Random } from '../../base/random.ts'
 import { currentScope, runInScope } from '../../base/request-scope.ts'
-import type { ForwardAnswer, Transport } from '../../net/peer/transport.ts'
+import type { ForwardResponse, Transport } from '../../net/peer/transport.ts'
 import { encodeCommand } from '../../shard/entries/command-codec.ts'
 import type { Command } from '../../shard/messages/command.ts'
 import { decodeCommandReply, decodeReadReply } from '../../shard/messages/reply-codec.ts'
@@ -312,7 +312,7 @@ export class Attempt implements CommandCall, ReadCall, WaitingRequest {
   }
 
   /** @param relayed the response may come from the leader behind `node` */
-  private forwarded(node: NodeId, answer: ForwardAnswer, relayed: boolean): void {
+  private forwarded(node: NodeId, answer: ForwardResponse, relayed: boolean): void {
     switch (answer.kind) {
       case 'reply':
         if (!relayed) this.routing.heardOf(this.shard, node, answer.leaderTerm)

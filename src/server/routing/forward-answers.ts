@@ -6,8 +6,8 @@ import { ERROR_TABLE } from '../../base/errors.ts'
 import { unknownRequest } from '../../base/version.ts'
 import { nodeId, type NodeId, type ShardId } from '../../base/ids.ts'
 import { currentScope, runInScope } from '../../base/request-scope.ts'
-import { ANSWER_BYTES_MAX } from '../../net/wire/answer-size.ts'
-import type { ForwardAnswer, ForwardRequest, Transport } from '../../net/peer/transport.ts'
+import { RESPONSE_BYTES_MAX } from '../../net/wire/answer-size.ts'
+import type { ForwardResponse, ForwardRequest, Transport } from '../../net/peer/transport.ts'
 import type { Command } from '../../shard/messages/command.ts'
 import { decodeCommand } from '../../shard/entries/command-codec.ts'
 import { encodeCommandReply, encodeReadReply } from '../../shard/messages/reply-codec.ts'
@@ -53,7 +53,7 @@ export class ForwardAnswers {
   }
 
   /** Calls `respond` exactly once, synchronously or later. */
-  answer(request: ForwardRequest, respond: (answer: ForwardAnswer) => void): void {
+  answer(request: ForwardRequest, respond: (answer: ForwardResponse) => void): void {
     const { clock, shards } = this.options
     if (request.relay && this.passOn(request, respond)) return
     const { shard, timeoutMs } = request
@@ -79,7 +79,7 @@ export class ForwardAnswers {
    * Relays the request to a leader that the sender cannot reach. Returns false if the leader is
    * local, unknown, or unreachable from here too.
    */
-  private passOn(request: ForwardRequest, respond: (answer: ForwardAnswer) => void): boolean {
+  private passOn(request: ForwardRequest, respond: (answer: ForwardResponse) => void): boolean {
     const { leaderOf, self, reaches, transport } = this.options
     const leader = leaderOf(request.shard)?.node
     if (leader === undefined || leader === self || !reaches(leader)) return false
@@ -108,7 +108,7 @@ class Forwarded implements CommandCall, ReadCall, Expiring {
   private readonly shard: ShardId
   private readonly options: ForwardAnswersOptions
   private readonly open: Deadlines<Forwarded>
-  private readonly respond: (answer: ForwardAnswer) => void
+  private readonly respond: (answer: ForwardResponse) => void
   readonly isCommand: boolean
 
   /** @throws MalformedBytes */
@@ -117,7 +117,7 @@ class Forwarded implements CommandCall, ReadCall, Expiring {
     open: Deadlines<Forwarded>,
     { shard, command, read, log, rangeEpoch }: ForwardRequest,
     deadlineMs: number,
-    respond: (answer: ForwardAnswer) => void,
+    respond: (answer: ForwardResponse) => void,
   ) {
     this.options = options
     this.open = open
@@ -177,7 +177,7 @@ class Forwarded implements CommandCall, ReadCall, Expiring {
     this.settle(encodeRefusal(outcome, this.options.leaderOf(this.shard)))
   }
 
-  private settle(answer: ForwardAnswer): void {
+  private settle(answer: ForwardResponse): void {
     if (this.isAnswered) return
     this.isAnswered = true
     this.open.remove(this)
@@ -192,14 +192,14 @@ const NO_BYTES = new Uint8Array(0)
  */
 function withoutLargeResults(reply: CommandReply): CommandReply {
   if (reply.kind !== 'transacted') return reply
-  return resultsBytes(reply.results) > ANSWER_BYTES_MAX ? { ...reply, results: [] } : reply
+  return resultsBytes(reply.results) > RESPONSE_BYTES_MAX ? { ...reply, results: [] } : reply
 }
 
 /** With `NOT_LEADER` this node may name itself, if it is elected but not serving yet. */
 function encodeRefusal(
   { code, message, maybeLogged, retryAfterMs }: Refused,
   leader: KnownLeader | undefined,
-): ForwardAnswer {
+): ForwardResponse {
   const known = code === 'NOT_LEADER' ? leader : undefined
   return {
     kind: 'error',

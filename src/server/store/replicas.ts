@@ -4,7 +4,7 @@ import { refused, type CommandCall, type ReadCall, type Refused } from '../calls
 import { NONE } from '../../raft/index.ts'
 import type { KnownLeader } from '../cluster/leader-table.ts'
 import type { Survivor } from '../../net/peer/survivor-codec.ts'
-import type { MembersAnswer, MembersRequest } from '../../net/peer/transport.ts'
+import type { MembersResponse, MembersRequest } from '../../net/peer/transport.ts'
 import type { PlacementReplica } from '../control/placement-replica.ts'
 import type { RaftDriver } from '../multiraft/raft-driver.ts'
 import { NOT_LED, type KvReplica } from '../replica/kv-replica.ts'
@@ -76,7 +76,7 @@ export class Replicas implements LocalShards {
   }
 
   /** Executes one step of a membership change, if the local replica is the leader. */
-  changeMembers(request: MembersRequest): MembersAnswer {
+  changeMembers(request: MembersRequest): MembersResponse {
     const { shard } = request
     const replica = shard === PLACEMENT_SHARD ? this.placement : this.shards.get(shard)
     return replica?.changeMembers(request) ?? NOT_LED

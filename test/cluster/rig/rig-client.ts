@@ -59,15 +59,15 @@ export class RigClient implements SessionRequester {
     // This client does not subscribe to routes.
   }
 
-  sayLeaving(): void {
+  notifyLeaving(): void {
     // This client has no other node to fail over to.
   }
 
-  sayCutOff(): void {
+  notifyCutOff(): void {
     // This client has no other node to fail over to.
   }
 
-  dismiss(): void {
+  forceReauthentication(): void {
     this.dismissals++
   }
 

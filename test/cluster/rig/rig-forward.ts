@@ -7,7 +7,7 @@
 import type { Timer } from '../../../src/base/clock.ts'
 import type { NodeId } from '../../../src/base/ids.ts'
 import { ForwardQueue, type OutgoingRequest } from '../../../src/net/peer/forward-queue.ts'
-import type { ForwardAnswer, ForwardRequest } from '../../../src/net/peer/transport.ts'
+import type { ForwardResponse, ForwardRequest } from '../../../src/net/peer/transport.ts'
 import type { NodeTime } from './rig-time.ts'
 
 /** Interval of deadline checks, as in the gRPC transport; requests fail up to this much early. */
@@ -24,7 +24,7 @@ export interface ForwardLink {
   readonly send: (
     request: ForwardRequest,
     consumed: () => void,
-    responded: (answer: ForwardAnswer) => void,
+    responded: (answer: ForwardResponse) => void,
   ) => void
 }
 
@@ -51,7 +51,7 @@ export class RigForwardConnection {
     this.queue = new ForwardQueue(peer, stream, { clock: time, scheduler: time })
   }
 
-  forward(request: ForwardRequest, done: (answer: ForwardAnswer) => void): void {
+  forward(request: ForwardRequest, done: (answer: ForwardResponse) => void): void {
     this.queue.add(request, done)
     this.scheduleSweep()
   }

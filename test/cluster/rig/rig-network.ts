@@ -11,13 +11,13 @@ import assert from 'node:assert/strict'
 import type { Contacts } from '../../../src/base/contacts.ts'
 import { RingKvError } from '../../../src/base/errors.ts'
 import type { NodeId, ShardId, Timestamp } from '../../../src/base/ids.ts'
-import { localRefusal } from '../../../src/net/peer/forward-codec.ts'
+import { localRejection } from '../../../src/net/peer/forward-codec.ts'
 import type {
-  ForwardAnswer,
+  ForwardResponse,
   ForwardRequest,
   MapUpdate,
   MembersRequest,
-  NodeBeat,
+  PeerHeartbeat,
   NodeHandlers,
   RaftEnvelope,
   SnapshotRequest,
@@ -46,7 +46,7 @@ export interface Packet {
   /** The messages of a Raft frame; empty for other packets. */
   readonly envelopes: readonly RaftEnvelope[]
   /** The peer heartbeats of a Raft frame. */
-  readonly beats?: readonly NodeBeat[]
+  readonly beats?: readonly PeerHeartbeat[]
   /** Set for a forwarded request. */
   readonly request?: ForwardRequest
 }
@@ -334,7 +334,7 @@ export class RigNetwork {
 /** Messages for one peer, sent together at the end of the event loop turn. */
 interface RaftFrame {
   readonly envelopes: RaftEnvelope[]
-  readonly beats: NodeBeat[]
+  readonly beats: PeerHeartbeat[]
 }
 
 class RigTransport implements Transport {
@@ -362,16 +362,16 @@ class RigTransport implements Transport {
     this.frameTo(to).envelopes.push(envelope)
   }
 
-  sendBeat(to: NodeId, beat: NodeBeat): void {
+  sendPeerHeartbeat(to: NodeId, beat: PeerHeartbeat): void {
     this.frameTo(to).beats.push(beat)
   }
 
-  forward(to: NodeId, request: ForwardRequest, done: (answer: ForwardAnswer) => void): void {
+  forward(to: NodeId, request: ForwardRequest, done: (answer: ForwardResponse) => void): void {
     const process = this.network.processOf(to)
     // A cut link does not fail the call: the connection looks healthy from this side.
     if (process === undefined || !this.network.finds(this.self, to)) {
       this.time.after(0, () =>
-        done(localRefusal('NO_QUORUM', `node ${to} is not connected`, false)),
+        done(localRejection('NO_QUORUM', `node ${to} is not connected`, false)),
       )
       return
     }
@@ -386,20 +386,20 @@ class RigTransport implements Transport {
     return { header, chunks: this.chunksFrom(from, chunks) }
   }
 
-  heartbeat(to: NodeId, heartbeat: Parameters<NodeHandlers['heartbeat']>[0]) {
-    return this.call(to, 'call', (handlers) => Promise.resolve(handlers.heartbeat(heartbeat)))
+  reportStatus(to: NodeId, heartbeat: Parameters<NodeHandlers['statusReport']>[0]) {
+    return this.call(to, 'call', (handlers) => Promise.resolve(handlers.statusReport(heartbeat)))
   }
 
   changeMembers(to: NodeId, request: MembersRequest) {
     return this.call(to, 'call', (handlers) => Promise.resolve(handlers.changeMembers(request)))
   }
 
-  async meet(address: string, contacts: Contacts): Promise<Contacts> {
+  async exchangeContacts(address: string, contacts: Contacts): Promise<Contacts> {
     const node = this.network.nodeAt(address)?.node
     if (node === undefined) throw new RingKvError('NO_QUORUM', `no node listens at ${address}`)
     // The node at that address identifies itself.
     this.setPeer(node, address)
-    return this.call(node, 'call', (handlers) => Promise.resolve(handlers.meet(contacts)))
+    return this.call(node, 'call', (handlers) => Promise.resolve(handlers.exchangeContacts(contacts)))
   }
 
   async probe(node: NodeId, address: string): Promise<void> {
@@ -522,7 +522,7 @@ class RigTransport implements Transport {
           const handlers = handlersOf(at)
           handlers.clockReading(reading)
           if (envelopes.length > 0) handlers.raft(this.self, envelopes)
-          for (const beat of beats) handlers.beat(this.self, beat)
+          for (const beat of beats) handlers.peerHeartbeat(this.self, beat)
         },
       })
     }

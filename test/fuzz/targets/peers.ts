@@ -1,24 +1,24 @@
 /** Fuzz targets for messages between nodes. */
 import {
   decodeAlarm,
-  decodeDigestAnswer,
+  decodeDigestResponse,
   decodeDigestRequest,
   decodeReport,
 } from '../../../src/net/peer/check-codec.ts'
-import { decodeForwardAnswer, decodeForwardRequest } from '../../../src/net/peer/forward-codec.ts'
-import { decodeContacts, decodeJoin, decodeJoinAnswer } from '../../../src/net/peer/join-codec.ts'
-import { decodeMembersAnswer, decodeMembersRequest } from '../../../src/net/peer/members-codec.ts'
+import { decodeForwardResponse, decodeForwardRequest } from '../../../src/net/peer/forward-codec.ts'
+import { decodeContacts, decodeJoin, decodeJoinResponse } from '../../../src/net/peer/join-codec.ts'
+import { decodeMembersResponse, decodeMembersRequest } from '../../../src/net/peer/members-codec.ts'
 import {
-  decodeHeartbeat,
-  decodeHeartbeatAnswer,
+  decodeStatusReport,
+  decodeStatusReportResponse,
   decodeMapUpdate,
-  decodePlacementAnswer,
+  decodePlacementResponse,
   decodeRange,
-  decodeRefusal,
+  decodeRejection,
   decodeReports,
-  decodeStanding,
+  decodeHealthFlags,
 } from '../../../src/net/peer/placement-codec.ts'
-import { decodeBeat } from '../../../src/net/peer/raft-beat-codec.ts'
+import { decodePeerHeartbeat } from '../../../src/net/peer/raft-beat-codec.ts'
 import { decodeConfState, decodeRaft } from '../../../src/net/peer/raft-codec.ts'
 import { decodeSnapshotRequest } from '../../../src/net/peer/snapshot-stream.ts'
 import { decodeSurvivor } from '../../../src/net/peer/survivor-codec.ts'
@@ -27,16 +27,16 @@ import type { Target } from '../target.ts'
 import { message } from './message.ts'
 
 export const PEER_TARGETS: readonly Target[] = [
-  message('RaftFrame', wire.RaftFrame, [decodeRaft, decodeBeat, decodeStanding], (frame) => [
+  message('RaftFrame', wire.RaftFrame, [decodeRaft, decodePeerHeartbeat, decodeHealthFlags], (frame) => [
     frame.messages.map(decodeRaft),
-    frame.beats.map(decodeBeat),
+    frame.beats.map(decodePeerHeartbeat),
   ]),
   message('RaftConfState', wire.RaftConfState, [decodeConfState], decodeConfState),
   message('ForwardFrame', wire.ForwardFrame, [decodeForwardRequest], ({ requests }) =>
     requests.map(decodeForwardRequest),
   ),
-  message('ForwardReplyFrame', wire.ForwardReplyFrame, [decodeForwardAnswer], ({ replies }) =>
-    replies.map(decodeForwardAnswer),
+  message('ForwardReplyFrame', wire.ForwardReplyFrame, [decodeForwardResponse], ({ replies }) =>
+    replies.map(decodeForwardResponse),
   ),
   message('SnapshotRequest', wire.SnapshotRequest, [decodeSnapshotRequest], decodeSnapshotRequest),
   message('SurvivingReplica', wire.SurvivingReplica, [decodeSurvivor], decodeSurvivor),
@@ -49,33 +49,33 @@ export const PEER_TARGETS: readonly Target[] = [
   message(
     'ChangeMembersResponse',
     wire.ChangeMembersResponse,
-    [decodeMembersAnswer],
-    decodeMembersAnswer,
+    [decodeMembersResponse],
+    decodeMembersResponse,
   ),
   message('DigestRequest', wire.DigestRequest, [decodeDigestRequest], decodeDigestRequest),
-  message('DigestResponse', wire.DigestResponse, [decodeDigestAnswer], decodeDigestAnswer),
+  message('DigestResponse', wire.DigestResponse, [decodeDigestResponse], decodeDigestResponse),
   message('CheckShardResponse', wire.CheckShardResponse, [decodeReport], decodeReport),
   message(
     'HeartbeatRequest',
     wire.HeartbeatRequest,
-    [decodeHeartbeat, decodeAlarm, decodeRange],
-    decodeHeartbeat,
+    [decodeStatusReport, decodeAlarm, decodeRange],
+    decodeStatusReport,
   ),
   message(
     'HeartbeatResponse',
     wire.HeartbeatResponse,
-    [decodeHeartbeatAnswer, decodeRefusal],
-    decodeHeartbeatAnswer,
+    [decodeStatusReportResponse, decodeRejection],
+    decodeStatusReportResponse,
   ),
   message(
     'PlacementResponse',
     wire.PlacementResponse,
-    [decodePlacementAnswer],
-    decodePlacementAnswer,
+    [decodePlacementResponse],
+    decodePlacementResponse,
   ),
   message('MapUpdate', wire.MapUpdate, [decodeMapUpdate], decodeMapUpdate),
   message('ReportsResponse', wire.ReportsResponse, [decodeReports], decodeReports),
   message('JoinRequest', wire.JoinRequest, [decodeJoin], decodeJoin),
-  message('JoinResponse', wire.JoinResponse, [decodeJoinAnswer], decodeJoinAnswer),
+  message('JoinResponse', wire.JoinResponse, [decodeJoinResponse], decodeJoinResponse),
   message('Contacts', wire.Contacts, [decodeContacts], decodeContacts),
 ]

@@ -105,7 +105,7 @@ describe('a server with misbehaving clients', () => {
       },
       {
         ...{ scheduler, clock: systemClock, clockReading: () => 1, log: log.log },
-        ...{ load, budget, untaken, limits: DEFAULT_SESSION_LIMITS },
+        ...{ load, budget, unsentResponses: untaken, limits: DEFAULT_SESSION_LIMITS },
       },
     )
     server.addService(KV_SERVICE, service)
@@ -265,7 +265,7 @@ describe('a server with misbehaving clients', () => {
     prefix.writeUInt32BE(frame.length, 1)
     stream.write(Buffer.concat([prefix, frame]))
     await until(() => untaken.heldBytes > MIB)
-    timeouts.pass(DEFAULT_SESSION_LIMITS.untakenMs)
+    timeouts.pass(DEFAULT_SESSION_LIMITS.slowReaderMs)
     await until(() => stream.closed)
     assert(wasCutOff(stream))
     assert(log.has('slow-reader'))

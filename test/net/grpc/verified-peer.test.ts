@@ -5,7 +5,7 @@ import { Server, status, type handleUnaryCall, type ServiceError } from '@grpc/g
 import { BaseServerInterceptingCall } from '@grpc/grpc-js/build/src/server-interceptors.js'
 import sinon from 'sinon'
 import { systemScheduler } from '../../../src/base/clock.ts'
-import { shownBy } from '../../../src/net/grpc/caller.ts'
+import { credentialsOf } from '../../../src/net/grpc/caller.ts'
 import { dial } from '../../../src/net/grpc/channel.ts'
 import { receivingOf } from '../../../src/net/grpc/grpc-internals.ts'
 import { Revocations } from '../../../src/net/grpc/revocations.ts'
@@ -40,7 +40,7 @@ describe('a server on a grpc-js that reports unverified certificates', () => {
     trusted = await createAuthority('test', life)
     foreign = await createAuthority('test', life)
     const whoAmI: handleUnaryCall<Buffer, Buffer> = (call, done) => {
-      done(null, Buffer.from(shownBy(call).certificate ?? 'anonymous'))
+      done(null, Buffer.from(credentialsOf(call).certificate ?? 'anonymous'))
     }
     const service = { Peer: methodOf('Peer') }
     server.addService({ User: methodOf('User') }, { User: whoAmI })

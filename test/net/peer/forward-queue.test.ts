@@ -2,11 +2,11 @@ import assert from 'node:assert/strict'
 import { errorCodeOfWire } from '../../../src/base/errors.ts'
 import { nodeId, shardId } from '../../../src/base/ids.ts'
 import { ForwardQueue } from '../../../src/net/peer/forward-queue.ts'
-import type { ForwardAnswer } from '../../../src/net/peer/transport.ts'
+import type { ForwardResponse } from '../../../src/net/peer/transport.ts'
 import { FakeTime } from '../../client/fake-time.ts'
 
 const MIB = 1 << 20
-const REPLY: ForwardAnswer = { kind: 'reply', reply: new Uint8Array(1), leaderTerm: 1 }
+const REPLY: ForwardResponse = { kind: 'reply', reply: new Uint8Array(1), leaderTerm: 1 }
 
 describe('the queue of forwarded requests', () => {
   let time: FakeTime

@@ -24,7 +24,7 @@ import {
   type ShardId,
 } from '../../../src/base/ids.ts'
 import { retryAfterMsOf } from '../../../src/net/wire/error-codec.ts'
-import { askToJoin } from '../../../src/net/peer/join-client.ts'
+import { requestJoin } from '../../../src/net/peer/join-client.ts'
 import { Revocations } from '../../../src/net/grpc/revocations.ts'
 import { GrpcTransport } from '../../../src/net/peer/grpc-transport.ts'
 import { wire } from '../../../src/net/wire/protobuf.ts'
@@ -32,18 +32,18 @@ import { INTERNAL_SERVICE, RAFT_SERVICE } from '../../../src/net/grpc/services.t
 import { SnapshotDamaged } from '../../../src/net/peer/snapshot-stream.ts'
 import type {
   ClusterReports,
-  ForwardAnswer,
+  ForwardResponse,
   ForwardRequest,
-  HeartbeatAnswer,
-  JoinAnswer,
+  StatusReportResponse,
+  JoinResponse,
   JoinRequest,
   MapUpdate,
-  MembersAnswer,
+  MembersResponse,
   MembersRequest,
-  NodeBeat,
+  PeerHeartbeat,
   NodeHandlers,
-  NodeHeartbeat,
-  PlacementAnswer,
+  StatusReport,
+  PlacementResponse,
   RaftEnvelope,
   SnapshotRequest,
   SnapshotSource,
@@ -51,7 +51,7 @@ import type {
 import type {
   CheckReport,
   CheckRequest,
-  DigestAnswer,
+  DigestResponse,
   ReplicaAlarm,
 } from '../../../src/net/peer/check-codec.ts'
 import type { DigestRequest } from '../../../src/shard/range-digest.ts'
@@ -59,7 +59,7 @@ import type { Survivor } from '../../../src/net/peer/survivor-codec.ts'
 import { message } from '../../../src/raft/messages.ts'
 import { listen, newServer, RecordingLog, until } from '../support.ts'
 
-type Respond = (answer: ForwardAnswer) => void
+type Respond = (answer: ForwardResponse) => void
 
 const USE = { keyspace: keyspaceId(3), keys: 4, bytes: 2 ** 41, historyBytes: 2 ** 42 }
 
@@ -79,7 +79,7 @@ const REPORTS: ClusterReports = {
       uptimeSeconds: 8,
       diskReserveBytes: 2 ** 30,
       memoryLimitBytes: 9,
-      standing: { stopping: false, diskFull: true, diskStalled: false, resting: false },
+      healthFlags: { stopping: false, diskFull: true, diskStalled: false, resting: false },
       alarms: [ALARM, { ...ALARM, kind: 'certificate' }],
     },
   ],
@@ -89,7 +89,7 @@ const REPORTS: ClusterReports = {
   growth: [{ keyspace: keyspaceId(2), bytes: 1000, seconds: 60 }],
 }
 
-const HEARTBEAT: NodeHeartbeat = {
+const HEARTBEAT: StatusReport = {
   node: nodeId(1),
   identity: 'disk-1',
   address: 'here:1',
@@ -108,7 +108,7 @@ const HEARTBEAT: NodeHeartbeat = {
   diskReserveBytes: 5,
   memoryLimitBytes: 6,
   mapVersion: 7,
-  standing: { stopping: true, diskFull: false, diskStalled: true, resting: false },
+  healthFlags: { stopping: true, diskFull: false, diskStalled: true, resting: false },
   alarms: [ALARM, { ...ALARM, kind: 'certificate' }],
   shards: [
     {
@@ -128,7 +128,7 @@ const HEARTBEAT: NodeHeartbeat = {
   full: true,
 }
 
-const ANSWER: HeartbeatAnswer = {
+const ANSWER: StatusReportResponse = {
   notLeader: true,
   leader: nodeId(3),
   wantFull: true,
@@ -136,7 +136,7 @@ const ANSWER: HeartbeatAnswer = {
   identity: 'disk-1',
   wallMicros: 1_700_000_000_000_001,
   mapVersion: 77,
-  refusal: { error: 'PERMISSION_DENIED', message: 'it was removed' },
+  rejection: { error: 'PERMISSION_DENIED', message: 'it was removed' },
 }
 
 const CONTACTS: Contacts = {
@@ -158,7 +158,7 @@ const JOIN: JoinRequest = {
   listening: true,
 }
 
-const MEMBER: JoinAnswer = {
+const MEMBER: JoinResponse = {
   kind: 'member',
   clusterId: 'c',
   node: nodeId(4),
@@ -198,7 +198,7 @@ const CHECK_REPORT: CheckReport = {
 /** A scripted node that records what it receives. */
 class ScriptedNode implements NodeHandlers {
   readonly clocks: number[] = []
-  readonly beats: { from: NodeId; beat: NodeBeat }[] = []
+  readonly beats: { from: NodeId; beat: PeerHeartbeat }[] = []
   readonly envelopes: { from: NodeId; envelope: RaftEnvelope }[] = []
   readonly lost: NodeId[] = []
   readonly requests: ForwardRequest[] = []
@@ -207,10 +207,10 @@ class ScriptedNode implements NodeHandlers {
   }
   source: (request: SnapshotRequest) => Promise<SnapshotSource> = () =>
     Promise.reject(new Error('no such shard'))
-  heartbeats: NodeHeartbeat[] = []
+  heartbeats: StatusReport[] = []
   memberRequests: MembersRequest[] = []
   readonly joins: JoinRequest[] = []
-  joined: JoinAnswer = MEMBER
+  joined: JoinResponse = MEMBER
   readonly met: Contacts[] = []
   readonly digests: DigestRequest[] = []
   watchers: { since: number; push: (update: MapUpdate) => void; cancelled: AbortSignal }[] = []
@@ -219,7 +219,7 @@ class ScriptedNode implements NodeHandlers {
     this.clocks.push(reading)
   }
 
-  beat(from: NodeId, beat: NodeBeat): void {
+  peerHeartbeat(from: NodeId, beat: PeerHeartbeat): void {
     this.beats.push({ from, beat })
   }
 
@@ -240,7 +240,7 @@ class ScriptedNode implements NodeHandlers {
     return this.source(request)
   }
 
-  heartbeat(heartbeat: NodeHeartbeat): HeartbeatAnswer {
+  statusReport(heartbeat: StatusReport): StatusReportResponse {
     this.heartbeats.push(heartbeat)
     return ANSWER
   }
@@ -249,27 +249,27 @@ class ScriptedNode implements NodeHandlers {
     return REPORTS
   }
 
-  work(): PlacementAnswer {
+  work(): PlacementResponse {
     return { reply: Buffer.from('work'), notLeader: false, leader: nodeId(9) }
   }
 
-  changeMembers(request: MembersRequest): MembersAnswer {
+  changeMembers(request: MembersRequest): MembersResponse {
     this.memberRequests.push(request)
     const { config: entries } = request.epoch
     return { notLeader: false, done: true, note: '', entries, entriesTotal: 9 }
   }
 
-  join(request: JoinRequest): Promise<JoinAnswer> {
+  join(request: JoinRequest): Promise<JoinResponse> {
     this.joins.push(request)
     return Promise.resolve(this.joined)
   }
 
-  meet(contacts: Contacts): Contacts {
+  exchangeContacts(contacts: Contacts): Contacts {
     this.met.push(contacts)
     return CONTACTS
   }
 
-  digest(request: DigestRequest): DigestAnswer {
+  digest(request: DigestRequest): DigestResponse {
     const { start, end } = request
     this.digests.push(request)
     if (request.cutBytes > 0) return { kind: 'working' }
@@ -288,7 +288,7 @@ class ScriptedNode implements NodeHandlers {
     this.watchers.push({ since, push, cancelled })
   }
 
-  proposePlacement(command: Uint8Array): Promise<PlacementAnswer> {
+  proposePlacement(command: Uint8Array): Promise<PlacementResponse> {
     if (command.length === 0) return Promise.reject(new Error('empty command'))
     return Promise.resolve({ reply: command, notLeader: false, leader: nodeId(0) })
   }
@@ -407,7 +407,7 @@ describe('grpc transport', () => {
   }
 
   const ask = (from: RunningNode, to: RunningNode, fields: Partial<ForwardRequest> = {}) =>
-    new Promise<ForwardAnswer>((resolve) => {
+    new Promise<ForwardResponse>((resolve) => {
       from.transport.forward(to.id, request(fields), resolve)
     })
 
@@ -456,9 +456,9 @@ describe('grpc transport', () => {
     const ids = { shards: [], from: [], to: [] }
     const state = { terms: [], commits: [], rounds: [], asleep: [] }
     const none = { ...ids, ...state, closed: [], closedIndexes: [] }
-    const full: NodeBeat = {
+    const full: PeerHeartbeat = {
       bootId: 'boot',
-      standing: { stopping: true, diskFull: false, diskStalled: true, resting: false },
+      healthFlags: { stopping: true, diskFull: false, diskStalled: true, resting: false },
       heartbeats: {
         shards: [shardId(1), shardId(70_000)],
         from: [replicaId(1), replicaId(2)],
@@ -470,15 +470,15 @@ describe('grpc transport', () => {
         closed: [2 ** 50, 0],
         closedIndexes: [2 ** 51, 0],
       },
-      answers: none,
-      news: {
+      heartbeatResponses: none,
+      announcements: {
         shards: [shardId(1), shardId(7)],
         terms: [3, 9],
         upTo: 12,
         heard: 4,
         heardOf: 'another boot',
       },
-      ...{ era: 3, pause: 2, close: true },
+      ...{ recoveryEpoch: 3, pause: 2, close: true },
       clock: {
         wallMicros: 2 ** 50 + 1,
         agreedMicros: 2 ** 50 + 2,
@@ -489,19 +489,19 @@ describe('grpc transport', () => {
       },
     }
     const standing = { stopping: false, diskFull: true, diskStalled: false, resting: false }
-    const empty: NodeBeat = {
+    const empty: PeerHeartbeat = {
       bootId: 'boot',
-      standing,
+      healthFlags: standing,
       heartbeats: none,
-      answers: none,
-      news: undefined,
+      heartbeatResponses: none,
+      announcements: undefined,
       clock: undefined,
-      ...{ era: 0, pause: 0, close: false },
+      ...{ recoveryEpoch: 0, pause: 0, close: false },
     }
-    one.transport.sendBeat(two.id, full)
+    one.transport.sendPeerHeartbeat(two.id, full)
     one.transport.sendRaft(two.id, envelope(3))
-    one.transport.sendBeat(two.id, empty)
-    one.transport.sendBeat(nodeId(9), empty)
+    one.transport.sendPeerHeartbeat(two.id, empty)
+    one.transport.sendPeerHeartbeat(nodeId(9), empty)
     await until(() => two.handlers.beats.length === 2)
     assert.deepEqual(
       two.handlers.beats.map(({ from, beat }) => ({ from, beat })),
@@ -579,7 +579,7 @@ describe('grpc transport', () => {
       one.transport.setPeer(former, two.address)
       const wanted = { shard: shardId(1), replica: replicaId(1), resume: undefined }
       const calls = [
-        one.transport.heartbeat(former, HEARTBEAT),
+        one.transport.reportStatus(former, HEARTBEAT),
         one.transport.proposePlacement(former, Buffer.from('x')),
         one.transport.reports(former),
         one.transport.watchMap(former, 0, () => undefined, new AbortController().signal),
@@ -602,7 +602,7 @@ describe('grpc transport', () => {
       const again = await start(2, { port, address, bootId: 'second-boot' })
       again.transport.setPeer(one.id, one.address)
       await until(() => streamsUp(again) === 2 && streamsUp(one) === 4)
-      assert.deepEqual(await one.transport.heartbeat(two.id, HEARTBEAT), ANSWER)
+      assert.deepEqual(await one.transport.reportStatus(two.id, HEARTBEAT), ANSWER)
     })
 
     it('is found even if the newest known address is wrong', async () => {
@@ -612,7 +612,7 @@ describe('grpc transport', () => {
       one.transport.setPeer(two.id, three.address)
       await until(() => streamsUp(one) === 2)
       one.transport.setPeer(two.id, '127.0.0.1:1')
-      assert.deepEqual(await one.transport.heartbeat(two.id, HEARTBEAT), ANSWER)
+      assert.deepEqual(await one.transport.reportStatus(two.id, HEARTBEAT), ANSWER)
       assert.equal(three.handlers.heartbeats.length, 0)
     })
   })
@@ -648,7 +648,7 @@ describe('grpc transport', () => {
 
     it('return rejections intact', async () => {
       const [one, two] = await pair()
-      const refusal: ForwardAnswer = {
+      const refusal: ForwardResponse = {
         kind: 'error',
         code: ERROR_TABLE.NOT_LEADER.wire,
         message: 'ask node 3',
@@ -711,7 +711,7 @@ describe('grpc transport', () => {
         { Forward: INTERNAL_SERVICE.Forward },
         { Forward: (call: typeof stream) => (stream = call)!.sendMetadata(new Metadata()) },
       )
-      const send = (fields: Partial<ForwardRequest>): Promise<ForwardAnswer> =>
+      const send = (fields: Partial<ForwardRequest>): Promise<ForwardResponse> =>
         new Promise((resolve) => one.transport.forward(nodeId(2), request(fields), resolve))
       try {
         one.transport.setPeer(nodeId(2), await listen(slow))
@@ -736,7 +736,7 @@ describe('grpc transport', () => {
     it('are rejected immediately but asynchronously when the peer is not connected', async () => {
       const one = await start(1)
       let answered = false
-      const refused = new Promise<ForwardAnswer>((resolve) => {
+      const refused = new Promise<ForwardResponse>((resolve) => {
         one.transport.forward(nodeId(7), request(), (answer) => {
           answered = true
           resolve(answer)
@@ -770,7 +770,7 @@ describe('grpc transport', () => {
       const one = await start(1, { scheduler: impatient })
       const { port } = silent.address() as { port: number }
       one.transport.setPeer(nodeId(2), `127.0.0.1:${port}`)
-      const answer = await new Promise<ForwardAnswer>((resolve) => {
+      const answer = await new Promise<ForwardResponse>((resolve) => {
         one.transport.forward(nodeId(2), request(), resolve)
       })
       assert.ok(answer.kind === 'error' && !answer.maybeLogged)
@@ -919,16 +919,16 @@ describe('grpc transport', () => {
     it('carry join requests and their responses', async () => {
       const [, two] = await pair()
       const dialling = { clock: systemClock, credentials: credentials.createInsecure() }
-      assert.deepEqual(await askToJoin(two.address, JOIN, dialling), MEMBER)
+      assert.deepEqual(await requestJoin(two.address, JOIN, dialling), MEMBER)
       assert.deepEqual(two.handlers.joins, [JOIN])
       const refusal = { error: 'CONFLICT', message: 'a copy' } as const
-      two.handlers.joined = { kind: 'refused', refusal }
-      assert.deepEqual(await askToJoin(two.address, JOIN, dialling), two.handlers.joined)
+      two.handlers.joined = { kind: 'refused', rejection: refusal }
+      assert.deepEqual(await requestJoin(two.address, JOIN, dialling), two.handlers.joined)
     })
 
     it('exchange address books with any node at an address', async () => {
       const [one, two] = await pair()
-      assert.deepEqual(await one.transport.meet(two.address, CONTACTS), CONTACTS)
+      assert.deepEqual(await one.transport.exchangeContacts(two.address, CONTACTS), CONTACTS)
       assert.deepEqual(two.handlers.met, [CONTACTS])
     })
 
@@ -940,7 +940,7 @@ describe('grpc transport', () => {
 
     it('carry status reports and their responses', async () => {
       const [one, two] = await pair()
-      const answer = await one.transport.heartbeat(two.id, HEARTBEAT)
+      const answer = await one.transport.reportStatus(two.id, HEARTBEAT)
       assert.deepEqual(answer, ANSWER)
       assert.deepEqual(two.handlers.heartbeats, [HEARTBEAT])
     })

@@ -21,7 +21,7 @@ import {
 } from '../../../src/net/grpc/tls.ts'
 import { GrpcTransport } from '../../../src/net/peer/grpc-transport.ts'
 import { PeerAddresses } from '../../../src/net/peer/peer-addresses.ts'
-import { PlacementClient } from '../../../src/net/peer/placement-client.ts'
+import { PeerRpcClient } from '../../../src/net/peer/placement-client.ts'
 import type { NodeHandlers } from '../../../src/net/peer/transport.ts'
 import { readCredentials, type Credentials } from '../../../src/security/credentials.ts'
 import { CertificateRoom, DAY_MS } from '../../security/support.ts'
@@ -154,7 +154,7 @@ describe('the node-to-node API of a secure cluster', () => {
     const revoked = materialOf('node-127.0.0.1')
     revoke(revoked)
     let credentials = channelCredentials(revoked)
-    const client = new PlacementClient(nodeId(1), new PeerAddresses(address), {
+    const client = new PeerRpcClient(nodeId(1), new PeerAddresses(address), {
       ...{ clusterId: 'b', node: nodeId(2), clock: systemClock },
       get credentials() {
         return credentials

@@ -2,15 +2,15 @@ import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { nodeId, replicaId, shardId } from '../../../src/base/ids.ts'
 import {
-  decodeForwardAnswer,
+  decodeForwardResponse,
   decodeForwardRequest,
-  encodeForwardAnswer,
+  encodeForwardResponse,
   encodeForwardRequest,
 } from '../../../src/net/peer/forward-codec.ts'
 import { encodeMessage, wire } from '../../../src/net/wire/protobuf.ts'
-import { decodeBeat, encodeBeat } from '../../../src/net/peer/raft-beat-codec.ts'
+import { decodePeerHeartbeat, encodePeerHeartbeat } from '../../../src/net/peer/raft-beat-codec.ts'
 import { decodeRaft, encodeRaft, MalformedMessage } from '../../../src/net/peer/raft-codec.ts'
-import type { ForwardAnswer, NodeBeat, RaftEnvelope } from '../../../src/net/peer/transport.ts'
+import type { ForwardResponse, PeerHeartbeat, RaftEnvelope } from '../../../src/net/peer/transport.ts'
 import { message, type Entry, type MessageType } from '../../../src/raft/messages.ts'
 
 const SENT_TYPES: readonly MessageType[] = [
@@ -123,11 +123,11 @@ describe('peer heartbeats on the wire', () => {
   it('survive a round trip, in few bytes', () => {
     const beat = {
       bootId: 'b',
-      standing: { stopping: false, diskFull: false, diskStalled: false, resting: false },
+      healthFlags: { stopping: false, diskFull: false, diskStalled: false, resting: false },
       heartbeats: COLUMNS,
-      answers: COLUMNS,
-      news: undefined,
-      era: 2,
+      heartbeatResponses: COLUMNS,
+      announcements: undefined,
+      recoveryEpoch: 2,
       pause: 3,
       close: true,
       clock: {
@@ -138,19 +138,19 @@ describe('peer heartbeats on the wire', () => {
         echoMicros: 4,
         heldMicros: 5,
       },
-    } as unknown as NodeBeat
-    const bytes = encodeMessage(wire.RaftBeat, encodeBeat(beat))
-    assert.deepEqual(decodeBeat(wire.RaftBeat.decode(bytes)), beat)
-    const quiet = { era: 0, pause: 0, close: false }
-    const plain = { ...beat, clock: undefined, standing: WELL, ...quiet }
-    const { length } = encodeMessage(wire.RaftBeat, encodeBeat(plain))
+    } as unknown as PeerHeartbeat
+    const bytes = encodeMessage(wire.RaftBeat, encodePeerHeartbeat(beat))
+    assert.deepEqual(decodePeerHeartbeat(wire.RaftBeat.decode(bytes)), beat)
+    const quiet = { recoveryEpoch: 0, pause: 0, close: false }
+    const plain = { ...beat, clock: undefined, healthFlags: WELL, ...quiet }
+    const { length } = encodeMessage(wire.RaftBeat, encodePeerHeartbeat(plain))
     assert.ok(length < 80, `${length} bytes for four heartbeats`)
   })
 
   it('are rejected when their columns differ in length', () => {
     for (const name of Object.keys(COLUMNS)) {
       const heartbeats = { ...COLUMNS, [name]: [1] }
-      assert.throws(() => decodeBeat({ heartbeats }), MalformedMessage, name)
+      assert.throws(() => decodePeerHeartbeat({ heartbeats }), MalformedMessage, name)
     }
   })
 })
@@ -178,7 +178,7 @@ describe('forwarded requests on the wire', () => {
   })
 
   it('have responses that survive a round trip, including empty ones', () => {
-    const answers: ForwardAnswer[] = [
+    const answers: ForwardResponse[] = [
       { kind: 'reply', reply: Buffer.from('r'), leaderTerm: 3 },
       { kind: 'reply', reply: Buffer.alloc(0), leaderTerm: 3 },
       { kind: 'read-reply', reply: Buffer.from('rr'), leaderTerm: 3 },
@@ -193,13 +193,13 @@ describe('forwarded requests on the wire', () => {
       },
     ]
     for (const answer of answers) {
-      const frame = encodeMessage(wire.ForwardReply, encodeForwardAnswer(9, answer))
-      assert.deepEqual(decodeForwardAnswer(wire.ForwardReply.decode(frame)), answer)
+      const frame = encodeMessage(wire.ForwardReply, encodeForwardResponse(9, answer))
+      assert.deepEqual(decodeForwardResponse(wire.ForwardReply.decode(frame)), answer)
     }
   })
 
   it('treat a response of an unknown kind as inconclusive', () => {
-    const answer = decodeForwardAnswer({ id: 1 })
+    const answer = decodeForwardResponse({ id: 1 })
     assert.ok(answer.kind === 'error' && answer.maybeLogged)
   })
 })

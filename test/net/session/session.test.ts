@@ -92,8 +92,8 @@ class Answers {
   readonly all: wire.Response.$Properties[] = []
   brokenCount = 0
   readonly receiver = {
-    answered: (response: wire.Response.$Properties) => void this.all.push(response),
-    broken: () => {
+    onResponse: (response: wire.Response.$Properties) => void this.all.push(response),
+    onBroken: () => {
       this.brokenCount++
     },
   }
@@ -244,10 +244,10 @@ describe('session', () => {
     const seen = new Map<string, string>()
     for (let i = 0; i < 5000; i++) {
       session.send(get(`key-${i}`), {
-        answered: ({ get: body }) => {
+        onResponse: ({ get: body }) => {
           seen.set(`key-${i}`, Buffer.from(body!.row!.key!).toString())
         },
-        broken: () => assert.fail('broken'),
+        onBroken: () => assert.fail('broken'),
       })
     }
     await until(() => seen.size === 5000)
@@ -266,9 +266,9 @@ describe('session', () => {
     const answered: string[] = []
     for (const key of ['a', 'b', 'c']) {
       session.send(get(key), {
-        answered: ({ get: body }) =>
+        onResponse: ({ get: body }) =>
           void answered.push(key + Buffer.from(body!.row!.key!).toString()),
-        broken: () => assert.fail('broken'),
+        onBroken: () => assert.fail('broken'),
       })
     }
     await until(() => answered.length === 3)
@@ -289,12 +289,12 @@ describe('session', () => {
     const session = await open(events)
     await until(() => handler.sessions.length === 1)
     const [server] = handler.sessions
-    server!.sayCutOff(true)
+    server!.notifyCutOff(true)
     await until(() => events.cutOffs.length === 1)
     const answers = new Answers()
     session.send(get('a'), answers.receiver)
     await until(() => answers.all.length === 1)
-    server!.sayCutOff(false)
+    server!.notifyCutOff(false)
     await until(() => events.cutOffs.length === 2)
     assert.deepEqual(events.cutOffs, [true, false])
   })

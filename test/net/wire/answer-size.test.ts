@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { RingKvError } from '../../../src/base/errors.ts'
-import { ANSWER_BYTES_MAX, shrunkAnswer } from '../../../src/net/wire/answer-size.ts'
+import { RESPONSE_BYTES_MAX, shrinkResponse } from '../../../src/net/wire/answer-size.ts'
 import { encodeError, ERROR_TRAILER, statusOfError } from '../../../src/net/wire/error-codec.ts'
 import { encodeMessage, wire } from '../../../src/net/wire/protobuf.ts'
 
-const TOO_MUCH = ANSWER_BYTES_MAX + 1
+const TOO_MUCH = RESPONSE_BYTES_MAX + 1
 const row = { row: { key: Buffer.from('k'), timestamp: 3 } }
 const written = { written: { outcome: 1, timestamp: 9, value: { int: 5n } } } as const
 
@@ -19,7 +19,7 @@ describe('an oversized response', () => {
       { watch: {} },
       { transact: { succeeded: true, timestamp: 4, results: [row] } },
     ]) {
-      const { error } = shrunkAnswer(response, TOO_MUCH)
+      const { error } = shrinkResponse(response, TOO_MUCH)
       assert.equal(error?.name, 'ANSWER_TOO_LARGE')
       assert.match(error.message ?? '', /16777217 bytes, more than the limit of 16777216 bytes/)
     }
@@ -28,14 +28,14 @@ describe('an oversized response', () => {
   it('reports a transaction with writes as committed, and omits the results', () => {
     const id = { sequence: 7, expiry: 8 }
     const transact = { succeeded: true, timestamp: 9, id, results: [row, written] }
-    assert.deepEqual(shrunkAnswer({ transact }, TOO_MUCH), {
+    assert.deepEqual(shrinkResponse({ transact }, TOO_MUCH), {
       transact: { succeeded: true, timestamp: 9, id, results: [], resultsTooLarge: true },
     })
   })
 
   it('keeps the outcome of every put of a batch', () => {
     const failed = { error: { name: 'CONFLICT', conflicts: [{}] } }
-    const { batchPut } = shrunkAnswer({ batchPut: { results: [written, failed] } }, TOO_MUCH)
+    const { batchPut } = shrinkResponse({ batchPut: { results: [written, failed] } }, TOO_MUCH)
     const [first, second] = batchPut!.results!
     assert.equal(first?.written?.timestamp, 9)
     assert.equal(first.written.value, null)

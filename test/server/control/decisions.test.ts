@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import { HybridClock } from '../../../src/base/hybrid-clock.ts'
 import { nodeId, type NodeId } from '../../../src/base/ids.ts'
-import type { NodeHeartbeat } from '../../../src/net/peer/transport.ts'
+import type { StatusReport } from '../../../src/net/peer/transport.ts'
 import { Decisions } from '../../../src/server/control/decisions.ts'
 import type { PlacementReplica } from '../../../src/server/control/placement-replica.ts'
 import { WELL } from '../../../src/server/peers/peer-standings.ts'
@@ -13,10 +13,10 @@ describe('the scheduling loop', () => {
     const machine = started()
     const looks = sinon.spy(machine, 'operators')
     const replica = { machine, appliedIndex: 1 }
-    const nodes = new Map<NodeId, NodeHeartbeat>()
+    const nodes = new Map<NodeId, StatusReport>()
     const report = (node: number, isWell = true): void => {
       const standing = { ...WELL, stopping: !isWell }
-      nodes.set(nodeId(node), { standing, alarms: [] } as unknown as NodeHeartbeat)
+      nodes.set(nodeId(node), { healthFlags: standing, alarms: [] } as unknown as StatusReport)
     }
     let version = 1
     let nowMs = 0

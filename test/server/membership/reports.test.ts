@@ -7,16 +7,16 @@ import {
   type ShardId,
 } from '../../../src/base/ids.ts'
 import {
-  RefusedByPeer,
-  type HeartbeatAnswer,
-  type NodeHeartbeat,
+  RejectedByPeer,
+  type StatusReportResponse,
+  type StatusReport,
 } from '../../../src/net/peer/transport.ts'
 import { Heartbeats } from '../../../src/server/membership/reports.ts'
 import type { KvReplica } from '../../../src/server/replica/kv-replica.ts'
 import { FakeTime } from '../../client/fake-time.ts'
 
 const SELF = nodeId(9)
-const KNOWN: HeartbeatAnswer = {
+const KNOWN: StatusReportResponse = {
   notLeader: false,
   leader: nodeId(0),
   wantFull: false,
@@ -24,7 +24,7 @@ const KNOWN: HeartbeatAnswer = {
   identity: '',
   wallMicros: 0,
   mapVersion: 0,
-  refusal: undefined,
+  rejection: undefined,
 }
 
 interface Shown {
@@ -53,8 +53,8 @@ describe('the status reporter', () => {
   let time: FakeTime
   let shown: Shown[]
   let changed: Shown[]
-  let sent: { to: NodeId; heartbeat: NodeHeartbeat }[]
-  let answer: (to: NodeId) => Promise<HeartbeatAnswer>
+  let sent: { to: NodeId; heartbeat: StatusReport }[]
+  let answer: (to: NodeId) => Promise<StatusReportResponse>
   let heartbeats: Heartbeats
   let refusals: (string | undefined)[]
   /** Shards that had a load. */
@@ -80,7 +80,7 @@ describe('the status reporter', () => {
       clock: time,
       scheduler: time,
       transport: {
-        heartbeat: (to, heartbeat) => {
+        reportStatus: (to, heartbeat) => {
           sent.push({ to, heartbeat })
           return answer(to)
         },
@@ -106,7 +106,7 @@ describe('the status reporter', () => {
         },
         measure: () => ({ load: 0, loadMiddle: 0 }),
       },
-      describe: () => ({}) as Omit<NodeHeartbeat, 'shards' | 'full'>,
+      describe: () => ({}) as Omit<StatusReport, 'shards' | 'full'>,
       heard: () => undefined,
       refused: (refusal) => refusals.push(refusal?.message),
     })
@@ -144,10 +144,10 @@ describe('the status reporter', () => {
 
   it('passes on a rejection by placement, or by a node of another cluster', async () => {
     answer = () =>
-      Promise.resolve({ ...KNOWN, refusal: { error: 'NOT_FOUND', message: 'there is no node 9' } })
+      Promise.resolve({ ...KNOWN, rejection: { error: 'NOT_FOUND', message: 'there is no node 9' } })
     heartbeats.start()
     await time.settle()
-    answer = () => Promise.reject(new RefusedByPeer('this node belongs to cluster b, not to a'))
+    answer = () => Promise.reject(new RejectedByPeer('this node belongs to cluster b, not to a'))
     await time.pass(1_000)
     answer = () => Promise.resolve(KNOWN)
     await time.pass(1_000)

@@ -194,7 +194,7 @@ export class DriverRig {
       self: nodeId(1),
       ticker,
       peerHeartbeats: new PeerHeartbeats({
-        transport: { sendBeat: () => undefined },
+        transport: { sendPeerHeartbeat: () => undefined },
         ticker,
         bootId: 'boot',
         peers: new Set(),

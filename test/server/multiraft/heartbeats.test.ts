@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import sinon from 'sinon'
 import { nodeId, PLACEMENT_SHARD, replicaId, shardId } from '../../../src/base/ids.ts'
-import type { HeartbeatColumns, NodeBeat } from '../../../src/net/peer/transport.ts'
+import type { HeartbeatColumns, PeerHeartbeat } from '../../../src/net/peer/transport.ts'
 import { message } from '../../../src/raft/index.ts'
 import { FAR_PAUSE } from '../../../src/server/peers/near-peers.ts'
 import { WELL } from '../../../src/server/peers/peer-standings.ts'
@@ -41,13 +41,13 @@ const one = (
   closedIndexes: [0],
 })
 
-const beat = (bootId: string, parts: Partial<NodeBeat>): NodeBeat => ({
+const beat = (bootId: string, parts: Partial<PeerHeartbeat>): PeerHeartbeat => ({
   bootId,
-  standing: WELL,
+  healthFlags: WELL,
   heartbeats: NOTHING,
-  answers: NOTHING,
-  news: undefined,
-  era: 0,
+  heartbeatResponses: NOTHING,
+  announcements: undefined,
+  recoveryEpoch: 0,
   pause: 0,
   close: false,
   ...parts,
@@ -111,7 +111,7 @@ describe('coalesced Raft heartbeats', () => {
       const [toLeader, toOther, ...more] = cluster.beats.splice(0)
       assert.equal(toLeader!.to, 1)
       assert.equal(
-        toLeader!.beat.answers.shards.length,
+        toLeader!.beat.heartbeatResponses.shards.length,
         1,
         'the same heartbeat carries the response',
       )
@@ -166,7 +166,7 @@ describe('coalesced Raft heartbeats', () => {
     cluster.deliver(first!)
     const answers = cluster.beats.splice(0)
     assert.equal(answers.length, 1)
-    assert.equal(answers[0]!.beat.answers.shards.length, 50)
+    assert.equal(answers[0]!.beat.heartbeatResponses.shards.length, 50)
     assert.deepEqual(cluster.messages, [], 'no message of its own for any of them')
   })
 
@@ -238,7 +238,7 @@ describe('coalesced Raft heartbeats', () => {
       .node(2)
       .peerHeartbeats.receive(
         nodeId(1),
-        beat('1.1', { answers: { ...stranger, shards: [shardId(44)] } }),
+        beat('1.1', { heartbeatResponses: { ...stranger, shards: [shardId(44)] } }),
       )
     const [heartbeat, answer] = cluster.node(2).unknown
     assert.deepEqual(heartbeat, {
@@ -377,7 +377,7 @@ describe('hibernation requests and confirmations', () => {
     const cluster = led()
     for (let ticks = 0; ticks < 12; ticks++) {
       cluster.tick()
-      cluster.exchange((sent) => 'beat' in sent && sent.beat.answers.asleep.includes(true))
+      cluster.exchange((sent) => 'beat' in sent && sent.beat.heartbeatResponses.asleep.includes(true))
     }
     assert.equal(cluster.node(2).group().hibernation.isHibernating, true)
     assert.equal(cluster.node(1).group().hibernation.isHibernating, false)
@@ -390,7 +390,7 @@ describe('hibernation requests and confirmations', () => {
     for (let ticks = 0; ticks < 40; ticks++) {
       cluster.tick()
       cluster.exchange((sent) => {
-        if ('beat' in sent && sent.beat.answers.asleep.includes(true)) copies.push(sent)
+        if ('beat' in sent && sent.beat.heartbeatResponses.asleep.includes(true)) copies.push(sent)
         return false
       })
     }
@@ -406,7 +406,7 @@ describe('hibernation requests and confirmations', () => {
     for (let ticks = 0; old.length === 0; ticks++) {
       cluster.tick()
       cluster.exchange((sent) => {
-        if (!('beat' in sent) || sent.from !== 3 || !sent.beat.answers.asleep.includes(true)) {
+        if (!('beat' in sent) || sent.from !== 3 || !sent.beat.heartbeatResponses.asleep.includes(true)) {
           return false
         }
         old.push(sent)
@@ -450,7 +450,7 @@ describe('hibernation requests and confirmations', () => {
     cluster.node(2).peerHeartbeats.receive(nodeId(1), beat('1.1', { heartbeats }))
     assert.equal(cluster.node(2).group().hibernation.isHibernating, false)
     const [answer] = cluster.beats
-    assert.deepEqual(answer!.beat.answers.asleep, [false])
+    assert.deepEqual(answer!.beat.heartbeatResponses.asleep, [false])
   })
 
   it('are ignored by a follower of another leader', () => {

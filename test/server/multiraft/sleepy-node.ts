@@ -10,7 +10,7 @@ import {
   type ReplicaId,
   type ShardId,
 } from '../../../src/base/ids.ts'
-import type { NodeBeat, RaftEnvelope } from '../../../src/net/peer/transport.ts'
+import type { PeerHeartbeat, RaftEnvelope } from '../../../src/net/peer/transport.ts'
 import type { Message, RaftConfig } from '../../../src/raft/index.ts'
 import { LeaderNews } from '../../../src/server/peers/leader-news.ts'
 import type { Replica } from '../../../src/server/multiraft/raft-group.ts'
@@ -50,7 +50,7 @@ export interface SleepyGroup extends HibernatingGroup {
 export interface SentBeat {
   readonly from: NodeId
   readonly to: NodeId
-  readonly beat: NodeBeat
+  readonly beat: PeerHeartbeat
 }
 
 export interface SentMessage {
@@ -90,7 +90,7 @@ export class SleepyNode {
     const ticker = { catchUp: () => undefined, hurry: () => undefined, relax: () => undefined }
     const ready = (group: SleepyGroup): void => this.drain(group)
     const peerHeartbeats = new PeerHeartbeats({
-      transport: { sendBeat: (to, beat) => cluster.beats.push({ from: self, to, beat }) },
+      transport: { sendPeerHeartbeat: (to, beat) => cluster.beats.push({ from: self, to, beat }) },
       ticker,
       bootId,
       peers: new Set(cluster.ids.filter((other) => other !== self)),

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { nodeId, shardId, type NodeId, type ShardId } from '../../../src/base/ids.ts'
-import type { LeadershipNews } from '../../../src/net/peer/transport.ts'
+import type { LeaderAnnouncements } from '../../../src/net/peer/transport.ts'
 import { LeaderNews } from '../../../src/server/peers/leader-news.ts'
 
 const ONE = nodeId(1)
@@ -23,8 +23,8 @@ class Teller {
     this.news.serves(shardId(shard), term)
   }
 
-  hears(from: NodeId, { bootId }: Teller, news: LeadershipNews | undefined): boolean {
-    return this.news.received(from, { bootId, news })
+  hears(from: NodeId, { bootId }: Teller, news: LeaderAnnouncements | undefined): boolean {
+    return this.news.received(from, { bootId, announcements: news })
   }
 }
 

@@ -235,7 +235,7 @@ describe('a replica of a shard', () => {
     await startCluster({ reads: 'read-index' })
     await done(submit(putOf(1, 'k', 'value')))
     cluster.network.tap = ({ beats = [] }) =>
-      beats.some(({ answers }) => answers.shards.length > 0) ? 'hold' : 'pass'
+      beats.some(({ heartbeatResponses }) => heartbeatResponses.shards.length > 0) ? 'hold' : 'pass'
     const call = read()
     await cluster.time.pass(50)
     sinon.assert.notCalled(call.readAnswered)

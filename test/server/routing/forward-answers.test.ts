@@ -3,7 +3,7 @@ import sinon from 'sinon'
 import { systemClock, systemScheduler } from '../../../src/base/clock.ts'
 import { errorCodeOfWire } from '../../../src/base/errors.ts'
 import { keyOfText, keyspaceId, nodeId, shardId, timestamp } from '../../../src/base/ids.ts'
-import type { ForwardAnswer, ForwardRequest } from '../../../src/net/peer/transport.ts'
+import type { ForwardResponse, ForwardRequest } from '../../../src/net/peer/transport.ts'
 import type { CommandCall, ReadCall } from '../../../src/server/calls/calls.ts'
 import type { KnownLeader } from '../../../src/server/cluster/leader-table.ts'
 import { ForwardAnswers } from '../../../src/server/routing/forward-answers.ts'
@@ -16,7 +16,7 @@ const UNREACHED = nodeId(3)
 describe('the handler for forwarded requests', () => {
   let clock: sinon.SinonFakeTimers
   let calls: (CommandCall | ReadCall)[]
-  let answers: ForwardAnswer[]
+  let answers: ForwardResponse[]
   let answering: ForwardAnswers
   let leader: KnownLeader | undefined
   let passedOn: { readonly to: number; readonly request: ForwardRequest }[]

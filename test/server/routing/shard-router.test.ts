@@ -13,7 +13,7 @@ import {
   type NodeId,
   type Timestamp,
 } from '../../../src/base/ids.ts'
-import type { ForwardAnswer, ForwardRequest } from '../../../src/net/peer/transport.ts'
+import type { ForwardResponse, ForwardRequest } from '../../../src/net/peer/transport.ts'
 import { refused, type CommandCall, type ReadCall } from '../../../src/server/calls/calls.ts'
 import { ClusterState } from '../../../src/server/cluster/cluster-state.ts'
 import type { KnownLeader } from '../../../src/server/cluster/leader-table.ts'
@@ -36,7 +36,7 @@ const BYTES = Buffer.from(encodeCommand(COMMAND))
 interface Forwarded {
   readonly to: NodeId
   readonly request: ForwardRequest
-  readonly answer: (answer: ForwardAnswer) => void
+  readonly answer: (answer: ForwardResponse) => void
 }
 
 const leader = (node: number, term: number): KnownLeader => ({ node: nodeId(node), term })
