@@ -47,7 +47,7 @@ const FAULTS: Readonly<Record<string, (node: ClusterNode) => Promise<void> | voi
   isolate: (node) => node.isolate(),
   none: () => undefined,
   rest: async (node) => {
-    await node.admin.restNode({ node: node.id, forMs: AWAY_MS })
+    await node.admin.evictLeaders({ node: node.id, forMs: AWAY_MS })
   },
 }
 const faults = values.faults.split(',').filter((fault) => fault !== 'isolate' || hasNetworks)

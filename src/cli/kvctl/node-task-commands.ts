@@ -69,7 +69,7 @@ async function rest(
   const forMs = Math.round(parseDuration(duration))
   if (forMs === 0) throw usageError('--for must be greater than 0')
   if (wait) throw usageError('--wait cannot be combined with --for: leaders move within a second')
-  const { leaders } = await session.admin().restNode({ node, forMs, plan })
+  const { leaders } = await session.admin().evictLeaders({ node, forMs, plan })
   const shards = leaders === 1 ? '1 shard' : `${leaders} shards`
   if (output.structured) output.data({ node, forMs, leaders, applied: !plan })
   else if (output.format === 'name') output.line(String(node))

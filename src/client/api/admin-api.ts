@@ -6,7 +6,7 @@ import { POLICIES, type Policy } from '../../versions/version.ts'
 import { decodePartitionRule } from '../dispatch/routes.ts'
 import type { AdminClient } from './admin.ts'
 import { KnownKeys } from './known-keys.ts'
-import { counted, encodePolicy, invalid, readTime } from './options.ts'
+import { checkUnsigned, encodePolicy, invalid, readTime } from './options.ts'
 
 /** The rules of a keyspace that can be changed after its creation. */
 export interface KeyspaceRules {
@@ -191,7 +191,7 @@ export class Admin implements AsyncDisposable {
   async takeHold(options: HoldOptions): Promise<Hold> {
     HOLD_KEYS.require(options)
     const { keyspace = '', at, purpose, lifeMs } = options
-    const request = { keyspace, purpose, readAt: readTime(at), lifeMs: counted('lifeMs', lifeMs) }
+    const request = { keyspace, purpose, readAt: readTime(at), lifeMs: checkUnsigned('lifeMs', lifeMs) }
     return holdOf(await this.client.takeHold(request))
   }
 
@@ -201,12 +201,12 @@ export class Admin implements AsyncDisposable {
    * @throws `NOT_FOUND` if it has expired; the history that it protected may be gone.
    */
   async renewHold(id: number, lifeMs: number): Promise<Hold> {
-    return holdOf(await this.client.renewHold(counted('id', id), counted('lifeMs', lifeMs)))
+    return holdOf(await this.client.renewHold(checkUnsigned('id', id), checkUnsigned('lifeMs', lifeMs)))
   }
 
   /** Releases a protected timestamp. Succeeds if it no longer exists. */
   async releaseHold(id: number): Promise<void> {
-    await this.client.releaseHold(counted('id', id))
+    await this.client.releaseHold(checkUnsigned('id', id))
   }
 
   /** Lists the active protected timestamps. */
@@ -235,8 +235,8 @@ function encodeRules({
   if (retentionMs === 0) throw invalid('retentionMs must be above 0')
   return {
     ...(policy !== undefined && { policy: encodePolicy(policy) }),
-    ...(retentionMs !== undefined && { retentionMs: counted('retentionMs', retentionMs) }),
-    ...(quotaBytes !== undefined && { quotaBytes: counted('quotaBytes', quotaBytes) }),
+    ...(retentionMs !== undefined && { retentionMs: checkUnsigned('retentionMs', retentionMs) }),
+    ...(quotaBytes !== undefined && { quotaBytes: checkUnsigned('quotaBytes', quotaBytes) }),
   }
 }
 

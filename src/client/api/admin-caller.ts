@@ -7,7 +7,7 @@
  */
 import { systemClock } from '../../base/clock.ts'
 import { RingKvError } from '../../base/errors.ts'
-import type { AdminAnswer, AdminConnections, AdminMethod } from './admin-connections.ts'
+import type { AdminResponse, AdminConnections, AdminMethod } from './admin-connections.ts'
 import type { LoginOptions } from './login-options.ts'
 import type { ClientFiles } from './tls.ts'
 
@@ -63,10 +63,10 @@ export class AdminCaller {
     this.connections = undefined
   }
 
-  async call<Name extends AdminMethod>(name: Name, request: object): Promise<AdminAnswer<Name>> {
+  async call<Name extends AdminMethod>(name: Name, request: object): Promise<AdminResponse<Name>> {
     const { closeCount, options } = this
     const deadlineMs = systemClock.monotonicMs() + options.timeoutMs
-    const { AdminConnections, Unanswered, Unreachable } = await import('./admin-connections.ts')
+    const { AdminConnections, NoResponse, Unreachable } = await import('./admin-connections.ts')
     const { closedError } = await import('../wire/errors.ts')
     if (closeCount !== this.closeCount) throw closedError()
     const connections = (this.connections ??= new AdminConnections(
@@ -78,8 +78,8 @@ export class AdminCaller {
     const addresses = [...new Set([...this.seeds, ...this.discovered])]
     const isRead = READS.test(name)
     const failures: string[] = []
-    let refusal: RingKvError | undefined
-    let mayHaveHappened = false
+    let rejection: RingKvError | undefined
+    let mayHaveApplied = false
     for (const [index, address] of addresses.entries()) {
       const leftMs = deadlineMs - systemClock.monotonicMs()
       if (leftMs <= 0 || connections.isClosed) break
@@ -88,42 +88,42 @@ export class AdminCaller {
       const shareMs = leftMs / Math.min(addresses.length - index, SHARES_MAX)
       try {
         const timeoutMs = isRead ? shareMs : leftMs
-        const answer = await connections.call(address, name, request, timeoutMs, shareMs)
+        const response = await connections.call(address, name, request, timeoutMs, shareMs)
         this.discoverIfDue(connections, address)
-        return answer
+        return response
       } catch (error) {
         // An earlier node may have applied the change without responding, which would make the old
         // password wrong now.
-        if (mayHaveHappened && isOnlyOnce(name, request) && !(error instanceof Unreachable)) {
+        if (mayHaveApplied && isNotIdempotent(name, request) && !(error instanceof Unreachable)) {
           throw new RingKvError(
             'OUTCOME_UNKNOWN',
             `${(error as Error).message}. An earlier attempt may have changed it: try the new password`,
           )
         }
         // During a rolling upgrade, another node may implement the method.
-        if (error instanceof RingKvError && error.code === 'UNIMPLEMENTED') refusal = error
-        else if (error instanceof Unreachable) refusal = error.preferredTo(refusal)
+        if (error instanceof RingKvError && error.code === 'UNIMPLEMENTED') rejection = error
+        else if (error instanceof Unreachable) rejection = error.preferredTo(rejection)
         // A transient error means that nothing happened, but only on this node.
-        else if (!mayHaveHappened || !isTransient(error)) throw error
-        mayHaveHappened ||= !isRead && error instanceof Unanswered
+        else if (!mayHaveApplied || !isTransient(error)) throw error
+        mayHaveApplied ||= !isRead && error instanceof NoResponse
         failures.push(`${address}: ${error.message}`)
       }
     }
     const reasons = failures.join('; ') || 'no time left'
-    if (mayHaveHappened) {
+    if (mayHaveApplied) {
       throw new RingKvError(
         'OUTCOME_UNKNOWN',
         `no node responded (${reasons}). The change may still take effect: check before retrying`,
       )
     }
     if (connections.isClosed) throw closedError()
-    if (refusal !== undefined) throw refusal
-    const silence = new RingKvError(
+    if (rejection !== undefined) throw rejection
+    const noResponse = new RingKvError(
       'NO_QUORUM',
       `no node responded (${reasons}). Check that the cluster is running at these addresses`,
     )
-    const { explained } = await import('./tls-diagnosis.ts')
-    throw await explained(silence, this.seeds, options.tls)
+    const { diagnoseTlsError } = await import('./tls-diagnosis.ts')
+    throw await diagnoseTlsError(noResponse, this.seeds, options.tls)
   }
 
   /** Discovers nodes in the background. A user without the permission keeps using the seeds. */
@@ -150,7 +150,7 @@ async function listNodes(
   connections: AdminConnections,
   address: string,
   timeoutMs: number,
-): Promise<AdminAnswer<'ListNodes'>['nodes']> {
+): Promise<AdminResponse<'ListNodes'>['nodes']> {
   const { user, roles, rights } = await connections.call(
     address,
     'WhoAmI',
@@ -169,6 +169,6 @@ function isTransient(error: unknown): error is RingKvError {
 }
 
 /** Whether a retry would be rejected because the first attempt succeeded. */
-function isOnlyOnce(name: AdminMethod, request: object): boolean {
+function isNotIdempotent(name: AdminMethod, request: object): boolean {
   return name === 'SetPassword' && 'oldPassword' in request && request.oldPassword !== ''
 }

@@ -17,14 +17,14 @@ import { ClusterPin, SEEDS_AT_ONCE } from '../dispatch/cluster-pin.ts'
 import { closedError, decodeError } from '../wire/errors.ts'
 import { plainReason } from '../wire/reasons.ts'
 import { checkLogin, type LoginOptions } from './login-options.ts'
-import { diallingWith, type ClientFiles, type Dialling } from './tls.ts'
+import { credentialsProvider, type ClientFiles, type CredentialsProvider } from './tls.ts'
 
 const WINDOW_BYTES = 1 << 20
-const NO_RESPONSE = 'no response before the deadline'
+const TIMEOUT_REASON = 'no response before the deadline'
 
 type AdminService = typeof ADMIN_SERVICE
 export type AdminMethod = keyof AdminService
-export type AdminAnswer<Name extends AdminMethod> = ReturnType<
+export type AdminResponse<Name extends AdminMethod> = ReturnType<
   AdminService[Name]['responseDeserialize']
 >
 
@@ -44,7 +44,7 @@ export class Unreachable extends Error {
 }
 
 /** The request was sent but no response arrived, so the node may have executed it. */
-export class Unanswered extends Unreachable {}
+export class NoResponse extends Unreachable {}
 
 interface Link {
   readonly connection: Connection
@@ -61,11 +61,11 @@ export class AdminConnections {
   private readonly links = new Map<string, Link>()
   /** All open links, including replaced ones. */
   private readonly open = new Set<Link>()
-  private readonly dialling: Dialling
+  private readonly getCredentials: CredentialsProvider
   private readonly login: LoginOptions
   private token: string
   /** Monotonic time at which to log in again. */
-  private goodUntilMs = Infinity
+  private reloginAtMs = Infinity
   private closed = false
 
   /** Throws the errors of `credentialsProvider` and `ClusterPin`. */
@@ -77,10 +77,10 @@ export class AdminConnections {
     checkLogin(login)
     this.cluster =
       cluster instanceof ClusterPin ? cluster : new ClusterPin(cluster, systemScheduler)
-    this.dialling = diallingWith(tls)
+    this.getCredentials = credentialsProvider(tls)
     this.login = login
     this.token = login.token ?? ''
-    if (login.password !== undefined) this.goodUntilMs = 0
+    if (login.password !== undefined) this.reloginAtMs = 0
   }
 
   get isClosed(): boolean {
@@ -99,19 +99,19 @@ export class AdminConnections {
    * Exchanges the password for a token.
    * @throws Unreachable, and RingKvError UNAUTHENTICATED
    */
-  async logIn(address: string, timeoutMs: number, reachMs: number): Promise<AdminAnswer<'Login'>> {
+  async logIn(address: string, timeoutMs: number, connectTimeoutMs: number): Promise<AdminResponse<'Login'>> {
     const { user, password } = this.login
     const request = { user, password }
-    const answer = await this.callNode(address, 'Login', request, timeoutMs, reachMs).catch(
+    const response = await this.callNode(address, 'Login', request, timeoutMs, connectTimeoutMs).catch(
       (error: unknown) => {
-        if (error instanceof Unanswered) throw new Unreachable(error.message)
+        if (error instanceof NoResponse) throw new Unreachable(error.message)
         const isBusy = error instanceof RingKvError && error.code === 'OVERLOADED'
         throw isBusy ? new Unreachable(error.message, { cause: error }) : error
       },
     )
-    this.token = answer.token
-    this.goodUntilMs = systemClock.monotonicMs() + answer.lifeMs / 2
-    return answer
+    this.token = response.token
+    this.reloginAtMs = systemClock.monotonicMs() + response.lifeMs / 2
+    return response
   }
 
   /**
@@ -124,21 +124,21 @@ export class AdminConnections {
     name: Name,
     request: object,
     timeoutMs: number,
-    reachMs: number,
-  ): Promise<AdminAnswer<Name>> {
+    connectTimeoutMs: number,
+  ): Promise<AdminResponse<Name>> {
     const endMs = systemClock.monotonicMs() + timeoutMs
     const leftMs = (): number => Math.max(1, endMs - systemClock.monotonicMs())
-    const logsIn = systemClock.monotonicMs() >= this.goodUntilMs
-    if (logsIn) await this.logIn(address, timeoutMs, reachMs)
+    const logsIn = systemClock.monotonicMs() >= this.reloginAtMs
+    if (logsIn) await this.logIn(address, timeoutMs, connectTimeoutMs)
     try {
-      return await this.callNode(address, name, request, leftMs(), reachMs)
+      return await this.callNode(address, name, request, leftMs(), connectTimeoutMs)
     } catch (error) {
-      const isVoid = error instanceof RingKvError && error.code === 'UNAUTHENTICATED'
-      if (!isVoid || this.login.password === undefined) throw error
-      this.goodUntilMs = 0
+      const isTokenInvalid = error instanceof RingKvError && error.code === 'UNAUTHENTICATED'
+      if (!isTokenInvalid || this.login.password === undefined) throw error
+      this.reloginAtMs = 0
       if (logsIn) throw error
       // The token was revoked, and the request was not executed.
-      return await this.call(address, name, request, leftMs(), reachMs)
+      return await this.call(address, name, request, leftMs(), connectTimeoutMs)
     }
   }
 
@@ -157,7 +157,7 @@ export class AdminConnections {
   }
 
   private linkTo(address: string): Link {
-    const credentials = this.dialling()
+    const credentials = this.getCredentials()
     const known = this.links.get(address)
     if (known?.credentials === credentials && !known.connection.wasInterrupted) return known
     const connection = dial(address, credentials, WINDOW_BYTES)
@@ -201,15 +201,15 @@ export class AdminConnections {
     name: Name,
     request: object,
     timeoutMs: number,
-    reachMs: number,
-  ): Promise<AdminAnswer<Name>> {
+    connectTimeoutMs: number,
+  ): Promise<AdminResponse<Name>> {
     if (this.closed) throw new Unreachable(closedError().message)
     const deadline = systemClock.wallMicros() / 1000 + timeoutMs
     const link = this.linkTo(address)
-    const method = ADMIN_SERVICE[name] as unknown as Method<object, AdminAnswer<Name>>
+    const method = ADMIN_SERVICE[name] as unknown as Method<object, AdminResponse<Name>>
     link.calls++
     try {
-      await within(Math.min(reachMs, timeoutMs), link.verified)
+      await within(Math.min(connectTimeoutMs, timeoutMs), link.verified)
       if (!this.open.has(link)) throw new Unreachable('the connection was closed')
       const metadata = withBearerToken(new Metadata(), name === 'Login' ? '' : this.token)
       return await new Promise((resolve, reject) => {
@@ -223,7 +223,7 @@ export class AdminConnections {
           (error, response) => {
             if (error === null) resolve(response!)
             else if (this.open.has(link)) reject(asClientError(error))
-            else reject(new Unanswered('the connection was closed'))
+            else reject(new NoResponse('the connection was closed'))
           },
         )
       })
@@ -259,7 +259,7 @@ function sessionHeaders(connection: Connection): Promise<Metadata> {
 /** @throws Unreachable if `step` takes longer than `timeoutMs` */
 function within(timeoutMs: number, step: Promise<void>): Promise<void> {
   return new Promise((resolve, reject) => {
-    const timer = systemScheduler.after(timeoutMs, () => reject(new Unreachable(NO_RESPONSE)))
+    const timer = systemScheduler.after(timeoutMs, () => reject(new Unreachable(TIMEOUT_REASON)))
     step.finally(() => timer.cancel()).then(resolve, reject)
   })
 }
@@ -272,8 +272,8 @@ function asClientError(error: ServiceError): Error {
   }
   const isReset = error.code === status.CANCELLED || error.details.includes('RST_STREAM')
   if (error.code === status.UNAVAILABLE || isReset)
-    return new Unanswered(plainReason(error.details))
-  if (error.code === status.DEADLINE_EXCEEDED) return new Unanswered(NO_RESPONSE)
+    return new NoResponse(plainReason(error.details))
+  if (error.code === status.DEADLINE_EXCEEDED) return new NoResponse(TIMEOUT_REASON)
   if (error.code === status.UNIMPLEMENTED) {
     return new RingKvError(
       'UNIMPLEMENTED',

@@ -4,7 +4,7 @@
  */
 import type { wire } from '../../net/wire/protobuf.ts'
 import { AdminCaller, type AdminOptions } from './admin-caller.ts'
-import type { AdminAnswer, AdminMethod } from './admin-connections.ts'
+import type { AdminResponse, AdminMethod } from './admin-connections.ts'
 
 /** Makes admin calls to a cluster. Connections are opened on demand; `close` closes them. */
 export class AdminClient {
@@ -58,7 +58,7 @@ export class AdminClient {
    * Evicts leaders from the node for `forMs`; 0 ends the eviction. Throws `NOT_FOUND`, and
    * `CONFLICT` for a node that has been removed.
    */
-  restNode(request: wire.RestNodeRequest.$Properties): Promise<wire.RestNodeResponse> {
+  evictLeaders(request: wire.RestNodeRequest.$Properties): Promise<wire.RestNodeResponse> {
     return this.call('RestNode', request)
   }
 
@@ -322,7 +322,7 @@ export class AdminClient {
     this.caller.close()
   }
 
-  private call<Name extends AdminMethod>(name: Name, request: object): Promise<AdminAnswer<Name>> {
+  private call<Name extends AdminMethod>(name: Name, request: object): Promise<AdminResponse<Name>> {
     return this.caller.call(name, request)
   }
 }

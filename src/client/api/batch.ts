@@ -36,7 +36,7 @@ const ENTRY_KEYS = new KnownKeys<BatchEntry>('an entry of batchPut', {
   ...PUT_KEYS,
 })
 
-interface Wanted {
+interface RequestedKey {
   readonly key: Key
   /** Index of the key's result in the array returned to the caller. */
   readonly position: number
@@ -52,7 +52,7 @@ export async function getMany(
   const deadlineMs = core.deadline(options)
   const results = new Array<Entry | undefined>(keys.length).fill(undefined)
   const anyReplica = anyReplicaOf(options)
-  const read = (group: readonly Wanted[], time: ReadOptions): Promise<number> => {
+  const read = (group: readonly RequestedKey[], time: ReadOptions): Promise<number> => {
     const wanted = { keyspace, keys: group.map(({ key }) => keyBytes(key)), at: readTime(time.at) }
     const request = { batchGet: { ...wanted, ...core.consistency(time) } }
     return core.invoke(
@@ -68,13 +68,13 @@ export async function getMany(
       },
     )
   }
-  const isOneCut = anyReplica && options.at === undefined
-  const readInParts = async (group: readonly Wanted[], options: ReadOptions): Promise<number> => {
+  const isOneSnapshot = anyReplica && options.at === undefined
+  const readInParts = async (group: readonly RequestedKey[], options: ReadOptions): Promise<number> => {
     let time = options
     let readAt = 0
     await inParts(group, async (part) => {
       readAt = await read(part, time)
-      if (isOneCut) time = { at: readAt, consistency: 'snapshot' }
+      if (isOneSnapshot) time = { at: readAt, consistency: 'snapshot' }
     })
     return readAt
   }
@@ -82,7 +82,7 @@ export async function getMany(
   let time = options
   // All groups must read one snapshot, so the first response fixes the timestamp. Otherwise each
   // group would pick its own.
-  if (isOneCut && groups.length > 1) {
+  if (isOneSnapshot && groups.length > 1) {
     time = { at: await readInParts(groups.shift()!, options), consistency: 'snapshot' }
   }
   await Promise.all(groups.map((group) => readInParts(group, time)))
@@ -95,16 +95,16 @@ export async function getMany(
  */
 export async function inParts<Item>(
   wanted: readonly Item[],
-  ask: (part: readonly Item[]) => Promise<void>,
+  fetch: (part: readonly Item[]) => Promise<void>,
 ): Promise<void> {
   try {
-    await ask(wanted)
+    await fetch(wanted)
   } catch (error) {
     const isTooLarge = error instanceof RingKvError && error.code === 'ANSWER_TOO_LARGE'
     if (!isTooLarge || wanted.length === 1) throw error
     const half = wanted.length >> 1
-    await inParts(wanted.slice(0, half), ask)
-    await inParts(wanted.slice(half), ask)
+    await inParts(wanted.slice(0, half), fetch)
+    await inParts(wanted.slice(half), fetch)
   }
 }
 
@@ -112,9 +112,9 @@ function toKeys(keys: readonly KeyInput[]): Key[] {
   return keys.map((key) => toKey(key))
 }
 
-function groupByLeader(core: ClientCore, keyspace: string, keys: readonly Key[]): Wanted[][] {
-  const open = new Map<string | undefined, Wanted[]>()
-  const groups: Wanted[][] = []
+function groupByLeader(core: ClientCore, keyspace: string, keys: readonly Key[]): RequestedKey[][] {
+  const open = new Map<string | undefined, RequestedKey[]>()
+  const groups: RequestedKey[][] = []
   keys.forEach((key, position) => {
     const address = core.dispatcher.routes.addressOf(keyspace, key)
     let group = open.get(address)
@@ -159,7 +159,7 @@ export async function batchPut(
       )
     }
     const earlier = lastOfKey.get(key)
-    const write = earlier === undefined ? send() : behind(earlier, send)
+    const write = earlier === undefined ? send() : sendAfter(earlier, send)
     lastOfKey.set(key, write)
     return write
   })
@@ -185,7 +185,7 @@ export async function batchPut(
  * Puts of the same key are sent sequentially, so that the last one wins even if an earlier one is
  * retried.
  */
-async function behind(
+async function sendAfter(
   earlier: Promise<WriteResult>,
   send: () => Promise<WriteResult>,
 ): Promise<WriteResult> {

@@ -11,8 +11,8 @@ import { Client } from './client.ts'
 import { SessionToken } from './login.ts'
 import { checkLogin } from './login-options.ts'
 import { OPTIONS } from './option-keys.ts'
-import { diallingWith } from './tls.ts'
-import { explained } from './tls-diagnosis.ts'
+import { credentialsProvider } from './tls.ts'
+import { diagnoseTlsError } from './tls-diagnosis.ts'
 import { ClusterPin } from '../dispatch/cluster-pin.ts'
 import { Dispatcher } from '../dispatch/dispatcher.ts'
 import { ElapsedClock } from '../dispatch/elapsed-clock.ts'
@@ -46,7 +46,7 @@ export async function connect(
   const defaults = resolveConnectOptions(options)
   const { signal } = options
   signal?.throwIfAborted()
-  const dialling = diallingWith(options.tls)
+  const getCredentials = credentialsProvider(options.tls)
   const seeds = [...new Set(addresses)]
   const cluster = new ClusterPin(options.clusterId, systemScheduler)
   const { connectTimeoutMs } = defaults
@@ -61,7 +61,7 @@ export async function connect(
     openSession: sessionDialer({
       scheduler: systemScheduler,
       get credentials() {
-        return dialling()
+        return getCredentials()
       },
       connectTimeoutMs: SESSION_TIMEOUT_MS,
       login,
@@ -84,7 +84,7 @@ export async function connect(
   } catch (error) {
     dispatcher.close()
     if (!(error instanceof RingKvError) || error.code !== 'NO_QUORUM') throw error
-    throw await explained(error, addresses, options.tls)
+    throw await diagnoseTlsError(error, addresses, options.tls)
   }
   return new Client(dispatcher, defaults)
 }

@@ -11,7 +11,7 @@ import type { KeyspaceOptions } from './options.ts'
 import { scan } from './scan.ts'
 
 /** Initial number of keys per batch. */
-const PIECE_KEYS = 1000
+const BATCH_KEYS = 1000
 
 /**
  * Options of `deleteRange`. Without `prefix`, `start` and `end`, the whole partition is deleted.
@@ -37,20 +37,20 @@ export async function deleteRange(
   const { start: first, end } = boundsOf(options)
   let start = first
   let total: number | undefined = 0
-  let pieceKeys = PIECE_KEYS
+  let batchKeys = BATCH_KEYS
   let bound = end
   for (;;) {
     try {
-      const { deleted, timestamp } = await deletePiece(core, options, start, bound)
+      const { deleted, timestamp } = await deleteBatch(core, options, start, bound)
       total = total === undefined || deleted === undefined ? undefined : total + deleted
       if (bound === end) return { deleted: total, timestamp }
       start = bound
     } catch (error) {
       if (!(error instanceof RingKvError) || error.code !== 'TXN_TOO_LARGE') throw error
       // Other clients have written into the range, or the server's limit is lower.
-      if (bound !== end) pieceKeys = Math.max(1, Math.floor(pieceKeys / 2))
+      if (bound !== end) batchKeys = Math.max(1, Math.floor(batchKeys / 2))
     }
-    bound = (await boundAfter(core, options, start, end, pieceKeys)) ?? end
+    bound = (await boundAfter(core, options, start, end, batchKeys)) ?? end
   }
 }
 
@@ -83,7 +83,7 @@ async function boundAfter(
   return seen < count ? undefined : (`${keyOfBytes(last!)}\0` as Key)
 }
 
-function deletePiece(
+function deleteBatch(
   core: ClientCore,
   options: DeleteRangeOptions,
   start: Key,

@@ -58,15 +58,15 @@ export async function readHistory(
     throw invalid(`limit must be from 1 to ${VERSIONS_MAX}, not ${limit}`)
   }
   const deadline = core.deadline(options)
-  const ask = (at: number, most: number): Promise<KeyHistory> => {
-    const request = { history: { keyspace, key: keyBytes(key), limit: most, at } }
+  const fetchPage = (at: number, maxVersions: number): Promise<KeyHistory> => {
+    const request = { history: { keyspace, key: keyBytes(key), limit: maxVersions, at } }
     return core.invoke({ kind: 'read', request, keyspace, key }, deadline, options.signal, decode)
   }
-  let page = await ask(readTime(options.at), limit)
+  let page = await fetchPage(readTime(options.at), limit)
   const versions = [...page.versions]
   // Responses are limited in size, so large values take several pages.
   while (!page.complete && page.versions.length > 0 && versions.length < limit) {
-    page = await ask(versions.at(-1)!.timestamp - 1, limit - versions.length).catch(endOfHistory)
+    page = await fetchPage(versions.at(-1)!.timestamp - 1, limit - versions.length).catch(endOfHistory)
     versions.push(...page.versions)
   }
   return { versions, complete: page.complete }

@@ -6,7 +6,7 @@ import { onAbort, reasonOf } from './abort.ts'
 
 type Generator<Item> = AsyncGenerator<Item, void, undefined>
 
-const LEFT = new Error('the iterator was ended')
+const CLOSED_BY_CONSUMER = new Error('the iterator was ended')
 
 /** Cancellation of one iterator, by its caller's signal or by `return()` and `throw()`. */
 export class Interruption {
@@ -33,14 +33,14 @@ export class Interruption {
   /**
    * Whether `error` only signals that the consumer closed the iterator, which then ends normally.
    */
-  isLeaving(error: unknown): boolean {
-    return error === LEFT
+  isClosedByConsumer(error: unknown): boolean {
+    return error === CLOSED_BY_CONSUMER
   }
 
   /** Cancels whatever is still in flight. */
   end(): void {
     this.unsubscribe?.()
-    this.abort(LEFT)
+    this.abort(CLOSED_BY_CONSUMER)
   }
 
   private abort(reason: unknown): void {

@@ -44,15 +44,15 @@ export class KnownKeys<Shape> {
   }
 
   /** Throws `INVALID_ARGUMENT` for an unknown key. */
-  require(given: object): void {
-    for (const key in given) {
-      if (this.isUnknown(given, key)) throw new RingKvError('INVALID_ARGUMENT', this.problem(key))
+  require(object: object): void {
+    for (const key in object) {
+      if (this.isUnknown(object, key)) throw new RingKvError('INVALID_ARGUMENT', this.problem(key))
     }
   }
 
-  warn(given: object): void {
-    for (const key in given) {
-      if (!this.isUnknown(given, key) || warned.size >= WARNINGS_MAX) continue
+  warn(object: object): void {
+    for (const key in object) {
+      if (!this.isUnknown(object, key) || warned.size >= WARNINGS_MAX) continue
       const name = `${this.what} ${key}`
       if (warned.has(name)) continue
       warned.add(name)
@@ -62,8 +62,8 @@ export class KnownKeys<Shape> {
     }
   }
 
-  private isUnknown(given: object, key: string): boolean {
-    return !this.keys.has(key) && (given as Record<string, unknown>)[key] !== undefined
+  private isUnknown(object: object, key: string): boolean {
+    return !this.keys.has(key) && (object as Record<string, unknown>)[key] !== undefined
   }
 
   private problem(key: string): string {

@@ -11,14 +11,14 @@ import { onAbort } from './abort.ts'
 import { AdminConnections, Unreachable } from './admin-connections.ts'
 import { checkLogin, type LoginOptions } from './login-options.ts'
 import type { ClientFiles } from './tls.ts'
-import { explained } from './tls-diagnosis.ts'
+import { diagnoseTlsError } from './tls-diagnosis.ts'
 
 /** The fraction of a token's lifetime after which it is renewed. */
 const RENEWED_AT = 0.6
 /** Time limit of one renewal, over all nodes that it tries; milliseconds. */
 const RENEWAL_TIMEOUT_MS = 20_000
 /** Longest wait for a node to accept the connection while others are left to try, milliseconds. */
-const REACH_MS_MAX = 3_000
+const CONNECT_TIMEOUT_MS_MAX = 3_000
 /** Minimum interval between two logins, milliseconds. */
 const RETRY_MS = 1_000
 /** Minimum interval between logins after the cluster has rejected the password, milliseconds. */
@@ -83,8 +83,8 @@ export class SessionToken implements TokenSource {
     } catch (error) {
       session.close()
       signal?.throwIfAborted()
-      const isSilence = error instanceof RingKvError && error.code === 'NO_QUORUM'
-      throw isSilence ? await explained(error, addresses, tls) : error
+      const isUnreachable = error instanceof RingKvError && error.code === 'NO_QUORUM'
+      throw isUnreachable ? await diagnoseTlsError(error, addresses, tls) : error
     } finally {
       unsubscribe?.()
     }
@@ -117,28 +117,28 @@ export class SessionToken implements TokenSource {
     const deadlineMs = systemClock.monotonicMs() + timeoutMs
     const addresses = [...new Set([...this.knownAddresses(), ...this.seeds])]
     const failures: string[] = []
-    let refusal: RingKvError | undefined
+    let rejection: RingKvError | undefined
     for (const [index, address] of addresses.entries()) {
       const leftMs = deadlineMs - systemClock.monotonicMs()
       if (leftMs <= 0) break
       // A hung node must leave time for the others. A node that accepts the connection gets more
       // time, because password hashing is slow on a busy node.
       const shares = Math.min(addresses.length - index, SHARES_MAX)
-      const reachMs = shares === 1 ? leftMs : Math.min(leftMs / shares, REACH_MS_MAX)
+      const connectTimeoutMs = shares === 1 ? leftMs : Math.min(leftMs / shares, CONNECT_TIMEOUT_MS_MAX)
       const loginMs = leftMs / Math.min(shares, 2)
       try {
-        const { token, lifeMs } = await this.connections.logIn(address, loginMs, reachMs)
-        this.take(token, lifeMs)
+        const { token, lifeMs } = await this.connections.logIn(address, loginMs, connectTimeoutMs)
+        this.setToken(token, lifeMs)
         return
       } catch (error) {
         if (this.connections.isClosed) throw closedError()
         if (!(error instanceof Unreachable)) throw error
-        refusal = error.preferredTo(refusal)
+        rejection = error.preferredTo(rejection)
         failures.push(`${address}: ${error.message}`)
       }
     }
     throw (
-      refusal ??
+      rejection ??
       new RingKvError(
         'NO_QUORUM',
         `no node responded to the login (${failures.join('; ')}). ` +
@@ -147,7 +147,7 @@ export class SessionToken implements TokenSource {
     )
   }
 
-  private take(token: string, lifeMs: number): void {
+  private setToken(token: string, lifeMs: number): void {
     this.token = token
     this.state = 'valid'
     this.loggedInMs = systemClock.monotonicMs()

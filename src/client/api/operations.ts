@@ -11,7 +11,7 @@ import type { OperationKey } from '../wire/errors.ts'
 import { KnownKeys, OVERWRITE_KEYS, PUT_KEYS } from './known-keys.ts'
 import { keyspaceName, toKey, type KeyInput } from '../wire/keys.ts'
 import {
-  counted,
+  checkUnsigned,
   invalid,
   encodePolicy,
   type OverwriteOptions,
@@ -152,7 +152,7 @@ function addOverwrite(
     request.context = options.context
   }
   if (options.ownDots !== undefined) {
-    request.ownDots = options.ownDots.map((dot) => counted('an own dot', dot))
+    request.ownDots = options.ownDots.map((dot) => checkUnsigned('an own dot', dot))
   }
   if (options.onConflict !== undefined) request.onConflict = encodePolicy(options.onConflict)
 }
@@ -160,7 +160,7 @@ function addOverwrite(
 /** Absolute expiry of a put; see `PutOptions`. */
 function expiryOf(options: Pick<PutOptions, 'ttlMs' | 'expiry'>, clock: ClusterClock): number {
   const { ttlMs, expiry } = options
-  if (ttlMs === undefined) return counted('expiry', expiry ?? 0)
+  if (ttlMs === undefined) return checkUnsigned('expiry', expiry ?? 0)
   if (expiry !== undefined) throw invalid('specify ttlMs or expiry, not both')
   return expiryAfter(ttlMs, clock.now())
 }
@@ -234,7 +234,7 @@ export function encodeCompare(compare: Compare, defaultKeyspace: string): wire.C
   const key = toKey(compare.key, 'the key of a compare')
   const target = { keyspace: keyspaceOr(compare, defaultKeyspace), key: keyBytes(key) }
   const { exists, is, value, timestamp } = compare as CompareFields
-  const subjects = [exists, value, timestamp].filter((given) => given !== undefined).length
+  const subjects = [exists, value, timestamp].filter((field) => field !== undefined).length
   if (
     subjects !== 1 ||
     (exists !== undefined && (typeof exists !== 'boolean' || is !== undefined))
@@ -248,7 +248,7 @@ export function encodeCompare(compare: Compare, defaultKeyspace: string): wire.C
   const relation = RELATIONS[is!]
   return value !== undefined
     ? { ...target, relation, value: encodeValue(value, key) }
-    : { ...target, relation, timestamp: counted('the timestamp', timestamp!) }
+    : { ...target, relation, timestamp: checkUnsigned('the timestamp', timestamp!) }
 }
 
 /** The canonical name of the keyspace. */

@@ -230,7 +230,7 @@ export function invalid(message: string): RingKvError {
 }
 
 /** Validates a timestamp, dot or count for a uint64 field. */
-export function counted(what: string, value: number): number {
+export function checkUnsigned(what: string, value: number): number {
   if (Number.isSafeInteger(value) && value >= 0) return value
   throw invalid(`${what} must be an integer from 0 to ${Number.MAX_SAFE_INTEGER}, not ${value}`)
 }

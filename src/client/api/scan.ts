@@ -55,7 +55,7 @@ interface Page {
   readonly next: readonly PageStart[]
 }
 
-interface Place {
+interface PageSlot {
   readonly start: PageStart | undefined
   page: Promise<Page> | undefined
 }
@@ -77,7 +77,7 @@ async function* rowsOf(
   if (!(limit > 0)) throw invalid(`a scan's limit must be above 0, not ${limit}`)
   const request = scanRequest(core, options)
   const { signal } = interruption
-  const pages = new PagesAhead((start) => fetchPage(core, request, start, options, signal), {
+  const pages = new PagePrefetcher((start) => fetchPage(core, request, start, options, signal), {
     rows: limit,
     pageRows: request.limit!,
   })
@@ -94,7 +94,7 @@ async function* rowsOf(
     }
     interruption.check()
   } catch (error) {
-    if (!interruption.isLeaving(error)) throw error
+    if (!interruption.isClosedByConsumer(error)) throw error
   } finally {
     interruption.end()
   }
@@ -104,13 +104,13 @@ async function* rowsOf(
  * Prefetches the pages of a scan and returns them in order. When a page arrives, slots for the
  * pages that follow it are inserted after it.
  */
-class PagesAhead {
+class PagePrefetcher {
   private readonly fetch: (start: PageStart | undefined) => Promise<Page>
   private readonly wanted: { readonly rows: number; readonly pageRows: number }
-  private readonly places: Place[] = [{ start: undefined, page: undefined }]
+  private readonly slots: PageSlot[] = [{ start: undefined, page: undefined }]
   private rowsTaken = 0
 
-  constructor(fetch: PagesAhead['fetch'], wanted: PagesAhead['wanted']) {
+  constructor(fetch: PagePrefetcher['fetch'], wanted: PagePrefetcher['wanted']) {
     this.fetch = fetch
     this.wanted = wanted
   }
@@ -118,9 +118,9 @@ class PagesAhead {
   /** Returns undefined if there are no more pages, or the row limit is reached. */
   async take(): Promise<Page | undefined> {
     this.readAhead()
-    const page = await this.places[0]?.page
+    const page = await this.slots[0]?.page
     if (page === undefined) return undefined
-    this.places.shift()
+    this.slots.shift()
     this.rowsTaken += page.rows.length
     this.readAhead()
     return page
@@ -128,22 +128,22 @@ class PagesAhead {
 
   private readAhead(): void {
     let rows = this.rowsTaken
-    for (const place of this.places.slice(0, PAGES_AHEAD)) {
+    for (const slot of this.slots.slice(0, PAGES_AHEAD)) {
       if (rows >= this.wanted.rows) return
       rows += this.wanted.pageRows
-      if (place.page !== undefined) continue
-      place.page = this.fetch(place.start)
+      if (slot.page !== undefined) continue
+      slot.page = this.fetch(slot.start)
       // A reader that stops early never awaits it.
-      place.page.then(
-        ({ next }) => this.follow(place, next),
+      slot.page.then(
+        ({ next }) => this.follow(slot, next),
         () => undefined,
       )
     }
   }
 
-  private follow(place: Place, next: readonly PageStart[]): void {
-    const places = next.map((start) => ({ start, page: undefined }))
-    this.places.splice(this.places.indexOf(place) + 1, 0, ...places)
+  private follow(slot: PageSlot, next: readonly PageStart[]): void {
+    const slots = next.map((start) => ({ start, page: undefined }))
+    this.slots.splice(this.slots.indexOf(slot) + 1, 0, ...slots)
     this.readAhead()
   }
 }
@@ -185,7 +185,7 @@ function fetchPage(
 ): Promise<Page> {
   const scan = start === undefined ? request : { ...request, cursor: start.cursor, at: start.at }
   return core.invoke(
-    { kind: 'read', request: { scan }, ...placeOf(core, start, options) },
+    { kind: 'read', request: { scan }, ...routeOf(core, start, options) },
     core.deadline(options),
     signal,
     ({ scan: page }) => {
@@ -196,7 +196,7 @@ function fetchPage(
 }
 
 /** The routing fields of a page request. */
-function placeOf(
+function routeOf(
   core: ClientCore,
   start: PageStart | undefined,
   options: ScanOptions,

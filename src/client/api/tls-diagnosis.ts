@@ -10,7 +10,7 @@ import { readPrivate, readPublic } from '../../security/private-file.ts'
 import type { ClientFiles } from './tls.ts'
 
 /** Timeout of the probe. A healthy node responds within milliseconds. */
-const WITHIN_MS = 1_000
+const PROBE_TIMEOUT_MS = 1_000
 
 /**
  * Matches gRPC's messages for a failed handshake, or for a connection that was established and then
@@ -37,7 +37,7 @@ const REASONS: Readonly<Record<string, string>> = {
  * The error to throw when no node could be reached: `UNAUTHENTICATED` with the reason if the first
  * address fails because of a certificate, and otherwise `error` itself.
  */
-export async function explained(
+export async function diagnoseTlsError(
   error: RingKvError,
   [address]: readonly string[],
   files: ClientFiles | undefined,
@@ -55,7 +55,7 @@ async function certificateProblem(
   address: string,
   files: ClientFiles | undefined,
 ): Promise<string | undefined> {
-  const code = await endOfConnection(address, files)
+  const code = await probeConnection(address, files)
   if (files !== undefined) return REASONS[code]
   // A node that completes a TLS handshake requires TLS; a plaintext node sends something else, or
   // nothing.
@@ -69,7 +69,7 @@ async function certificateProblem(
  * Returns `open` if the node sends data, `refused` if it disconnects after receiving the
  * certificate, `silent` on timeout, or the error code.
  */
-function endOfConnection(address: string, files: ClientFiles | undefined): Promise<string> {
+function probeConnection(address: string, files: ClientFiles | undefined): Promise<string> {
   const cut = address.lastIndexOf(':')
   const host = address.slice(0, cut).replace(/^\[|\]$/g, '')
   const own: ConnectionOptions =
@@ -85,14 +85,14 @@ function endOfConnection(address: string, files: ClientFiles | undefined): Promi
       socket.destroy()
       resolve(how)
     }
-    const timer = systemScheduler.after(WITHIN_MS, () => end('silent'))
+    const timer = systemScheduler.after(PROBE_TIMEOUT_MS, () => end('silent'))
     socket.on('data', () => end('open'))
-    let shown = false
-    socket.on('secureConnect', () => (shown = true))
+    let handshakeDone = false
+    socket.on('secureConnect', () => (handshakeDone = true))
     socket.on('error', (error: NodeJS.ErrnoException) => {
-      end(shown && error.code === 'ECONNRESET' ? 'refused' : (error.code ?? ''))
+      end(handshakeDone && error.code === 'ECONNRESET' ? 'refused' : (error.code ?? ''))
     })
-    socket.on('close', () => end(shown ? 'refused' : 'closed'))
+    socket.on('close', () => end(handshakeDone ? 'refused' : 'closed'))
   })
 }
 

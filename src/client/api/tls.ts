@@ -18,22 +18,22 @@ export type ClientFiles =
   | { readonly ca: string; readonly certificate?: undefined; readonly key?: undefined }
 
 /** Returns the credentials for the next connection: the same object until the files change. */
-export type Dialling = () => ChannelCredentials
+export type CredentialsProvider = () => ChannelCredentials
 
 /**
  * The files are checked before each connection, so that a client can outlive its certificate.
  * Throws `NOT_FOUND`, `PERMISSION_DENIED` or `INVALID_ARGUMENT`, naming the missing or invalid
  * file.
  */
-export function diallingWith(files: ClientFiles | undefined): Dialling {
+export function credentialsProvider(files: ClientFiles | undefined): CredentialsProvider {
   if (files === undefined) {
     const insecure = credentials.createInsecure()
     return () => insecure
   }
-  if (files.certificate === undefined) return trusting(files.ca)
+  if (files.certificate === undefined) return caOnlyProvider(files.ca)
   const renewed = new RenewedCredentials({
     files,
-    read: (given) => readCredentials(given, systemClock.wallMicros() / 1000),
+    read: (paths) => readCredentials(paths, systemClock.wallMicros() / 1000),
     onRenewed: (next) => (current = channelCredentials(next)),
     // The last valid credentials may still work; if not, the connection reports the error.
     onRefused: () => undefined,
@@ -45,7 +45,7 @@ export function diallingWith(files: ClientFiles | undefined): Dialling {
   }
 }
 
-function trusting(file: string): Dialling {
+function caOnlyProvider(file: string): CredentialsProvider {
   const read = (): string => readPublic(file, 'the CA certificate')
   let ca = read()
   let current = channelCredentials({ ca })

@@ -46,22 +46,22 @@ export async function transact<Result>(
   for (let attempt = 1; ; attempt++) {
     const sinceMs = core.dispatcher.nowMs()
     const transaction = new Transaction(core, deadlineMs, options.signal)
-    const ran = await runBody(transaction, body)
+    const bodyResult = await runBody(transaction, body)
     transaction.end()
     try {
-      lost = await finishAttempt(core, transaction, ran, age, deadlineMs, options.signal)
+      lost = await finishAttempt(core, transaction, bodyResult, age, deadlineMs, options.signal)
     } catch (error) {
       throw starvedOr(error, lost, attempt)
     }
     if (lost === undefined) {
-      if (ran.error !== undefined) throw ran.error.thrown
-      return ran.result as Result
+      if (bodyResult.error !== undefined) throw bodyResult.error.thrown
+      return bodyResult.result as Result
     }
     await pauseBeforeRetry(core, attempt, sinceMs, lost, deadlineMs, options.signal)
   }
 }
 
-interface Ran<Result> {
+interface BodyResult<Result> {
   readonly result: Result | undefined
   readonly error: { readonly thrown: unknown } | undefined
 }
@@ -69,7 +69,7 @@ interface Ran<Result> {
 async function runBody<Result>(
   transaction: Transaction,
   body: (transaction: Transaction) => Promise<Result> | Result,
-): Promise<Ran<Result>> {
+): Promise<BodyResult<Result>> {
   try {
     return { result: await body(transaction), error: undefined }
   } catch (thrown) {
@@ -81,18 +81,18 @@ async function runBody<Result>(
 async function finishAttempt(
   core: ClientCore,
   transaction: Transaction,
-  ran: Ran<unknown>,
+  bodyResult: BodyResult<unknown>,
   age: number,
   deadlineMs: number,
   signal: AbortSignal | undefined,
 ): Promise<RingKvError | undefined> {
-  const thrown = ran.error?.thrown
+  const thrown = bodyResult.error?.thrown
   if (thrown instanceof RingKvError && thrown.retry !== 'no') {
     if (thrown.retry === 'new-id') return thrown
     throw thrown
   }
   // Even a decision to throw is based on the reads, so it is valid only if they are still current.
-  const request = transaction.commitRequest(ran.error === undefined)
+  const request = transaction.commitRequest(bodyResult.error === undefined)
   const { reads, ranges, writes } = request
   if (reads?.length === 0 && ranges?.length === 0 && writes?.length === 0) return undefined
   request.age = age
@@ -101,7 +101,7 @@ async function finishAttempt(
     return undefined
   } catch (error) {
     if (error instanceof RingKvError && error.retry === 'new-id') return error
-    if (ran.error !== undefined) return undefined
+    if (bodyResult.error !== undefined) return undefined
     throw error
   }
 }
@@ -243,8 +243,8 @@ async function attemptOnce(
     keys,
     ...(first === undefined ? {} : { keyspace: first.keyspace, key: keyOfBytes(first.key) }),
   }
-  const decode = ({ transact: answer }: WireResponse): OneShotResult =>
-    decodeOneShot(answer ?? {}, request)
+  const decode = ({ transact: response }: WireResponse): OneShotResult =>
+    decodeOneShot(response ?? {}, request)
   try {
     return await core.invoke({ ...invocation, kind: 'transaction' }, deadlineMs, signal, decode)
   } catch (error) {
@@ -278,17 +278,17 @@ function transactKeys(request: wire.TransactRequest.$Properties): OperationKey[]
 }
 
 function decodeOneShot(
-  answer: wire.TransactResponse.$Properties,
+  response: wire.TransactResponse.$Properties,
   { then, otherwise }: wire.TransactRequest.$Properties,
 ): OneShotResult {
-  const succeeded = answer.succeeded ?? false
-  const results = answer.results ?? []
+  const succeeded = response.succeeded ?? false
+  const results = response.results ?? []
   // The response to a retry may have the branch and the timestamp, but not the results.
   const complete = results.length === (succeeded ? then : otherwise)?.length
   return {
     succeeded,
     results: complete ? results.map(decodeOperationResult) : undefined,
-    timestamp: answer.timestamp ?? 0,
+    timestamp: response.timestamp ?? 0,
   }
 }
 
@@ -356,9 +356,9 @@ function starvedOr(error: unknown, lost: RingKvError | undefined, attempts: numb
   if (lost === undefined || !(error instanceof RingKvError) || error.retry !== 'same-id') {
     return error
   }
-  const told = starved(lost, attempts, `; last error: ${error.message}`)
-  told.cause = error
-  return told
+  const reported = starved(lost, attempts, `; last error: ${error.message}`)
+  reported.cause = error
+  return reported
 }
 
 function starved(lost: RingKvError, attempts: number, last: string): RingKvError {

@@ -228,9 +228,9 @@ export class Transaction {
 
   // ---- details ----------------------------------------------------------------------------------
 
-  private write(given: WriteOperation): void {
+  private write(input: WriteOperation): void {
     this.assertOpen()
-    const operation = withoutCallOptions(given)
+    const operation = withoutCallOptions(input)
     const { defaults, dispatcher } = this.core
     // Encoding validates the arguments; the commit encodes them again.
     encodeOperation(operation, defaults.keyspace, dispatcher.clusterClock)

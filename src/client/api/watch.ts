@@ -92,7 +92,7 @@ export interface UncoveredRange {
 /** An event of `watch`, distinguished by `type`. */
 export type WatchEvent = WatchChange | WatchProgress
 
-interface Answer {
+interface PollResult {
   readonly changes: readonly Omit<WatchChange, 'token'>[]
   readonly token: Uint8Array
   readonly resolved: number
@@ -100,7 +100,7 @@ interface Answer {
 }
 
 /** Timeout of one poll, in milliseconds. Longer than a node keeps an idle poll open. */
-const ANSWER_MS = 20_000
+const POLL_TIMEOUT_MS = 20_000
 /**
  * How long nodes may reject a watch as OVERLOADED before it fails with that error: before its first
  * response, and after it.
@@ -114,7 +114,7 @@ const RETRY_MAX_MS = 1_000
  * How far the node that reported the time may be ahead of a leader: slightly more than twice the
  * default maximum clock offset.
  */
-const CLOCKS_APART_MICROS = 2_000_000
+const CLOCK_OFFSET_MAX_MICROS = 2_000_000
 const NO_BYTES = new Uint8Array(0)
 
 /** See `RingKvClient.watch`. */
@@ -145,7 +145,7 @@ async function* eventsOf(
       yield { type: 'progress', resolved, token, ...(uncovered.length > 0 ? { uncovered } : {}) }
     }
   } catch (error) {
-    if (!interruption.isLeaving(error)) throw error
+    if (!interruption.isClosedByConsumer(error)) throw error
   } finally {
     interruption.end()
   }
@@ -158,7 +158,7 @@ class Poll {
   private readonly request: Request
   private readonly interruption: Interruption
   /** Start timestamp for a retry, or for a first attempt that must wait for a connection. */
-  private readonly beginning: number
+  private readonly retryFrom: number
   private from: number
   private node: string | undefined
   private isEstablished = false
@@ -169,17 +169,17 @@ class Poll {
     this.request = request
     this.interruption = interruption
     this.token = request.token
-    this.beginning = Math.max(0, dispatcher.clusterClock.now() - CLOCKS_APART_MICROS)
+    this.retryFrom = Math.max(0, dispatcher.clusterClock.now() - CLOCK_OFFSET_MAX_MICROS)
     const waits = request.from === 0 && dispatcher.openAddresses().length === 0
-    this.from = waits ? this.beginning : request.from
+    this.from = waits ? this.retryFrom : request.from
     onAbort(interruption.signal, () => this.cancel())
   }
 
   /** Retries until a node responds, or until an error is permanent. */
-  async next(): Promise<Answer> {
+  async next(): Promise<PollResult> {
     const { core, interruption } = this
     const { dispatcher } = core
-    const patienceMs = this.isEstablished ? OVERLOAD_MS : OVERLOAD_AT_START_MS
+    const overloadLimitMs = this.isEstablished ? OVERLOAD_MS : OVERLOAD_AT_START_MS
     let overloadedSinceMs: number | undefined
     for (let failures = 0; ;) {
       interruption.check()
@@ -188,18 +188,18 @@ class Poll {
       const mayBeRejected = overloadedSinceMs !== undefined || (failures === 0 && !this.startsNow)
       const isBrief = !this.isEstablished && mayBeRejected
       try {
-        return await this.ask(sentMs + (isBrief ? OVERLOAD_AT_START_MS : ANSWER_MS))
+        return await this.poll(sentMs + (isBrief ? OVERLOAD_AT_START_MS : POLL_TIMEOUT_MS))
       } catch (error) {
         interruption.check()
-        const isFinal = !mayPass(error) || dispatcher.isClosed
+        const isFinal = !isRetryable(error) || dispatcher.isClosed
         const isOverloaded = !isFinal && error.code === 'OVERLOADED'
         // A node that rejects a watch does not keep it.
         if (isFinal || isOverloaded) this.node = undefined
         overloadedSinceMs = isOverloaded ? (overloadedSinceMs ?? sentMs) : undefined
-        if (isFinal || dispatcher.nowMs() - (overloadedSinceMs ?? Infinity) >= patienceMs)
+        if (isFinal || dispatcher.nowMs() - (overloadedSinceMs ?? Infinity) >= overloadLimitMs)
           throw error
       }
-      if (this.from === 0) this.from = this.beginning
+      if (this.from === 0) this.from = this.retryFrom
       const pauseMs = backoffMs(++failures, RETRY_BASE_MS, RETRY_MAX_MS, dispatcher.random)
       await core.pause(pauseMs, interruption.signal)
     }
@@ -210,19 +210,19 @@ class Poll {
     return this.token.length === 0 && this.from === 0
   }
 
-  private async ask(deadlineMs: number): Promise<Answer> {
+  private async poll(deadlineMs: number): Promise<PollResult> {
     const { core, token, from } = this
     this.node = nodeFor(core, this.node)
     const kind = this.startsNow ? 'once' : 'read'
-    const answer = await core.invoke(
+    const response = await core.invoke(
       { kind, request: { watch: { ...this.request, token, from } }, node: this.node },
       deadlineMs,
       this.interruption.signal,
-      decodeAnswer,
+      decodePollResult,
     )
-    this.token = answer.token
+    this.token = response.token
     this.isEstablished = true
-    return answer
+    return response
   }
 
   /** Frees the watch at its node. Best effort: a node also forgets a watch that is not polled. */
@@ -282,16 +282,16 @@ function nodeFor({ dispatcher }: ClientCore, node: string | undefined): string |
   return addresses[dispatcher.random.integer(0, addresses.length - 1)]
 }
 
-function decodeAnswer({
-  watch: answer,
+function decodePollResult({
+  watch: response,
 }: {
   watch?: wire.WatchResponse.$Properties | null
-}): Answer {
+}): PollResult {
   return {
-    changes: (answer?.events ?? []).map(changeOf),
-    token: new Uint8Array(answer?.token ?? []),
-    resolved: answer?.resolved ?? 0,
-    uncovered: (answer?.uncovered ?? []).map(({ shard, start, end, resolved }) => ({
+    changes: (response?.events ?? []).map(changeOf),
+    token: new Uint8Array(response?.token ?? []),
+    resolved: response?.resolved ?? 0,
+    uncovered: (response?.uncovered ?? []).map(({ shard, start, end, resolved }) => ({
       shard: shard ?? 0,
       start: start ?? 0,
       end: end ?? 0,
@@ -307,6 +307,6 @@ function changeOf(row: WireRow): Omit<WatchChange, 'token'> {
 }
 
 /** Whether the same request may succeed later, or on another node. */
-function mayPass(error: unknown): error is RingKvError {
+function isRetryable(error: unknown): error is RingKvError {
   return error instanceof RingKvError && (error.retry !== 'no' || error.code === 'DEADLINE')
 }

@@ -33,12 +33,12 @@ export interface Header {
 
 /** Callbacks from a call to its dispatcher. `attempt` identifies the session. */
 export interface CallOwner {
-  answered(call: Call, response: WireResponse, way: Way): void
-  broken(call: Call, way: Way): void
+  onResponse(call: Call, response: WireResponse, attempt: Attempt): void
+  onBroken(call: Call, attempt: Attempt): void
 }
 
 /** A call's attempt on one session. */
-export interface Way extends Receiver {
+export interface Attempt extends Receiver {
   /** The session on which the call waits for its response. */
   slot: SessionSlot | undefined
 }
@@ -47,7 +47,7 @@ export interface Way extends Receiver {
  * A hedged attempt of a call whose first session has become unresponsive. The first attempt may
  * still get a response.
  */
-export class Detour implements Way {
+export class HedgedAttempt implements Attempt {
   slot: SessionSlot | undefined = undefined
   private readonly call: Call
   private readonly owner: CallOwner
@@ -58,15 +58,15 @@ export class Detour implements Way {
   }
 
   onResponse(response: WireResponse): void {
-    this.owner.answered(this.call, response, this)
+    this.owner.onResponse(this.call, response, this)
   }
 
   onBroken(): void {
-    this.owner.broken(this.call, this)
+    this.owner.onBroken(this.call, this)
   }
 }
 
-export class Call implements Way {
+export class Call implements Attempt {
   readonly kind: CallKind
   readonly request: WireRequest
   /** Only for a write or transaction. */
@@ -97,15 +97,15 @@ export class Call implements Way {
   /** A watch's long poll, which waits at the node without adding load. */
   readonly isLongPoll: boolean
   /** Whether the first send is subject to the node's request window. */
-  readonly mayBeHeld: boolean
+  readonly mayBeQueued: boolean
   /** The call is queued in the client because its node's request window is full. */
-  isHeld = false
+  isQueued = false
   /** The session of the call's first attempt. */
   slot: SessionSlot | undefined = undefined
   /**
    * The latest attempt. A rejection or a broken session counts only if it comes from this attempt.
    */
-  way: Way = this
+  attempt: Attempt = this
   /** Neighbors in the dispatcher's list of open calls. */
   previous: Call | undefined = undefined
   next: Call | undefined = undefined
@@ -126,16 +126,16 @@ export class Call implements Way {
     this.keys = init.keys
     this.uncertain = init.sentBefore
     this.isLongPoll = init.request.watch !== undefined
-    this.mayBeHeld =
+    this.mayBeQueued =
       !init.sentBefore && init.completes !== true && init.kind !== 'once' && !this.isLongPoll
   }
 
   onResponse(response: WireResponse): void {
-    this.owner.answered(this, response, this)
+    this.owner.onResponse(this, response, this)
   }
 
   onBroken(): void {
-    this.owner.broken(this, this)
+    this.owner.onBroken(this, this)
   }
 }
 

@@ -15,7 +15,7 @@ import { keyBytes } from '../../base/ids.ts'
 import { OperationIds } from '../../base/operation-ids.ts'
 import type { Random } from '../../base/random.ts'
 import { backoffMs } from '../../base/backoff.ts'
-import { Call, Detour, type CallInit, type CallOwner, type Header, type Way } from './call.ts'
+import { Call, HedgedAttempt, type CallInit, type CallOwner, type Header, type Attempt } from './call.ts'
 import { ClusterClock } from './cluster-clock.ts'
 import {
   closedError,
@@ -24,7 +24,7 @@ import {
   retryAfterMs,
   type RetryAfterDetails,
 } from '../wire/errors.ts'
-import { HeldCalls } from './held-calls.ts'
+import { CallQueues } from './held-calls.ts'
 import { OpenCalls } from './open-calls.ts'
 import { Routes } from './routes.ts'
 import { SessionPool, type SessionSlot } from './session-pool.ts'
@@ -35,11 +35,11 @@ const SWEEP_MS = 20
 const RETRY_BASE_MS = 4
 const RETRY_MAX_MS = 400
 /** The server's timeout is this much shorter than the client's, so that its error still arrives. */
-const ANSWER_MARGIN_MS = 50
+const RESPONSE_MARGIN_MS = 50
 /** The retry delay to suggest when the client itself rejects a call for an overloaded node. */
 const TOO_BUSY: RetryAfterDetails = { retryAfterMs: 100 }
 /** Number of nodes that are dialed in parallel when all sessions have become unresponsive. */
-const NODES_LOOKED_FOR = 3
+const FAILOVER_DIALS = 3
 
 /**
  * Rejections that a node may issue without consulting the shard's outcome table, and that do not
@@ -84,9 +84,9 @@ export class Dispatcher implements CallOwner {
   private readonly openCalls = new OpenCalls()
   /** Calls that wait for any session to open. */
   private parked: Call[] = []
-  private readonly held = new HeldCalls({
+  private readonly queues = new CallQueues({
     send: (call, slot, remainingMs) => this.transmit(call, slot, remainingMs),
-    refuse: (call, { address }) => {
+    reject: (call, { address }) => {
       this.scheduler.endOfTurn(() => this.giveUp(call, tooBusy(`node ${address}`)))
     },
   })
@@ -111,8 +111,8 @@ export class Dispatcher implements CallOwner {
       { ...options, hello },
       {
         opened: () => this.sessionOpened(),
-        doubtful: () => this.becameDoubtful(),
-        foreign: () => this.foundForeign(),
+        suspect: () => this.onSuspect(),
+        foreign: () => this.onForeignNode(),
         clock: (reading) => this.clusterClock.merge(reading),
         routes: (routes) => this.routes.apply(routes),
         addresses: () => this.routes.addresses(),
@@ -226,14 +226,14 @@ export class Dispatcher implements CallOwner {
 
   // ---- responses --------------------------------------------------------------------------------
 
-  answered(call: Call, response: WireResponse, way: Way): void {
-    const { slot } = way
-    this.release(call, way)
-    if (slot !== undefined && !this.held.isEmpty) this.advanceLine(slot)
+  onResponse(call: Call, response: WireResponse, attempt: Attempt): void {
+    const { slot } = attempt
+    this.release(call, attempt)
+    if (slot !== undefined && !this.queues.isEmpty) this.drainQueue(slot)
     if (call.finished) return
     const { error } = response
     // Ignore a late rejection of an earlier attempt: the request has been hedged to another node.
-    if (way !== call.way && error !== null && error !== undefined) return
+    if (attempt !== call.attempt && error !== null && error !== undefined) return
     if (error === null || error === undefined) {
       if (call.header !== undefined) this.ids.acknowledge(call.header.id)
       const at = timestampOf(response)
@@ -241,14 +241,14 @@ export class Dispatcher implements CallOwner {
       if (call.header !== undefined) this.newestWrite = Math.max(this.newestWrite, at)
       this.finish(call, undefined, response)
     } else {
-      this.refused(call, decodeError(error), slot?.address)
+      this.onRejected(call, decodeError(error), slot?.address)
     }
   }
 
-  broken(call: Call, way: Way): void {
-    const address = way.slot?.address
-    this.release(call, way)
-    if (call.finished || way !== call.way) return
+  onBroken(call: Call, attempt: Attempt): void {
+    const address = attempt.slot?.address
+    this.release(call, attempt)
+    if (call.finished || attempt !== call.attempt) return
     call.failures++
     call.uncertain = true
     call.lastError = rejectionError('NO_QUORUM', `the connection to ${address ?? 'a node'} broke`)
@@ -260,17 +260,17 @@ export class Dispatcher implements CallOwner {
     else this.sendLater(call, address, 0)
   }
 
-  private release(call: Call, way: Way): void {
-    const { slot } = way
-    way.slot = undefined
+  private release(call: Call, attempt: Attempt): void {
+    const { slot } = attempt
+    attempt.slot = undefined
     if (slot !== undefined) this.pool.released(slot, call.isLongPoll)
   }
 
-  private refused(call: Call, error: RingKvError, by: string | undefined): void {
+  private onRejected(call: Call, error: RingKvError, by: string | undefined): void {
     const { header } = call
     if (error.retry === 'resolve' || error.code === 'INTERNAL') call.uncertain = true
-    const mute = call.uncertain && header !== undefined && NOT_FINAL_IF_UNCERTAIN.has(error.code)
-    if (error.retry === 'new-id' || (error.retry === 'no' && !mute)) {
+    const isInconclusive = call.uncertain && header !== undefined && NOT_FINAL_IF_UNCERTAIN.has(error.code)
+    if (error.retry === 'new-id' || (error.retry === 'no' && !isInconclusive)) {
       if (header !== undefined) this.ids.acknowledge(header.id)
       this.finish(call, error, undefined)
       return
@@ -278,7 +278,7 @@ export class Dispatcher implements CallOwner {
     call.failures++
     call.lastError = error
     if (call.kind === 'once') this.finish(call, error, undefined)
-    else if (mute || call.kind === 'transaction') this.finishUnknown(call, error.message)
+    else if (isInconclusive || call.kind === 'transaction') this.finishUnknown(call, error.message)
     else {
       const avoid = error.code === 'SHUTTING_DOWN' ? by : undefined
       this.sendLater(call, avoid, retryAfterMs(error))
@@ -296,7 +296,7 @@ export class Dispatcher implements CallOwner {
     }
     const nowMs = this.clock.monotonicMs()
     // A retry bypasses the window: only a node can report the outcome of the earlier send.
-    if (call.sends === 0 && call.mayBeHeld) this.held.admit(call, slot, nowMs)
+    if (call.sends === 0 && call.mayBeQueued) this.queues.admit(call, slot, nowMs)
     else this.transmit(call, slot, call.deadlineMs - nowMs)
   }
 
@@ -309,17 +309,17 @@ export class Dispatcher implements CallOwner {
     }
     request.timeoutMs = Math.max(
       1,
-      Math.floor(remainingMs - Math.min(ANSWER_MARGIN_MS, remainingMs / 8)),
+      Math.floor(remainingMs - Math.min(RESPONSE_MARGIN_MS, remainingMs / 8)),
     )
     try {
-      slot.session!.send(request, call.way)
+      slot.session!.send(request, call.attempt)
     } catch (error) {
       this.unsendable(call, error)
       return false
     }
     call.sends++
-    call.way.slot = slot
-    this.pool.asked(slot, call.isLongPoll)
+    call.attempt.slot = slot
+    this.pool.requestSent(slot, call.isLongPoll)
     return true
   }
 
@@ -335,9 +335,9 @@ export class Dispatcher implements CallOwner {
    * Sends queued calls as the node's window allows, or reroutes them if the node is no longer in
    * use.
    */
-  private advanceLine(slot: SessionSlot): void {
-    if (this.pool.isInUse(slot)) this.held.advance(slot, this.clock.monotonicMs())
-    else for (const call of this.held.dissolve(slot)) this.send(call, undefined)
+  private drainQueue(slot: SessionSlot): void {
+    if (this.pool.isInUse(slot)) this.queues.advance(slot, this.clock.monotonicMs())
+    else for (const call of this.queues.takeAll(slot)) this.send(call, undefined)
   }
 
   /** The session did not accept the request, so nothing left this process. */
@@ -361,11 +361,11 @@ export class Dispatcher implements CallOwner {
     const { parked } = this
     this.parked = []
     for (const call of parked) this.send(call, undefined)
-    if (this.pool.openCount > 0 && this.pool.hasDoubtful) this.leaveDoubtful()
+    if (this.pool.openCount > 0 && this.pool.hasSuspect) this.hedgeSuspectCalls()
   }
 
   /** Fails parked calls before their deadline if every address belongs to another cluster. */
-  private foundForeign(): void {
+  private onForeignNode(): void {
     const mismatch = this.clusterMismatch('all')
     if (mismatch !== undefined)
       for (const call of this.parked.splice(0)) this.giveUp(call, mismatch)
@@ -376,14 +376,14 @@ export class Dispatcher implements CallOwner {
    * A session became unresponsive or its node is partitioned. Dials other nodes if no other session
    * is open.
    */
-  private becameDoubtful(): void {
+  private onSuspect(): void {
     if (this.pool.openCount > 0) {
-      this.leaveDoubtful()
+      this.hedgeSuspectCalls()
       return
     }
-    let looked = 0
+    let dialed = 0
     for (const address of this.routes.addresses()) {
-      if (this.pool.prepare(address) && ++looked === NODES_LOOKED_FOR) return
+      if (this.pool.prepare(address) && ++dialed === FAILOVER_DIALS) return
     }
   }
 
@@ -391,17 +391,17 @@ export class Dispatcher implements CallOwner {
    * Hedges each call that waits for a suspect node by also sending it to another node, at most
    * once. The first response wins.
    */
-  private leaveDoubtful(): void {
+  private hedgeSuspectCalls(): void {
     for (const call of this.openCalls.expired(Infinity)) {
       const { slot } = call
-      if (slot === undefined || call.way !== call || call.kind === 'once') continue
-      if (!this.pool.isDoubtful(slot)) continue
+      if (slot === undefined || call.attempt !== call || call.kind === 'once') continue
+      if (!this.pool.isSuspect(slot)) continue
       call.uncertain = true
       call.failures++
       call.lastError = rejectionError('NO_QUORUM', `node ${slot.address} does not respond`)
       if (call.kind === 'transaction') this.finishUnknown(call, call.lastError.message)
       else {
-        call.way = new Detour(call, this)
+        call.attempt = new HedgedAttempt(call, this)
         this.send(call, slot.address)
       }
     }
@@ -413,9 +413,9 @@ export class Dispatcher implements CallOwner {
       this.giveUp(call, deadlineError(call, this.pool.failures()))
     }
     if (this.parked.length > 0) this.parked = this.parked.filter((call) => !call.finished)
-    for (const slot of this.held.slots()) this.advanceLine(slot)
+    for (const slot of this.queues.slots()) this.drainQueue(slot)
     this.pool.tick(nowMs)
-    if (this.openCalls.isEmpty && !this.pool.owesAnswers) {
+    if (this.openCalls.isEmpty && !this.pool.hasOutstanding) {
       this.sweeper?.cancel()
       this.sweeper = undefined
     }
@@ -427,8 +427,8 @@ export class Dispatcher implements CallOwner {
   private giveUp(call: Call, error: RingKvError): void {
     if (call.finished) return
     const { header } = call
-    const atLarge = call.uncertain || call.way.slot !== undefined
-    if (header === undefined || !atLarge) {
+    const mayHaveArrived = call.uncertain || call.attempt.slot !== undefined
+    if (header === undefined || !mayHaveArrived) {
       if (header !== undefined) this.ids.acknowledge(header.id)
       this.finish(call, error, undefined)
     } else {
@@ -471,7 +471,7 @@ function timestampOf(response: WireResponse): number {
 }
 
 function deadlineError(call: Call, connectionFailures: readonly string[]): RingKvError {
-  if (call.isHeld) return tooBusy('the node')
+  if (call.isQueued) return tooBusy('the node')
   const last = call.lastError
   if (last !== undefined) {
     const code = last.code === 'OUTCOME_UNKNOWN' ? 'NO_QUORUM' : last.code

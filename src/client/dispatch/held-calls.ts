@@ -10,13 +10,13 @@ import type { Call } from './call.ts'
 import type { SessionSlot } from './session-pool.ts'
 
 /** Maximum fraction of its timeout that a call may spend queued. The node needs the rest. */
-const HELD_SHARE = 0.75
+const QUEUE_TIME_SHARE = 0.75
 /**
  * For a new call, a queue counts as standing if its head has waited this fraction of the new call's
  * timeout while the node was responding. A queue caused by a pause on either side may drain
  * quickly.
  */
-const STANDS_SHARE = 0.1
+const STANDING_QUEUE_SHARE = 0.1
 /**
  * For this many milliseconds after a rejection, a new queue counts as standing immediately.
  * Otherwise each new queue would first admit a flood of calls that reach the node with little time
@@ -25,111 +25,111 @@ const STANDS_SHARE = 0.1
 const OVERLOAD_LASTS_MS = 1000
 
 /** Receives the calls that leave a queue. */
-export interface LineExits {
+export interface QueueSink {
   /** Returns whether the session accepted the call. */
   send(call: Call, slot: SessionSlot, remainingMs: number): boolean
   /** Fails the call, because the node would respond too late. */
-  refuse(call: Call, slot: SessionSlot): void
+  reject(call: Call, slot: SessionSlot): void
 }
 
-interface Place {
+interface QueueEntry {
   readonly call: Call
   readonly sinceMs: number
   /** The slot's `responsiveMs` when the call was queued. */
-  readonly sinceAnsweringMs: number
-  next: Place | undefined
+  readonly sinceResponsiveMs: number
+  next: QueueEntry | undefined
 }
 
-interface Line {
-  first: Place
-  last: Place
+interface Queue {
+  first: QueueEntry
+  last: QueueEntry
   length: number
 }
 
-export class HeldCalls {
-  private readonly exits: LineExits
+export class CallQueues {
+  private readonly sink: QueueSink
   /** Contains only non-empty queues. */
-  private readonly lines = new Map<SessionSlot, Line>()
+  private readonly queues = new Map<SessionSlot, Queue>()
   /** Per node: how long the queue had been standing at the last rejection. */
-  private readonly overloads = new WeakMap<SessionSlot, { stoodMs: number; untilMs: number }>()
+  private readonly overloads = new WeakMap<SessionSlot, { standingMs: number; untilMs: number }>()
 
-  constructor(exits: LineExits) {
-    this.exits = exits
+  constructor(sink: QueueSink) {
+    this.sink = sink
   }
 
   get isEmpty(): boolean {
-    return this.lines.size === 0
+    return this.queues.size === 0
   }
 
   /** The nodes that have queued calls. */
   slots(): SessionSlot[] {
-    return [...this.lines.keys()]
+    return [...this.queues.keys()]
   }
 
   /** Sends, queues or rejects the call. */
   admit(call: Call, slot: SessionSlot, nowMs: number): void {
     const remainingMs = call.deadlineMs - nowMs
-    const line = this.isEmpty ? undefined : this.lines.get(slot)
-    if (line === undefined && slot.window.hasRoom(slot.outstanding, remainingMs)) {
-      this.exits.send(call, slot, remainingMs)
-    } else if (line !== undefined && this.isFull(line, slot, remainingMs, nowMs)) {
-      this.exits.refuse(call, slot)
-    } else this.hold(call, slot, nowMs)
+    const queue = this.isEmpty ? undefined : this.queues.get(slot)
+    if (queue === undefined && slot.window.hasCapacity(slot.outstanding, remainingMs)) {
+      this.sink.send(call, slot, remainingMs)
+    } else if (queue !== undefined && this.isFull(queue, slot, remainingMs, nowMs)) {
+      this.sink.reject(call, slot)
+    } else this.enqueue(call, slot, nowMs)
   }
 
   /** Dequeues calls for this node while the window has capacity or they have waited too long. */
   advance(slot: SessionSlot, nowMs: number): void {
-    for (let line = this.lines.get(slot); line !== undefined; line = this.lines.get(slot)) {
-      const { call, sinceMs } = line.first
+    for (let queue = this.queues.get(slot); queue !== undefined; queue = this.queues.get(slot)) {
+      const { call, sinceMs } = queue.first
       const remainingMs = call.deadlineMs - nowMs
-      const isLate = nowMs - sinceMs >= (call.deadlineMs - sinceMs) * HELD_SHARE
-      if (!call.finished && !isLate && !slot.window.hasRoom(slot.outstanding, remainingMs)) return
-      this.dropFirst(slot, line)
+      const isLate = nowMs - sinceMs >= (call.deadlineMs - sinceMs) * QUEUE_TIME_SHARE
+      if (!call.finished && !isLate && !slot.window.hasCapacity(slot.outstanding, remainingMs)) return
+      this.dropFirst(slot, queue)
       if (call.finished) continue
-      if (isLate) this.exits.refuse(call, slot)
-      else if (!this.exits.send(call, slot, remainingMs)) return
+      if (isLate) this.sink.reject(call, slot)
+      else if (!this.sink.send(call, slot, remainingMs)) return
     }
   }
 
   /** Removes and returns all queued calls of this node, oldest first. */
-  dissolve(slot: SessionSlot): Call[] {
+  takeAll(slot: SessionSlot): Call[] {
     const calls: Call[] = []
-    for (let place = this.lines.get(slot)?.first; place !== undefined; place = place.next) {
-      place.call.isHeld = false
-      calls.push(place.call)
+    for (let entry = this.queues.get(slot)?.first; entry !== undefined; entry = entry.next) {
+      entry.call.isQueued = false
+      calls.push(entry.call)
     }
-    this.lines.delete(slot)
+    this.queues.delete(slot)
     return calls
   }
 
-  private isFull(line: Line, slot: SessionSlot, remainingMs: number, nowMs: number): boolean {
-    if (line.length < slot.outstanding) return false
+  private isFull(queue: Queue, slot: SessionSlot, remainingMs: number, nowMs: number): boolean {
+    if (queue.length < slot.outstanding) return false
     const last = this.overloads.get(slot)
-    const beforeMs = last !== undefined && nowMs < last.untilMs ? last.stoodMs : 0
-    const stoodMs = Math.max(beforeMs, slot.answeringMs - line.first.sinceAnsweringMs)
-    if (stoodMs < remainingMs * STANDS_SHARE) return false
-    this.overloads.set(slot, { stoodMs, untilMs: nowMs + OVERLOAD_LASTS_MS })
+    const beforeMs = last !== undefined && nowMs < last.untilMs ? last.standingMs : 0
+    const standingMs = Math.max(beforeMs, slot.responsiveMs - queue.first.sinceResponsiveMs)
+    if (standingMs < remainingMs * STANDING_QUEUE_SHARE) return false
+    this.overloads.set(slot, { standingMs, untilMs: nowMs + OVERLOAD_LASTS_MS })
     return true
   }
 
-  private hold(call: Call, slot: SessionSlot, nowMs: number): void {
-    call.isHeld = true
-    const place = { call, sinceMs: nowMs, sinceAnsweringMs: slot.answeringMs, next: undefined }
-    const line = this.lines.get(slot)
-    if (line === undefined) this.lines.set(slot, { first: place, last: place, length: 1 })
+  private enqueue(call: Call, slot: SessionSlot, nowMs: number): void {
+    call.isQueued = true
+    const entry = { call, sinceMs: nowMs, sinceResponsiveMs: slot.responsiveMs, next: undefined }
+    const queue = this.queues.get(slot)
+    if (queue === undefined) this.queues.set(slot, { first: entry, last: entry, length: 1 })
     else {
-      line.last.next = place
-      line.last = place
-      line.length++
+      queue.last.next = entry
+      queue.last = entry
+      queue.length++
     }
   }
 
-  private dropFirst(slot: SessionSlot, line: Line): void {
-    const { first } = line
-    first.call.isHeld = false
-    line.length--
-    if (first.next === undefined) this.lines.delete(slot)
-    else line.first = first.next
+  private dropFirst(slot: SessionSlot, queue: Queue): void {
+    const { first } = queue
+    first.call.isQueued = false
+    queue.length--
+    if (first.next === undefined) this.queues.delete(slot)
+    else queue.first = first.next
     // Otherwise an entry in V8's old generation would keep all later entries alive during minor
     // GCs.
     first.next = undefined

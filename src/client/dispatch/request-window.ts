@@ -15,13 +15,13 @@
  */
 
 /** This many outstanding requests are always allowed. At or below it, the node is not probed. */
-export const OWED_ALWAYS = 16
+export const WINDOW_MIN = 16
 /** The limit on outstanding requests until a probe has measured the node. */
-const OWED_AT_FIRST = 1024
+const WINDOW_INITIAL = 1024
 /** Maximum growth factor of the window from one probe to the next. */
 const GROWTH_MAX = 1.5
 /** A probe that waits at most this many milliseconds has met no queue. */
-const NO_LINE_MS = 10
+const NO_QUEUE_MS = 10
 /**
  * Fraction of its timeout that a request may spend queued at the node. The rest is a safety margin.
  */
@@ -31,15 +31,15 @@ const PROBE_PAUSE_MS = 100
 
 interface Probe {
   /** Number of outstanding requests when the probe was sent. */
-  readonly owed: number
+  readonly outstanding: number
   readonly sentMs: number
 }
 
 export class RequestWindow {
   /** Estimated queueing delay at the node per outstanding request, in milliseconds. */
-  private msPerAnswer = 0
+  private msPerRequest = 0
   /** Upper bound on outstanding requests: no probe has measured a queue close to this length. */
-  private owedMax = OWED_AT_FIRST
+  private outstandingMax = WINDOW_INITIAL
   private roundTripMs = 0
   /** The probe in flight. */
   private probe: Probe | undefined
@@ -49,10 +49,10 @@ export class RequestWindow {
    * Whether a request with `remainingMs` left may be sent.
    * @param outstanding this client's requests that the node has not responded to
    */
-  hasRoom(owed: number, remainingMs: number): boolean {
-    if (owed <= OWED_ALWAYS) return true
+  hasCapacity(outstanding: number, remainingMs: number): boolean {
+    if (outstanding <= WINDOW_MIN) return true
     const mayWaitMs = Math.max(0, remainingMs - this.roundTripMs) * WAIT_SHARE
-    if (owed < this.owedMax && owed * this.msPerAnswer <= mayWaitMs) return true
+    if (outstanding < this.outstandingMax && outstanding * this.msPerRequest <= mayWaitMs) return true
     this.nextProbeMs = 0
     return false
   }
@@ -65,8 +65,8 @@ export class RequestWindow {
   /** Advances time. Returns whether a probe is due. */
   tick(nowMs: number): boolean {
     if (this.probe === undefined) return nowMs >= this.nextProbeMs
-    const soFar = this.waitedMs(this.probe, nowMs) / this.probe.owed
-    this.msPerAnswer = Math.max(this.msPerAnswer, soFar)
+    const soFar = this.waitedMs(this.probe, nowMs) / this.probe.outstanding
+    this.msPerRequest = Math.max(this.msPerRequest, soFar)
     return false
   }
 
@@ -74,8 +74,8 @@ export class RequestWindow {
    * Returns a function to call with the time of the probe's response, or with undefined if it is
    * lost.
    */
-  probeSent(owed: number, sentMs: number): (nowMs: number | undefined) => void {
-    const probe = { owed, sentMs }
+  probeSent(outstanding: number, sentMs: number): (nowMs: number | undefined) => void {
+    const probe = { outstanding, sentMs }
     this.probe = probe
     return (nowMs) => {
       if (this.probe !== probe) return
@@ -83,17 +83,17 @@ export class RequestWindow {
       if (nowMs === undefined) return
       this.roundTripMs = Math.min(this.roundTripMs, nowMs - sentMs)
       const waitedMs = this.waitedMs(probe, nowMs)
-      const atLeast = waitedMs <= NO_LINE_MS ? 0 : this.msPerAnswer / GROWTH_MAX
-      this.msPerAnswer = Math.max(atLeast, waitedMs / owed)
-      this.owedMax = Math.max(OWED_AT_FIRST, owed * GROWTH_MAX)
+      const atLeast = waitedMs <= NO_QUEUE_MS ? 0 : this.msPerRequest / GROWTH_MAX
+      this.msPerRequest = Math.max(atLeast, waitedMs / outstanding)
+      this.outstandingMax = Math.max(WINDOW_INITIAL, outstanding * GROWTH_MAX)
       this.nextProbeMs = nowMs + PROBE_PAUSE_MS
     }
   }
 
   /** Discards the measurements, which are out of date. */
-  forget(): void {
-    this.msPerAnswer = 0
-    this.owedMax = OWED_AT_FIRST
+  reset(): void {
+    this.msPerRequest = 0
+    this.outstandingMax = WINDOW_INITIAL
     this.probe = undefined
     this.nextProbeMs = 0
   }

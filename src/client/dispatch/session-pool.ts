@@ -16,7 +16,7 @@ import { backoffMs } from '../../base/backoff.ts'
 import { plainReason } from '../wire/reasons.ts'
 import { SEEDS_AT_ONCE } from './cluster-pin.ts'
 import { LinkProgress } from './link-progress.ts'
-import { OWED_ALWAYS, RequestWindow } from './request-window.ts'
+import { WINDOW_MIN, RequestWindow } from './request-window.ts'
 import type {
   OpenSession,
   Receiver,
@@ -42,7 +42,7 @@ const CLOSE_AFTER_MS = 3000
  * A longer gap between two ticks means that this process was paused; the excess does not count as
  * the node's silence.
  */
-const LOOK_MS_MAX = 50
+const TICK_GAP_MS_MAX = 50
 /** A session that receives this many bytes per `OPEN_TIMEOUT_MS` is still reading its routes. */
 const OPENING_BYTES_MIN = 8 << 10
 /** Number of other nodes that are dialed when the last open session breaks. */
@@ -63,7 +63,7 @@ export interface SessionSlot {
    */
   silentMs: number
   /** A clock that advances only while the node is responding and this process is running. */
-  answeringMs: number
+  responsiveMs: number
   readonly window: RequestWindow
   session: Session | undefined
 }
@@ -102,7 +102,7 @@ export interface PoolEvents {
   clock(reading: number): void
   routes(routes: WireRoutes): void
   /** A node is silent despite outstanding requests, or is partitioned from the others. */
-  doubtful(): void
+  suspect(): void
   /** A node of another cluster was found at an address. */
   foreign(): void
   /** Whether the address still belongs to the cluster. Other addresses are not redialed. */
@@ -120,7 +120,7 @@ const LEAVING = 'the node is stopping'
 const PROBE: WireRequest = { timeoutMs: SILENT_AFTER_MS, begin: { floor: 0 } }
 const PROBE_BEHIND_WRITES: WireRequest = { begin: { floor: 0, behindCommits: true } }
 
-const IGNORE_ANSWER: Receiver = { onResponse: () => undefined, onBroken: () => undefined }
+const IGNORE_RESPONSE: Receiver = { onResponse: () => undefined, onBroken: () => undefined }
 
 export class SessionPool {
   private readonly options: PoolOptions
@@ -130,14 +130,14 @@ export class SessionPool {
   private open: Slot[] = []
   /** Sessions that are silent despite outstanding requests. */
   private readonly silent = new Set<Slot>()
-  private lookedAtMs = 0
+  private lastTickMs = 0
   /** Total time between ticks, excluding pauses of this process. */
   private ranMs = 0
   /**
    * Open sessions to nodes that are shutting down or partitioned. They are used only if no other is
    * open.
    */
-  private shunned: Slot[] = []
+  private deprioritized: Slot[] = []
   private turn = 0
   private closed = false
 
@@ -198,8 +198,8 @@ export class SessionPool {
       for (const slot of this.slots.values()) {
         if (slot.state === 'idle' && slot.timer === undefined) this.dial(slot)
       }
-      const others = this.shunned.filter(({ address }) => address !== avoid)
-      return others.find(({ address }) => address === preferred) ?? others[0] ?? this.shunned[0]
+      const others = this.deprioritized.filter(({ address }) => address !== avoid)
+      return others.find(({ address }) => address === preferred) ?? others[0] ?? this.deprioritized[0]
     }
     this.turn = (this.turn + 1) % open.length
     const slot = open[this.turn]!
@@ -235,8 +235,8 @@ export class SessionPool {
   /**
    * Records a request sent on this session. Silence is measured from the first outstanding request.
    */
-  asked(slot: SessionSlot, isLongPoll: boolean): void {
-    if (!isAwaited(slot)) slot.silentMs = 0
+  requestSent(slot: SessionSlot, isLongPoll: boolean): void {
+    if (!hasPendingRequests(slot)) slot.silentMs = 0
     if (isLongPoll) slot.longPolls++
     else slot.outstanding++
   }
@@ -251,40 +251,40 @@ export class SessionPool {
   released(slot: SessionSlot, isLongPoll: boolean): void {
     if (isLongPoll) slot.longPolls = Math.max(0, slot.longPolls - 1)
     else if (slot.outstanding > 0) slot.outstanding--
-    const left = this.shunned.find((it) => it === slot)
-    if (left !== undefined) this.partIfIdle(left)
+    const leavingSlot = this.deprioritized.find((it) => it === slot)
+    if (leavingSlot !== undefined) this.closeIfDrained(leavingSlot)
   }
 
   /** Whether any session needs monitoring by `tick`. */
-  get owesAnswers(): boolean {
-    const sessions = [...this.open, ...this.shunned]
-    return this.silent.size > 0 || sessions.some(isAwaited)
+  get hasOutstanding(): boolean {
+    const sessions = [...this.open, ...this.deprioritized]
+    return this.silent.size > 0 || sessions.some(hasPendingRequests)
   }
 
   /** Whether some session may never respond to its outstanding requests. */
-  get hasDoubtful(): boolean {
-    return this.silent.size > 0 || this.shunned.some(({ cutOff }) => cutOff)
+  get hasSuspect(): boolean {
+    return this.silent.size > 0 || this.deprioritized.some(({ cutOff }) => cutOff)
   }
 
   /** Whether the node of this session is silent or partitioned. */
-  isDoubtful(slot: SessionSlot): boolean {
+  isSuspect(slot: SessionSlot): boolean {
     return this.silent.has(slot as Slot) || (slot as Slot).cutOff
   }
 
   /** Runs the failure detector. Call it frequently while any request is outstanding. */
   tick(nowMs: number): void {
-    const passedMs = this.ranSinceLookMs(nowMs)
-    this.lookedAtMs = nowMs
+    const passedMs = this.ranSinceTickMs(nowMs)
+    this.lastTickMs = nowMs
     this.ranMs += passedMs
-    for (const slot of [...this.open, ...this.shunned, ...this.silent]) {
+    for (const slot of [...this.open, ...this.deprioritized, ...this.silent]) {
       this.measureWait(slot)
-      if (!isAwaited(slot) && slot.state === 'open') continue
+      if (!hasPendingRequests(slot) && slot.state === 'open') continue
       if (slot.progress.hasAdvanced(slot.session, slot.silentMs, nowMs)) {
         slot.silentMs = 0
-        if (slot.state === 'silent') this.speaksAgain(slot)
+        if (slot.state === 'silent') this.markResponsive(slot)
       }
       const graceMs = slot.progress.graceMs(nowMs)
-      if (slot.silentMs === 0) slot.answeringMs += passedMs
+      if (slot.silentMs === 0) slot.responsiveMs += passedMs
       slot.silentMs += passedMs
       if (slot.silentMs > CLOSE_AFTER_MS + graceMs) {
         this.fail(slot, `no response for ${Math.round(slot.silentMs)} ms`)
@@ -292,9 +292,9 @@ export class SessionPool {
         slot.state = 'silent'
         slot.lastFailure = `no response for ${Math.round(slot.silentMs)} ms`
         this.open = this.open.filter((other) => other !== slot)
-        this.shunned = this.shunned.filter((other) => other !== slot)
+        this.deprioritized = this.deprioritized.filter((other) => other !== slot)
         this.silent.add(slot)
-        this.events.doubtful()
+        this.events.suspect()
       } else if (slot.silentMs > PROBE_AFTER_MS && !slot.isProbed) {
         slot.isProbed = true
         this.probe(slot, PROBE)
@@ -302,20 +302,20 @@ export class SessionPool {
     }
   }
 
-  private ranSinceLookMs(nowMs: number): number {
-    return Math.min(nowMs - this.lookedAtMs, LOOK_MS_MAX)
+  private ranSinceTickMs(nowMs: number): number {
+    return Math.min(nowMs - this.lastTickMs, TICK_GAP_MS_MAX)
   }
 
   private measureWait(slot: Slot): void {
     const { window, outstanding } = slot
-    if (outstanding <= OWED_ALWAYS) window.forget()
+    if (outstanding <= WINDOW_MIN) window.reset()
     else if (window.tick(this.ranMs)) {
       const ended = window.probeSent(outstanding, this.ranMs)
       this.probe(slot, PROBE_BEHIND_WRITES, {
         onResponse: ({ error }) => {
-          const sinceLookMs = this.ranSinceLookMs(this.options.clock.monotonicMs())
+          const sinceTickMs = this.ranSinceTickMs(this.options.clock.monotonicMs())
           // A rejected probe did not queue behind the writes, so it measures nothing.
-          ended(error ? undefined : this.ranMs + sinceLookMs)
+          ended(error ? undefined : this.ranMs + sinceTickMs)
         },
         onBroken: () => ended(undefined),
       })
@@ -326,7 +326,7 @@ export class SessionPool {
     this.closed = true
     this.open = []
     this.silent.clear()
-    this.shunned = []
+    this.deprioritized = []
     for (const slot of this.slots.values()) {
       slot.timer?.cancel()
       slot.session?.close()
@@ -350,7 +350,7 @@ export class SessionPool {
       progress: new LinkProgress(),
       failures: 0,
       silentMs: 0,
-      answeringMs: 0,
+      responsiveMs: 0,
       isProbed: false,
       timer: undefined,
       lastFailure: '',
@@ -371,8 +371,8 @@ export class SessionPool {
         if (slot.session !== session) return
         slot.isForeign = false
         const sentMs = clock.monotonicMs()
-        const answered = (): void => slot.window.opened(clock.monotonicMs() - sentMs)
-        this.probe(slot, PROBE, { ...IGNORE_ANSWER, onResponse: answered })
+        const onResponse = (): void => slot.window.opened(clock.monotonicMs() - sentMs)
+        this.probe(slot, PROBE, { ...IGNORE_RESPONSE, onResponse })
       },
       clock: (reading) => {
         if (slot.session !== session) return
@@ -381,16 +381,16 @@ export class SessionPool {
         slot.progress.frameReceived()
         this.events.clock(reading)
         if (slot.state === 'opening') this.becomeOpen(slot)
-        else if (slot.state === 'silent') this.speaksAgain(slot)
+        else if (slot.state === 'silent') this.markResponsive(slot)
       },
       routes: (routes) => {
         if (slot.session === session) this.events.routes(routes)
       },
       leaving: () => {
-        if (slot.session === session) this.nodeLeaves(slot)
+        if (slot.session === session) this.onNodeLeaving(slot)
       },
       cutOff: (isCutOff) => {
-        if (slot.session === session) this.nodeCutOff(slot, isCutOff)
+        if (slot.session === session) this.onNodeCutOff(slot, isCutOff)
       },
       closed: (reason, isForeign) => {
         if (slot.session === session) this.retire(slot, reason, isForeign)
@@ -408,7 +408,7 @@ export class SessionPool {
     })
   }
 
-  private probe(slot: Slot, request: WireRequest, receiver = IGNORE_ANSWER): void {
+  private probe(slot: Slot, request: WireRequest, receiver = IGNORE_RESPONSE): void {
     try {
       slot.session?.send({ ...request }, receiver)
     } catch {
@@ -425,23 +425,23 @@ export class SessionPool {
     slot.lastFailure = ''
     slot.outstanding = 0
     slot.longPolls = 0
-    slot.window.forget()
-    if (slot.cutOff) this.shunned.push(slot)
+    slot.window.reset()
+    if (slot.cutOff) this.deprioritized.push(slot)
     else this.open.push(slot)
-    for (const left of [...this.shunned]) this.partIfIdle(left)
+    for (const leavingSlot of [...this.deprioritized]) this.closeIfDrained(leavingSlot)
     this.events.opened()
   }
 
-  private speaksAgain(slot: Slot): void {
+  private markResponsive(slot: Slot): void {
     slot.state = 'open'
     slot.lastFailure = ''
     this.silent.delete(slot)
     if (slot.leaving) {
-      this.shunned.push(slot)
-      this.partIfIdle(slot)
+      this.deprioritized.push(slot)
+      this.closeIfDrained(slot)
       return
     }
-    if (slot.cutOff) this.shunned.push(slot)
+    if (slot.cutOff) this.deprioritized.push(slot)
     else this.open.push(slot)
     this.events.opened()
   }
@@ -450,7 +450,7 @@ export class SessionPool {
    * Handles a graceful shutdown: the node still responds to its requests, and new ones go to other
    * nodes if there are any.
    */
-  private nodeLeaves(slot: Slot): void {
+  private onNodeLeaving(slot: Slot): void {
     if (slot.leaving) return
     if (slot.state === 'opening') {
       this.fail(slot, LEAVING)
@@ -459,39 +459,39 @@ export class SessionPool {
     slot.leaving = true
     // This frame ends the node's silence, and `markResponsive` handles the rest.
     if (slot.state === 'silent') return
-    this.shun(slot)
+    this.deprioritize(slot)
     for (const address of this.events.addresses()) this.slotOf(address)
     if (this.open.length === 0) this.pick(undefined, undefined)
-    this.partIfIdle(slot)
+    this.closeIfDrained(slot)
   }
 
   /**
    * Handles a partitioned node: its outstanding requests are hedged to other nodes if there are
    * any. Its session stays open, and is used again when the partition ends.
    */
-  private nodeCutOff(slot: Slot, isCutOff: boolean): void {
+  private onNodeCutOff(slot: Slot, isCutOff: boolean): void {
     slot.cutOff = isCutOff
     if (slot.state !== 'open' || slot.leaving) return
     if (isCutOff) {
-      this.shun(slot)
-      this.events.doubtful()
+      this.deprioritize(slot)
+      this.events.suspect()
     } else {
-      this.shunned = this.shunned.filter((other) => other !== slot)
+      this.deprioritized = this.deprioritized.filter((other) => other !== slot)
       this.open.push(slot)
       this.events.opened()
     }
   }
 
-  private shun(slot: Slot): void {
+  private deprioritize(slot: Slot): void {
     this.open = this.open.filter((other) => other !== slot)
-    if (!this.shunned.includes(slot)) this.shunned.push(slot)
+    if (!this.deprioritized.includes(slot)) this.deprioritized.push(slot)
   }
 
   /**
    * Closes the session of a node that is shutting down, if it is idle and another session is open.
    */
-  private partIfIdle(slot: Slot): void {
-    if (slot.leaving && !isAwaited(slot) && this.open.length > 0) this.fail(slot, LEAVING)
+  private closeIfDrained(slot: Slot): void {
+    if (slot.leaving && !hasPendingRequests(slot) && this.open.length > 0) this.fail(slot, LEAVING)
   }
 
   /** Closes a session that has not reported its own end. */
@@ -508,7 +508,7 @@ export class SessionPool {
     slot.isForeign = isForeign
     this.open = this.open.filter((other) => other !== slot)
     this.silent.delete(slot)
-    this.shunned = this.shunned.filter((other) => other !== slot)
+    this.deprioritized = this.deprioritized.filter((other) => other !== slot)
     slot.session = undefined
     slot.state = 'idle'
     slot.outstanding = 0
@@ -530,14 +530,14 @@ export class SessionPool {
 
   /** Dials up to `count` addresses that are not being tried: seeds first, then any known node. */
   private dialOthers(count: number): void {
-    let dialled = 0
+    let dialed = 0
     for (const address of [...this.slots.keys(), ...this.events.addresses()]) {
-      if (this.prepare(address) && ++dialled === count) return
+      if (this.prepare(address) && ++dialed === count) return
     }
   }
 }
 
 /** Whether any request waits for a response of this node. */
-function isAwaited({ outstanding, longPolls }: SessionSlot): boolean {
+function hasPendingRequests({ outstanding, longPolls }: SessionSlot): boolean {
   return outstanding + longPolls > 0
 }

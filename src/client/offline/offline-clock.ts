@@ -36,7 +36,7 @@ export class OfflineClock {
   }
 
   /** Records a reading of cluster time. */
-  heard(reading: number): void {
+  synchronize(reading: number): void {
     this.reading = reading
     this.wall = this.wallMicros()
   }
@@ -54,15 +54,15 @@ export class OfflineClock {
   }
 
   /** Issues a timestamp for an edit: above `minTimestamp` and above every earlier one. */
-  date(floor: number): number {
-    const date = Math.max(this.now(), this.last + 1, floor + 1)
-    if (!Number.isSafeInteger(date)) {
+  nextTimestamp(minTimestamp: number): number {
+    const nextTimestamp = Math.max(this.now(), this.last + 1, minTimestamp + 1)
+    if (!Number.isSafeInteger(nextTimestamp)) {
       throw new RingKvError(
         'CLOCK_AHEAD',
-        `the device's clock is out of range (${date}): correct it`,
+        `the device's clock is out of range (${nextTimestamp}): correct it`,
       )
     }
-    this.last = date
-    return date
+    this.last = nextTimestamp
+    return nextTimestamp
   }
 }

@@ -50,8 +50,8 @@ export async function readVersions(
       deadlineMs,
       signal,
       ({ batchGet }) => {
-        group.forEach(({ key }, place) => {
-          found.push({ keyspace, key, read: versionOf(batchGet?.rows?.[place] ?? {}) })
+        group.forEach(({ key }, index) => {
+          found.push({ keyspace, key, read: versionOf(batchGet?.rows?.[index] ?? {}) })
         })
       },
     )

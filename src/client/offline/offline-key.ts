@@ -72,7 +72,7 @@ export function freshKey(keyspace: string, key: Key, read: OfflineVersion): Offl
 }
 
 /** The counter that the key's next dot must exceed. */
-export function dotFloor({ read, sent, edit }: OfflineKeyState): number {
+export function greatestDot({ read, sent, edit }: OfflineKeyState): number {
   const seen = greatestCounter(clockOf(read))
   return Math.max(seen, sent.at(-1) ?? 0, edit === undefined ? 0 : dotOf(edit))
 }
@@ -116,7 +116,7 @@ function expiryAfter({ value, expiry }: OfflineKeyState, operation: OfflineOpera
  * Marks the key's edit as sent. The edit keeps its timestamps: the program may have exported them,
  * and a later run must identify the edit by them.
  */
-export function sending(state: OfflineKeyState): OfflineKeyState {
+export function markSent(state: OfflineKeyState): OfflineKeyState {
   const { edit, sent } = state
   if (edit === undefined || sent.includes(dotOf(edit))) return state
   return { ...state, sent: [...sent, dotOf(edit)] }
@@ -132,7 +132,7 @@ export function isInDoubt({ edit, sent }: OfflineKeyState): boolean {
  * The state after the edit in `sent` was committed with the result `value`. Edits made since then
  * remain pending.
  */
-export function settled(
+export function afterCommit(
   now: OfflineKeyState,
   sent: OfflineKeyState,
   value: Value | undefined,
@@ -148,11 +148,11 @@ export function settled(
  * Clamps an edit's timestamps to `now`, the cluster time, after the device's clock ran ahead. Only
  * for an edit that was not sent, or that certainly had no effect.
  */
-export function redated(state: OfflineKeyState, now: number): OfflineKeyState {
+export function withClampedDates(state: OfflineKeyState, now: number): OfflineKeyState {
   const { edit, sent } = state
   if (edit === undefined || sent.includes(dotOf(edit))) return state
-  const floor = dotFloor({ ...state, edit: undefined })
-  const dot = Math.max(floor + 1, Math.min(dotOf(edit), now))
+  const minTimestamp = greatestDot({ ...state, edit: undefined })
+  const dot = Math.max(minTimestamp + 1, Math.min(dotOf(edit), now))
   const operations = edit.operations.map((each) => ({
     ...each,
     date: Math.min(each.date, dot),
@@ -194,15 +194,15 @@ function firstDateOf({ date, firstDate }: DatedOperation): number {
  * Rebases operations onto `read`; `date` issues a new timestamp for each. An earlier commit of them
  * may still arrive after `read`, which their original timestamps will then reveal.
  */
-export function redone(
+export function rebased(
   { keyspace, key, edit }: OfflineKeyState,
   read: OfflineVersion,
   operations: readonly DatedOperation[],
-  date: (floor: number) => number,
+  date: (minTimestamp: number) => number,
 ): OfflineKeyState {
   let state = freshKey(keyspace, key, read)
   for (const operation of operations) {
-    const again = { ...operation, date: date(dotFloor(state)), firstDate: firstDateOf(operation) }
+    const again = { ...operation, date: date(greatestDot(state)), firstDate: firstDateOf(operation) }
     state = edited(state, again, edit?.onConflict)
   }
   return state

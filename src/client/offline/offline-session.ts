@@ -30,15 +30,15 @@ import { OfflineClock } from './offline-clock.ts'
 import { readVersions } from './offline-fetch.ts'
 import { fromJson, toJson, type OfflineState } from './offline-json.ts'
 import {
-  dotFloor,
+  greatestDot,
   edited,
   freshKey,
   isInDoubt,
   missingIn,
-  redated,
-  redone,
-  sending,
-  settled,
+  withClampedDates,
+  rebased,
+  markSent,
+  afterCommit,
   type OfflineKeyState,
   type OfflineOperation,
   type OfflineVersion,
@@ -159,7 +159,7 @@ export class OfflineSession {
     const problem = actorProblem(actor)
     if (problem !== undefined) throw invalid(problem)
     this.actor = actor
-    this.keyspace = spelling(options.keyspace ?? '')
+    this.keyspace = canonicalKeyspace(options.keyspace ?? '')
     this.clock = new OfflineClock(wallMicros, state?.clock)
     const keys = state?.keys ?? []
     this.keys = byIdentity(keys)
@@ -220,8 +220,8 @@ export class OfflineSession {
       if (state?.edit === undefined) this.keys.set(id, fresh)
       else {
         const missing = missingIn(fresh.read, this.actor, state)
-        const date = (floor: number): number => this.clock.date(floor)
-        this.keys.set(id, redone(state, fresh.read, missing, date))
+        const date = (minTimestamp: number): number => this.clock.nextTimestamp(minTimestamp)
+        this.keys.set(id, rebased(state, fresh.read, missing, date))
       }
     }
   }
@@ -331,19 +331,19 @@ export class OfflineSession {
     this.bindTo(kv)
     const before = new Map([...this.keys].filter(([, { edit }]) => edit !== undefined))
     if (before.size === 0) return []
-    this.clock.heard(kv.core.dispatcher.clusterClock.now())
-    const batch = [...before].map(([id, state]) => ({ id, state: sending(state) }))
+    this.clock.synchronize(kv.core.dispatcher.clusterClock.now())
+    const batch = [...before].map(([id, state]) => ({ id, state: markSent(state) }))
     for (const { id, state } of batch) this.keys.set(id, state)
-    const answer = await this.send(kv, batch, before, options)
+    const response = await this.send(kv, batch, before, options)
     batch.forEach(({ id, state }, at) => {
-      const result = answer.results?.[at]
+      const result = response.results?.[at]
       const isMerged = result?.kind === 'written' && result.outcome === 'MERGED'
-      const told = isMerged ? typedValue(result.value) : state.value
-      this.keys.set(id, settled(this.keys.get(id)!, state, told))
+      const committedValue = isMerged ? typedValue(result.value) : state.value
+      this.keys.set(id, afterCommit(this.keys.get(id)!, state, committedValue))
     })
     await this.refresh(kv, batch, options)
     return batch.map(({ id, state }, at) => {
-      const result = answer.results?.[at]
+      const result = response.results?.[at]
       const { keyspace, key } = state
       const outcome = result?.kind === 'written' ? result.outcome : undefined
       return {
@@ -357,7 +357,7 @@ export class OfflineSession {
 
   private async send(
     kv: Client,
-    batch: readonly Sending[],
+    batch: readonly BatchItem[],
     before: ReadonlyMap<string, OfflineKeyState>,
     options: OfflineCommitOptions,
   ): Promise<OneShotResult> {
@@ -371,16 +371,16 @@ export class OfflineSession {
           const state = this.keys.get(id)!
           this.keys.set(id, { ...state, sent: before.get(id)!.sent })
         }
-        if (error.code === 'CLOCK_AHEAD') this.dateAnew(kv.core.dispatcher.clusterClock.now())
+        if (error.code === 'CLOCK_AHEAD') this.clampDates(kv.core.dispatcher.clusterClock.now())
       }
       throw error
     }
   }
 
-  private dateAnew(now: number): void {
-    this.clock.heard(now)
+  private clampDates(now: number): void {
+    this.clock.synchronize(now)
     this.clock.setBack(now)
-    for (const [id, state] of this.keys) this.keys.set(id, redated(state, now))
+    for (const [id, state] of this.keys) this.keys.set(id, withClampedDates(state, now))
   }
 
   /**
@@ -389,7 +389,7 @@ export class OfflineSession {
    */
   private async refresh(
     kv: Client,
-    batch: readonly Sending[],
+    batch: readonly BatchItem[],
     options: CallOptions,
   ): Promise<void> {
     const targets = batch.map(({ state }) => state)
@@ -420,8 +420,8 @@ export class OfflineSession {
     if (known === undefined && operation.op !== 'put') {
       throw invalid(`"${keyText(key)}" was not fetched: fetch it while connected`)
     }
-    const state = known ?? freshKey(keyspace, key, NOTHING)
-    const date = this.clock.date(dotFloor(state))
+    const state = known ?? freshKey(keyspace, key, NO_VERSION)
+    const date = this.clock.nextTimestamp(greatestDot(state))
     this.keys.set(id, edited(state, { ...operation, date }, onConflict))
   }
 
@@ -435,14 +435,14 @@ export class OfflineSession {
     const keyspace = this.keyspaceOf(options)
     const targets = keys.map((key) => ({ keyspace, key: toKey(key) }))
     const versions = await readVersions(kv.core, targets, callOptions(options))
-    this.clock.heard(kv.core.dispatcher.clusterClock.now())
+    this.clock.synchronize(kv.core.dispatcher.clusterClock.now())
     return versions.map(({ key, read }) => {
       return { id: idOf(keyspace, key), fresh: freshKey(keyspace, key, read) }
     })
   }
 
   private keyspaceOf({ keyspace }: KeyspaceOption): string {
-    return keyspace === undefined ? this.keyspace : spelling(keyspace)
+    return keyspace === undefined ? this.keyspace : canonicalKeyspace(keyspace)
   }
 
   private bindTo(kv: Client): void {
@@ -460,12 +460,12 @@ export class OfflineSession {
   }
 }
 
-interface Sending {
+interface BatchItem {
   readonly id: string
   readonly state: OfflineKeyState
 }
 
-const NOTHING: OfflineVersion = {
+const NO_VERSION: OfflineVersion = {
   timestamp: 0,
   value: undefined,
   context: new Uint8Array(0),
@@ -504,7 +504,7 @@ function callOptions({ timeoutMs, signal }: CallOptions): CallOptions {
 function byIdentity(keys: readonly OfflineKeyState[]): Map<string, OfflineKeyState> {
   const known = new Map<string, OfflineKeyState>()
   for (const each of keys) {
-    const state = { ...each, keyspace: spelling(each.keyspace) }
+    const state = { ...each, keyspace: canonicalKeyspace(each.keyspace) }
     const id = idOf(state.keyspace, state.key)
     const other = known.get(id)
     if (other?.edit !== undefined && state.edit !== undefined) {
@@ -516,7 +516,7 @@ function byIdentity(keys: readonly OfflineKeyState[]): Map<string, OfflineKeySta
 }
 
 /** The canonical name of a keyspace in a session and its exports. */
-function spelling(keyspace: string): string {
+function canonicalKeyspace(keyspace: string): string {
   return shownKeyspace(keyspaceName(keyspace))
 }
 

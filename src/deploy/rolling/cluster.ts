@@ -50,7 +50,7 @@ export function clusterBy(admin: AdminClient, connect: (address: string) => Admi
   return {
     look: () => viewBy(admin),
     async rest(node, forMs) {
-      await admin.restNode({ node, forMs })
+      await admin.evictLeaders({ node, forMs })
     },
     async lead(node, shard) {
       await admin.transferLeader({ shard, to: node })
